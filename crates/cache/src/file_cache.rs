@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_objects::ByteRange;
 use braid_tree::{FileId, TableIndex, TreeError};
@@ -16,6 +17,7 @@ use foyer::{
     PsyncIoEngineConfig,
 };
 
+use crate::disk_space::{DiskSpace, FreeBytes, free_bytes};
 use crate::file_reads::{FileCacheFigures, Place};
 use crate::flights::Flights;
 use crate::kept_pieces::{KeptPieces, Part, Wanted};
@@ -27,6 +29,9 @@ const BLOCK_BYTES: usize = 64 << 20;
 
 /// What may wait to be written to the disk. More is left out, and comes back with the next read.
 const WAITING_BYTES: usize = 256 << 20;
+
+/// How long closing waits for a disk that may have failed.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The memory is divided so often, for readers that ask at once.
 const SHARDS: usize = 4;
@@ -65,6 +70,11 @@ impl FileCache {
     /// # Errors
     /// If the folder cannot be used.
     pub async fn open(options: FileCacheOptions) -> Result<Self, Error> {
+        Self::open_with(options, free_bytes).await
+    }
+
+    /// The same with another source for the free space of the disk.
+    pub(crate) async fn open_with(options: FileCacheOptions, free_bytes: FreeBytes) -> Result<Self, Error> {
         let failed = |error: foyer::Error| Error::new(Code::Internal, "cache", format!("{error}"));
         let builder = HybridCacheBuilder::new()
             .with_name("trees")
@@ -90,7 +100,9 @@ impl FileCache {
         };
         let kept = builder.build().await.map_err(failed)?;
         let room = options.disk.as_ref().map_or(options.memory_bytes, |(_, bytes)| *bytes);
-        let kept = Arc::new(KeptPieces::new(kept, room));
+        let reserve = WAITING_BYTES.min(room / 16);
+        let disk = options.disk.clone().map(|(folder, _)| DiskSpace::new(folder, reserve, free_bytes));
+        let kept = Arc::new(KeptPieces::new(kept, room, disk));
         Ok(Self { kept, flights: Flights::new(), options, _lock: lock })
     }
 
@@ -207,8 +219,10 @@ impl FileCache {
 
     /// Writes what still waits to the disk, for the next process.
     pub async fn close(&self) {
-        if let Err(error) = self.kept.pieces.close().await {
-            tracing::warn!(%error, "the cache was not written to the disk");
+        match tokio::time::timeout(CLOSE_TIMEOUT, self.kept.pieces.close()).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => tracing::warn!(%error, "the cache was not written to the disk"),
+            Err(_) => tracing::warn!("the cache was not written to the disk in time"),
         }
     }
 }

@@ -11,6 +11,7 @@ use foyer::{HybridCache, HybridCacheProperties, Location, Source};
 use futures::{StreamExt, stream};
 use tokio::sync::Semaphore;
 
+use crate::disk_space::DiskSpace;
 use crate::file_cache::Use;
 use crate::file_reads::{FileReads, Place};
 use crate::pieces::{Piece, PieceName, check_piece, join, pieces};
@@ -55,6 +56,7 @@ pub(crate) struct KeptPieces {
     pub(crate) pieces: HybridCache<PieceName, Bytes>,
     pub(crate) reads: FileReads,
     turnover: Turnover,
+    disk: Option<DiskSpace>,
     from_disk: AtomicU64,
     /// For files that are being read.
     places: Semaphore,
@@ -80,11 +82,12 @@ impl Part {
 
 impl KeptPieces {
     /// Keeps pieces in a cache with room for so many bytes.
-    pub(crate) fn new(pieces: HybridCache<PieceName, Bytes>, room: usize) -> Self {
+    pub(crate) fn new(pieces: HybridCache<PieceName, Bytes>, room: usize, disk: Option<DiskSpace>) -> Self {
         Self {
             pieces,
             reads: FileReads::default(),
             turnover: Turnover::new(room),
+            disk,
             from_disk: AtomicU64::new(0),
             places: Semaphore::new(READ_AT_ONCE),
         }
@@ -209,23 +212,24 @@ impl KeptPieces {
 
     /// Keeps the pieces of a file that are in this part of it.
     pub(crate) fn keep(&self, file: FileId, part: &Part, used: Use) {
+        let skips_disk = used == Use::Scan || self.disk.as_ref().is_some_and(DiskSpace::is_full);
+        let location = if skips_disk { Location::InMem } else { Location::Default };
         let all = part.at..part.at + part.content.len() as u64;
         let Some(index) = &part.index else {
-            return self.insert(PieceName::end(file), part.content.clone(), used);
+            return self.insert(PieceName::end(file), part.content.clone(), location);
         };
         for piece in pieces(file, index, &all) {
             if piece.span == all {
-                self.insert(piece.name, part.content.clone(), used);
+                self.insert(piece.name, part.content.clone(), location);
             } else if all.start <= piece.span.start && piece.span.end <= all.end {
                 // What is kept must not hold on to the memory of its neighbours.
-                self.insert(piece.name, Bytes::copy_from_slice(&part.slice(&piece.span)), used);
+                self.insert(piece.name, Bytes::copy_from_slice(&part.slice(&piece.span)), location);
             }
         }
     }
 
-    fn insert(&self, name: PieceName, content: Bytes, used: Use) {
+    fn insert(&self, name: PieceName, content: Bytes, location: Location) {
         self.turnover.add(content.len());
-        let location = if used == Use::Scan { Location::InMem } else { Location::Default };
         let properties = HybridCacheProperties::default().with_location(location);
         self.pieces.insert_with_properties(name, content, properties);
     }

@@ -3,12 +3,14 @@
 
 mod computing;
 mod counters;
+mod disk_space;
 mod error;
 mod fast_copy;
 mod file_cache;
 mod file_reads;
 mod flights;
 mod health;
+mod hot_files;
 mod kept_pieces;
 mod key;
 mod loading_cache;

@@ -4,7 +4,7 @@
 use braid_tree::FileId;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-/// How many workers may keep a file: the second one answers while the first does not.
+/// How many workers may keep a file: the second one answers while the first does not, and shares the reads of a hot file.
 pub(crate) const OWNERS: usize = 2;
 
 /// Workers by the hashes of their names.

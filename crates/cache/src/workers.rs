@@ -15,6 +15,7 @@ use tokio::time::timeout;
 
 use crate::computing::Computing;
 use crate::health::Health;
+use crate::hot_files::HotFiles;
 use crate::outcome::Outcome;
 use crate::ring::{Ring, task_owner};
 
@@ -74,6 +75,7 @@ pub struct Workers {
     /// The zone of this process.
     zone: Option<String>,
     members: RwLock<Arc<Members>>,
+    hot: HotFiles,
     /// How long a read waits for a worker.
     patience: Duration,
     /// How long a file that is stored waits for its worker to have it, too.
@@ -127,7 +129,14 @@ impl Workers {
             Arc::new(Member { place, worker, health: Arc::default(), computing: Arc::default() })
         };
         let members = RwLock::new(Members::new(0, workers.into_iter().map(member).collect()));
-        Self { own_name: None, zone: None, members, patience: PATIENCE, handing_over: HANDING_OVER }
+        Self {
+            own_name: None,
+            zone: None,
+            members,
+            hot: HotFiles::new(),
+            patience: PATIENCE,
+            handing_over: HANDING_OVER,
+        }
     }
 
     /// The same for a process in this zone: of a file's owners, one in the zone is asked first.
@@ -190,10 +199,13 @@ impl Workers {
         self.members.read().list.clone()
     }
 
-    /// The owners of a file that are worth asking, those in the own zone first.
+    /// The owners of a file that are worth asking, those in the own zone first. Equally near owners of a hot file take turns.
     fn owners(&self, file: FileId) -> impl Iterator<Item = Arc<Member>> + use<> {
         let members = Arc::clone(&self.members.read());
         let mut owners: Vec<usize> = members.ring.owners(file).collect();
+        if self.hot.goes_to_second_owner(file) {
+            owners.reverse();
+        }
         if self.zone.is_some() {
             owners.sort_by_key(|place| members.list[*place].place.zone != self.zone);
         }
@@ -291,150 +303,4 @@ impl Workers {
 }
 
 #[cfg(test)]
-mod tests {
-    use braid_types::{Code, RangeId};
-    use parking_lot::Mutex;
-
-    use super::*;
-
-    /// Notes who was asked; `b` fails.
-    #[derive(Debug)]
-    struct Asked(String, Arc<Mutex<Vec<String>>>);
-
-    #[async_trait]
-    impl Worker for Asked {
-        async fn read(&self, _: &TreeFile, _: Option<ByteRange>) -> Result<Option<Bytes>, Error> {
-            self.1.lock().push(self.0.clone());
-            if self.0 == "b" {
-                Err(Error::new(Code::Unavailable, "b", "gone"))
-            } else {
-                Ok(Some(Bytes::new()))
-            }
-        }
-
-        async fn fetch(&self, file: &TreeFile) -> Result<bool, Error> {
-            self.read(file, None).await.map(|_| true)
-        }
-
-        async fn keep(&self, _: &TreeFile, _: Bytes) -> Result<(), Error> {
-            Ok(())
-        }
-
-        async fn find(&self, _: &TreeFile, _: &[u8]) -> Result<Option<Value>, Error> {
-            Ok(None)
-        }
-
-        async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
-            self.read(&TreeFile { namespace: "".into(), id: RangeId::from_bytes([0; 32]).into() }, None)
-                .await
-                .map(|_| task)
-        }
-    }
-
-    struct Ground {
-        workers: Workers,
-        asked: Arc<Mutex<Vec<String>>>,
-        connected: Mutex<Vec<String>>,
-    }
-
-    impl Ground {
-        fn new(zone: &str) -> Self {
-            let workers = Workers::new([]).seen_from(Some(zone.to_owned()));
-            Self { workers, asked: Arc::default(), connected: Mutex::default() }
-        }
-
-        /// Changes to workers that are written as `name@zone`; those of zone `kv` have the key-value store.
-        fn change(&self, epoch: u64, places: &[&str]) -> bool {
-            let place = |text: &&str| {
-                let (name, zone) = text.split_once('@').unwrap();
-                WorkerPlace { name: name.to_owned(), zone: Some(zone.to_owned()), has_kv: zone == "kv" }
-            };
-            self.workers.change(epoch, places.iter().map(place).collect(), |name| {
-                self.connected.lock().push(name.to_owned());
-                Some(Arc::new(Asked(name.to_owned(), Arc::clone(&self.asked))))
-            })
-        }
-
-        fn names(&self) -> Vec<String> {
-            self.workers.places().into_iter().map(|place| place.name).collect()
-        }
-
-        /// Who is asked for some files.
-        async fn asked(&self) -> Vec<String> {
-            for number in 0..20 {
-                let file =
-                    TreeFile { namespace: "s3://lake".into(), id: RangeId::from_bytes([number; 32]).into() };
-                self.workers.read(&file, None).await;
-            }
-            std::mem::take(&mut self.asked.lock())
-        }
-    }
-
-    #[test]
-    fn an_old_ring_is_ignored() {
-        let ground = Ground::new("x");
-        assert!(ground.change(7, &["a@x", "b@x"]));
-        assert!(!ground.change(6, &["c@x"]));
-        assert!(!ground.change(7, &["c@x"]));
-        assert_eq!(ground.names(), ["a", "b"]);
-        assert!(ground.change(8, &["c@x"]));
-        assert_eq!(ground.names(), ["c"]);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn who_stays_keeps_connection_and_health() {
-        let ground = Ground::new("x");
-        ground.change(1, &["b@x"]);
-        assert_eq!(ground.asked().await.len(), 3, "then it is left alone");
-        ground.change(2, &["b@x", "a@x"]);
-        assert_eq!(*ground.connected.lock(), ["b", "a"]);
-        let asked = ground.asked().await;
-        assert!(asked.iter().all(|name| name == "a"), "{asked:?}");
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_part_that_one_worker_fails_to_compute_is_given_to_another() {
-        let ground = Ground::new("x");
-        let task = Bytes::from_static(b"task");
-        assert!(ground.workers.compute(task.clone()).await.is_err(), "there is none");
-        ground.change(1, &["b@x", "a@x"]);
-        for _ in 0..5 {
-            assert_eq!(ground.workers.compute(task.clone()).await, Ok(task.clone()));
-        }
-        assert_eq!(ground.workers.computing(), 1, "the other one is left alone");
-        assert_eq!(ground.asked.lock().iter().filter(|name| *name == "b").count(), 3);
-        ground.change(2, &["b@x"]);
-        assert!(ground.workers.compute(task).await.is_err());
-    }
-
-    #[test]
-    fn tasks_belong_to_workers_with_the_key_value_store_and_without_them_to_nobody() {
-        let workers = |own: Option<&str>| {
-            let mut ground = Ground::new("x");
-            ground.workers = ground.workers.seen_by(own.map(str::to_owned));
-            ground
-        };
-        let (node, a, b) = (workers(None), workers(Some("a")), workers(Some("b")));
-        let stand_by = |epoch, places: &[&str]| {
-            [&node, &a, &b].map(|ground| {
-                ground.change(epoch, places);
-                ground.workers.have_task("clean-up")
-            })
-        };
-        assert_eq!(stand_by(1, &["a@x", "b@x"]), [false; 3]);
-        assert_eq!(stand_by(2, &["a@kv", "b@x"]), [true, false, true]);
-        let [node, a, b] = stand_by(3, &["a@kv", "b@kv"]);
-        assert!(node && a != b, "it is the task of one of them");
-        assert_eq!(stand_by(4, &[]), [false; 3]);
-    }
-
-    #[tokio::test]
-    async fn the_owner_in_the_own_zone_is_asked_first() {
-        let ground = Ground::new("y");
-        ground.change(1, &["a@x", "c@y"]);
-        assert_eq!(ground.asked().await, vec!["c"; 20]);
-        ground.change(2, &["a@x", "c@z"]);
-        let asked = ground.asked().await;
-        assert!(["a", "c"].iter().all(|name| asked.iter().any(|found| found == name)), "{asked:?}");
-    }
-}
+mod tests;

@@ -66,6 +66,29 @@ async fn a_damaged_disk_costs_requests_and_nothing_else() {
     read_all(&room, &open(folder.path()).await, &ranges, Use::Lookup).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_full_disk_is_not_written_to_until_it_has_space_again() {
+    let (room, folder) = (Room::new().await, tempfile::tempdir().unwrap());
+    let ranges = room.ranges().await;
+    let (while_full, later) = ranges.split_at(1);
+    let options = FileCacheOptions { memory_bytes: MEMORY, disk: Some((folder.path().to_owned(), DISK)) };
+    let free_bytes = |folder: &Path| Ok(if folder.join("freed").exists() { u64::MAX } else { 4096 });
+    let cache = FileCache::open_with(options, free_bytes).await.unwrap();
+    for _ in 0..2 {
+        read_all(&room, &cache, while_full, Use::Lookup).await;
+    }
+    assert_eq!(cache.figures().await.from_store, 1, "the memory is still used");
+    fs::write(folder.path().join("freed"), "").unwrap();
+    read_all(&room, &cache, later, Use::Lookup).await;
+    cache.close().await;
+    drop(cache);
+    let cache = open(folder.path()).await;
+    read_all(&room, &cache, later, Use::Lookup).await;
+    assert_eq!(cache.figures().await.from_store, 0);
+    read_all(&room, &cache, while_full, Use::Lookup).await;
+    assert_eq!(cache.figures().await.from_store, 1);
+}
+
 #[tokio::test]
 async fn content_of_another_name_is_not_kept() {
     let room = Room::new().await;
