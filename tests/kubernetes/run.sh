@@ -167,6 +167,17 @@ before=$(pods_of metadata)
 if upgrade --set masterKey.secretName=other-master-key; then die "it was not refused"; fi
 [ "$before" = "$(pods_of metadata)" ] || die "pods were replaced"
 
+say "the master key is rotated"
+old=$(kubectl get secret test-master-key -o jsonpath='{.data.master\.key}' | base64 -d) new=$(openssl rand -hex 32) step=0
+for keys in "$old $new" "$new $old" "$new"; do
+  step=$((step + 1))
+  [ $step != 3 ] || kubectl exec deployment/braid-metadata -- braid key reseal
+  kubectl create secret generic "test-master-key-$step" --from-literal=master.key="$keys" >/dev/null
+  manifest values.yaml | sed "s/test-master-key/&-$step/" >"$work/values.yaml"
+  upgrade || { cat "$work/upgrade.log"; die "step $step of the rotation"; }
+  rolled_out >"$work/rollout.log"
+done
+
 say "a node, a gateway and a worker are deleted, and two of three coordinators"
 for part in metadata gateway worker; do kubectl delete "$(pods_of $part | head -1)" >/dev/null; done
 kubectl delete pod braid-coordinator-0 braid-coordinator-1 >/dev/null

@@ -71,7 +71,7 @@ impl Installation {
             stores: self.stores(),
             range_memory: Arc::new(RangeMemory::new(CacheOptions::default())),
             keys: Arc::new(self.keys().await),
-            intent_key: self.master.derive("upload intents"),
+            intent_key: self.master.derive_all("upload intents"),
             clock: Arc::clone(&self.clock),
             random: Arc::clone(&self.random),
         };

@@ -17,6 +17,7 @@ mod load;
 mod metrics;
 mod refusals;
 mod roles;
+mod rotation;
 mod secrets;
 mod server;
 mod server_config;

@@ -12,8 +12,8 @@ use bytes::Bytes;
 
 use crate::cache::{KeyCache, OpenedKey};
 use crate::change::{Change, carry_out};
+use crate::key_ring::KeyRing;
 use crate::record::{self, StoredKey, StoredUser};
-use crate::seal::Sealer;
 use crate::secret::random_key_id;
 use crate::{AuthError, MasterKey, Secret};
 
@@ -23,14 +23,10 @@ const FIRST_ADMIN_USER: &str = "admin";
 /// Longest user name, in bytes.
 const USER_BYTES: usize = 255;
 
-/// What is sealed in the check record, and for whom.
-const CHECK_TEXT: &[u8] = b"braid";
-const CHECK_OWNER: &str = "check";
-
 /// All access keys of an installation.
 pub struct Keys {
     pub(crate) kv: Arc<dyn Kv>,
-    sealer: Sealer,
+    ring: KeyRing,
     pub(crate) clock: Arc<dyn Clock>,
     random: Arc<dyn Random>,
     pub(crate) cache: KeyCache,
@@ -74,9 +70,18 @@ impl Keys {
         clock: Arc<dyn Clock>,
         random: Arc<dyn Random>,
     ) -> Result<Self, AuthError> {
-        let keys = Self { kv, sealer: Sealer::new(master), clock, random, cache: KeyCache::default() };
-        keys.check_master_key().await?;
-        Ok(keys)
+        let ring = KeyRing::open(&kv, master, Arc::clone(&random)).await?;
+        Ok(Self { kv, ring, clock, random, cache: KeyCache::default() })
+    }
+
+    /// The name of the installation: the same on all its nodes and after a rotation of its master key.
+    pub fn installation(&self) -> &str {
+        &self.ring.installation
+    }
+
+    /// Seals all stored secrets under the first master key, in one transaction. Returns how many there are.
+    pub async fn reseal(&self) -> Result<usize, AuthError> {
+        self.ring.reseal(&self.kv).await
     }
 
     /// Makes a key for `user`, and the user if there is none.
@@ -116,8 +121,7 @@ impl Keys {
 
     async fn put_new(&self, user: &str, key: &NewKey, marker: Marker) -> Result<bool, AuthError> {
         let created = StoredUser::new(self.clock.now()).encode_value();
-        let stored = self.seal(user, key);
-        let change = PutNew { user, id: &key.id, stored: &stored, created: &created, marker };
+        let change = PutNew { keys: self, user, key, created: &created, marker };
         carry_out(&self.kv, user, &change).await
     }
 
@@ -165,51 +169,21 @@ impl Keys {
         NewKey { id: random_key_id(&*self.random), secret: Secret::random(&*self.random) }
     }
 
-    /// The record of a key. The user is sealed in with the id, so that a record cannot be given to another user.
-    pub(crate) fn seal(&self, user: &str, key: &NewKey) -> Bytes {
-        let sealed = self.sealer.seal(&owner(&key.id, user), key.secret.expose().as_bytes(), &*self.random);
-        StoredKey::new(user, sealed, self.clock.now()).encode_value()
+    /// Writes the records of a new key.
+    pub(crate) async fn put(
+        &self,
+        txn: &mut dyn Transaction,
+        user: &str,
+        key: &NewKey,
+    ) -> Result<(), AuthError> {
+        let sealed = self.ring.seal(txn, user, key).await?;
+        record::put_key(txn, &key.id, &StoredKey::new(user, sealed, self.clock.now()));
+        Ok(())
     }
 
     fn unseal(&self, id: &str, value: &[u8]) -> Result<OpenedKey, AuthError> {
         let stored = StoredKey::decode_value(id, value)?;
-        let damaged = || AuthError::Corrupt {
-            record: format!("access key {id}"),
-            reason: "its secret was not sealed for it under this master key".to_owned(),
-        };
-        let plain =
-            self.sealer.open(&owner(id, &stored.user), &stored.sealed_secret).map_err(|_| damaged())?;
-        let secret = String::from_utf8(plain.to_vec()).map_err(|_| damaged())?;
-        Ok(OpenedKey { user: stored.user, secret: Secret::new(secret) })
-    }
-
-    async fn check_master_key(&self) -> Result<(), AuthError> {
-        let mut found = self.kv.snapshot().await?.get(record::CHECK).await?;
-        if found.is_none() {
-            let sealed = Bytes::from(self.sealer.seal(CHECK_OWNER, CHECK_TEXT, &*self.random));
-            found = Some(carry_out(&self.kv, "check", &Check { sealed: &sealed }).await?);
-        }
-        let sealed = found.expect("the check record was read or written");
-        self.sealer.open(CHECK_OWNER, &sealed).map(drop).map_err(|_| AuthError::WrongMasterKey)
-    }
-}
-
-/// A known text, sealed, unless one is there.
-struct Check<'a> {
-    sealed: &'a Bytes,
-}
-
-#[async_trait]
-impl Change for Check<'_> {
-    type Answer = Bytes;
-
-    async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<Bytes, AuthError> {
-        let key = Bytes::from_static(record::CHECK);
-        if let Some(found) = txn.get(&key).await? {
-            return Ok(found);
-        }
-        txn.insert(key, self.sealed.clone());
-        Ok(self.sealed.clone())
+        Ok(OpenedKey { secret: self.ring.unseal(id, &stored)?, user: stored.user })
     }
 }
 
@@ -225,8 +199,8 @@ enum Marker {
 /// A new key, and its user if there is none.
 struct PutNew<'a> {
     user: &'a str,
-    id: &'a str,
-    stored: &'a Bytes,
+    key: &'a NewKey,
+    keys: &'a Keys,
     created: &'a Bytes,
     marker: Marker,
 }
@@ -238,22 +212,19 @@ impl Change for PutNew<'_> {
     async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<bool, AuthError> {
         let (marker, user) = (Bytes::from_static(record::FIRST_ADMIN), record::user(self.user));
         match txn.get(&marker).await? {
-            Some(first) if self.marker == Marker::Only && first != self.id.as_bytes() => return Ok(false),
+            Some(first) if self.marker == Marker::Only && first != self.key.id.as_bytes() => {
+                return Ok(false);
+            }
             Some(_) => {}
-            None => txn.insert(marker, Bytes::copy_from_slice(self.id.as_bytes())),
+            None => txn.insert(marker, Bytes::copy_from_slice(self.key.id.as_bytes())),
         }
         match txn.get(&user).await? {
             Some(_) => txn.lock(user),
             None => txn.insert(user, self.created.clone()),
         }
-        record::put_key(txn, self.user, self.id, self.stored)?;
+        self.keys.put(txn, self.user, self.key).await?;
         Ok(true)
     }
-}
-
-/// What a secret is sealed for. Ids hold no blank, so no two keys have the same owner.
-fn owner(id: &str, user: &str) -> String {
-    format!("{id} {user}")
 }
 
 pub(crate) fn check_user(name: &str) -> Result<(), AuthError> {

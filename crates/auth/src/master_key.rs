@@ -9,8 +9,32 @@ use sha2::Sha256;
 use zeroize::Zeroizing;
 
 /// 32 random bytes that an installation keeps to itself. Whoever has them can read every stored secret.
+///
+/// During a rotation it holds several keys: the first one signs, and all are accepted.
 #[derive(Clone)]
-pub struct MasterKey(Zeroizing<[u8; 32]>);
+pub struct MasterKey(Vec<Zeroizing<[u8; 32]>>);
+
+/// The keys for one purpose, one from each master key.
+#[derive(Clone)]
+pub struct DerivedKeys(Vec<[u8; 32]>);
+
+impl DerivedKeys {
+    /// The key to sign with.
+    pub fn signing(&self) -> &[u8; 32] {
+        &self.0[0]
+    }
+
+    /// The keys whose signatures are accepted, the signing one first.
+    pub fn accepted(&self) -> &[[u8; 32]] {
+        &self.0
+    }
+}
+
+impl From<[u8; 32]> for DerivedKeys {
+    fn from(key: [u8; 32]) -> Self {
+        Self(vec![key])
+    }
+}
 
 /// The text is not a master key. It is not repeated here: it may be a mistyped one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -23,33 +47,47 @@ pub struct InvalidMasterKey {
 impl MasterKey {
     /// A fresh master key.
     pub fn generate(random: &dyn Random) -> Self {
-        Self(Zeroizing::new(random.bytes()))
+        Self(vec![Zeroizing::new(random.bytes())])
     }
 
-    /// The key as 64 hexadecimal digits, to be kept in a file that nobody else can read.
+    /// The first key as 64 hexadecimal digits, to be kept in a file that nobody else can read.
     pub fn to_hex(&self) -> Zeroizing<String> {
-        Zeroizing::new(hex::encode(*self.0))
+        Zeroizing::new(hex::encode(*self.0[0]))
     }
 
-    /// A key of its own for each `purpose`: HMAC-SHA256 under the master key. It tells nothing of the master key or of
+    /// A key of its own for each `purpose`: HMAC-SHA256 under the first master key. It tells nothing of the master key or of
     /// the keys for other purposes.
     pub fn derive(&self, purpose: &str) -> [u8; 32] {
-        let mut mac = Hmac::<Sha256>::new_from_slice(&*self.0).expect("HMAC takes a key of any length");
+        let mut mac = Hmac::<Sha256>::new_from_slice(&*self.0[0]).expect("HMAC takes a key of any length");
         mac.update(b"braid ");
         mac.update(purpose.as_bytes());
         mac.finalize().into_bytes().into()
+    }
+
+    /// [Derives](Self::derive) a key from each master key.
+    pub fn derive_all(&self, purpose: &str) -> DerivedKeys {
+        DerivedKeys(self.each().map(|key| key.derive(purpose)).collect())
+    }
+
+    /// Returns each key alone.
+    pub(crate) fn each(&self) -> impl ExactSizeIterator<Item = Self> {
+        self.0.iter().map(|key| Self(vec![key.clone()]))
     }
 }
 
 impl FromStr for MasterKey {
     type Err = InvalidMasterKey;
 
-    /// Parses what [`MasterKey::to_hex`] printed; blanks around it do not matter.
+    /// Parses one or more keys as [`MasterKey::to_hex`] prints them, separated by white space or commas.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let text = text.trim();
-        let mut bytes = Zeroizing::new([0; 32]);
-        let decoded = hex::decode_to_slice(text, &mut *bytes);
-        decoded.map(|()| Self(bytes)).map_err(|_| InvalidMasterKey { length: text.chars().count() })
+        let parse = |word: &str| {
+            let mut bytes = Zeroizing::new([0; 32]);
+            let decoded = hex::decode_to_slice(word, &mut *bytes);
+            decoded.map(|()| bytes).map_err(|_| InvalidMasterKey { length: word.chars().count() })
+        };
+        let words = text.split(|c: char| c.is_whitespace() || c == ',').filter(|word| !word.is_empty());
+        let keys: Vec<_> = words.map(parse).collect::<Result<_, _>>()?;
+        if keys.is_empty() { Err(InvalidMasterKey { length: 0 }) } else { Ok(Self(keys)) }
     }
 }
 
@@ -71,6 +109,17 @@ mod tests {
         let parsed: MasterKey = format!("  {}\n", *key.to_hex()).parse().unwrap();
         assert_eq!(parsed.to_hex(), key.to_hex());
         assert!(!format!("{key:?}").contains(&key.to_hex()[..8]));
+    }
+
+    #[test]
+    fn the_first_of_several_keys_signs() {
+        let [one, two] = ["1", "2"].map(|digit| digit.repeat(64));
+        let alone = [&one, &two].map(|text| text.parse::<MasterKey>().unwrap().derive("a"));
+        for separator in ["\n", "\r\n\r\n", " ", ", "] {
+            let both = format!("{one}{separator}{two}\n").parse::<MasterKey>().unwrap().derive_all("a");
+            assert_eq!((both.signing(), both.accepted()), (&alone[0], &alone[..]));
+        }
+        assert_eq!(format!("{one}\nabc").parse::<MasterKey>().unwrap_err().length, 3);
     }
 
     #[test]

@@ -6,6 +6,7 @@
 //! | `a u <user>` | when the user was made |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
 //! | `a c` | a known text, sealed: tells a wrong master key at start-up |
+//! | `a n` | name of the installation as text, once its first master key was replaced |
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
 //! A value is a format byte, then protobuf.
@@ -22,12 +23,19 @@ const FORMAT: u8 = 1;
 /// The key of the check record.
 pub(crate) const CHECK: &[u8] = b"ac";
 
+/// The key of the installation's name.
+pub(crate) const INSTALLATION: &[u8] = b"an";
+
 /// The key of the marker that the first administrator's key was given out.
 pub(crate) const FIRST_ADMIN: &[u8] = b"af";
 
 /// The key of an access key's record.
 pub(crate) fn key(id: &str) -> Bytes {
     [b"ak", id.as_bytes()].concat().into()
+}
+
+pub(crate) fn parse_key(key: &[u8]) -> Result<String, AuthError> {
+    key.strip_prefix(b"ak").and_then(text).ok_or_else(|| malformed("access key"))
 }
 
 /// The key of a user's record.
@@ -67,16 +75,9 @@ fn malformed(record: &str) -> AuthError {
 }
 
 /// Writes a key's records.
-pub(crate) fn put_key(
-    txn: &mut dyn Transaction,
-    user: &str,
-    id: &str,
-    stored: &Bytes,
-) -> Result<(), AuthError> {
-    let created = StoredKey::decode_value(id, stored)?.created();
-    txn.put(key(id), stored.clone());
-    txn.put(owned(user, id), StoredUser::new(created).encode_value());
-    Ok(())
+pub(crate) fn put_key(txn: &mut dyn Transaction, id: &str, stored: &StoredKey) {
+    txn.put(key(id), stored.encode_value());
+    txn.put(owned(&stored.user, id), StoredUser::new(stored.created()).encode_value());
 }
 
 /// When a user or a user's key was made.

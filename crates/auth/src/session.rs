@@ -10,7 +10,7 @@ use braid_types::{Clock, Time};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use serde::{Deserialize, Serialize};
 
-use crate::{AuthError, Keys, Principal};
+use crate::{AuthError, DerivedKeys, Keys, Principal};
 
 const AUDIENCE: &str = "login";
 const ISSUER: &str = "auth";
@@ -23,7 +23,7 @@ pub struct Sessions {
     keys: Arc<Keys>,
     clock: Arc<dyn Clock>,
     signing: EncodingKey,
-    checking: DecodingKey,
+    checking: Vec<DecodingKey>,
 }
 
 /// A token, and until when it is good.
@@ -47,9 +47,10 @@ struct Claims {
 
 impl Sessions {
     /// Sessions of those who have `keys`, signed with `secret`: the same on every node, such as
-    /// [`MasterKey::derive("sessions")`](crate::MasterKey::derive).
-    pub fn new(keys: Arc<Keys>, secret: [u8; 32], clock: Arc<dyn Clock>) -> Self {
-        let (signing, checking) = (EncodingKey::from_secret(&secret), DecodingKey::from_secret(&secret));
+    /// [`MasterKey::derive_all("sessions")`](crate::MasterKey::derive_all).
+    pub fn new(keys: Arc<Keys>, secret: &DerivedKeys, clock: Arc<dyn Clock>) -> Self {
+        let signing = EncodingKey::from_secret(secret.signing());
+        let checking = secret.accepted().iter().map(|key| DecodingKey::from_secret(key)).collect();
         Self { keys, clock, signing, checking }
     }
 
@@ -83,8 +84,8 @@ impl Sessions {
         validation.validate_exp = false;
         validation.set_audience(&[AUDIENCE]);
         validation.set_issuer(&[ISSUER]);
-        let decoded = jsonwebtoken::decode::<Claims>(token, &self.checking, &validation);
-        let claims = decoded.map_err(|_| AuthError::Unauthenticated)?.claims;
+        let decode = |key| jsonwebtoken::decode::<Claims>(token, key, &validation).ok();
+        let claims = self.checking.iter().find_map(decode).ok_or(AuthError::Unauthenticated)?.claims;
         if self.clock.now().seconds >= claims.exp {
             return Err(AuthError::Unauthenticated);
         }
@@ -109,7 +110,7 @@ mod tests {
         let kv: Arc<dyn Kv> = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
         let keys = Keys::open(kv, &MasterKey::generate(&*random), clock.clone(), random).await.unwrap();
         let keys = Arc::new(keys);
-        (Sessions::new(Arc::clone(&keys), secret, clock.clone()), keys)
+        (Sessions::new(Arc::clone(&keys), &secret.into(), clock.clone()), keys)
     }
 
     #[tokio::test]
@@ -130,10 +131,21 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_session_lasts_while_its_master_key_is_accepted() {
+        let clock = Arc::new(ManualClock::at(Time::from_seconds(1_000)));
+        let both: MasterKey = format!("{} {}", "2".repeat(64), "1".repeat(64)).parse().unwrap();
+        let both = both.derive_all("sessions");
+        let (old, keys) = sessions(&clock, both.accepted()[1]).await;
+        let key = keys.create("ada").await.unwrap();
+        let session = old.begin(&key.id, key.secret.expose()).await.unwrap();
+        assert!(Sessions::new(keys, &both, clock).principal(&session.token).await.is_ok());
+    }
+
+    #[tokio::test]
     async fn nobody_else_can_make_one() {
         let clock = Arc::new(ManualClock::at(Time::from_seconds(1_000)));
         let (ours, keys) = sessions(&clock, [1; 32]).await;
-        let forged = Sessions::new(Arc::clone(&keys), [2; 32], clock.clone());
+        let forged = Sessions::new(Arc::clone(&keys), &[2; 32].into(), clock.clone());
         let key = keys.create("ada").await.unwrap();
         assert!(ours.begin(&key.id, "wrong").await.is_err());
         let session = forged.begin(&key.id, key.secret.expose()).await.unwrap();

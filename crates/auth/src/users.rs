@@ -106,8 +106,7 @@ impl Keys {
     /// [`AuthError::UserNotFound`]; [`AuthError::TooManyKeys`].
     pub async fn create_key_of(&self, user: &str) -> Result<NewKey, AuthError> {
         let key = self.new_key();
-        let stored = self.seal(user, &key);
-        carry_out(&self.kv, user, &CreateKey { user, id: &key.id, stored: &stored }).await?;
+        carry_out(&self.kv, user, &CreateKey { keys: self, user, key: &key }).await?;
         Ok(key)
     }
 
@@ -220,8 +219,8 @@ impl Change for DeleteUser<'_> {
 
 struct CreateKey<'a> {
     user: &'a str,
-    id: &'a str,
-    stored: &'a Bytes,
+    key: &'a NewKey,
+    keys: &'a Keys,
 }
 
 #[async_trait]
@@ -239,7 +238,7 @@ impl Change for CreateKey<'_> {
         if txn.scan(&owned, ScanOptions::first(MOST_KEYS)).await?.len() == MOST_KEYS {
             return Err(AuthError::TooManyKeys { user: self.user.to_owned(), limit: MOST_KEYS });
         }
-        record::put_key(txn, self.user, self.id, self.stored)
+        self.keys.put(txn, self.user, self.key).await
     }
 }
 

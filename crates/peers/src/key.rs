@@ -1,6 +1,7 @@
 //! What processes of one installation know each other by.
 
 use std::fmt;
+use std::sync::Arc;
 
 use subtle::ConstantTimeEq;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
@@ -19,16 +20,20 @@ const HEADER: &str = "authorization";
 #[derive(Clone)]
 pub struct InstallationKey {
     header: MetadataValue<Ascii>,
+    accepted: Arc<[MetadataValue<Ascii>]>,
     tls: Option<PeerTls>,
 }
 
 impl InstallationKey {
     /// A key that was made from the master key.
     pub fn new(key: [u8; 32]) -> Self {
-        let mut value: MetadataValue<Ascii> =
-            format!("Bearer {}", hex::encode(key)).parse().expect("hexadecimal digits are a header's value");
-        value.set_sensitive(true);
-        Self { header: value, tls: None }
+        Self { header: header(&key), accepted: [header(&key)].into(), tls: None }
+    }
+
+    /// The same, accepting calls with any of these keys, as during a rotation of the master key.
+    #[must_use]
+    pub fn accepting(self, keys: &[[u8; 32]]) -> Self {
+        Self { accepted: keys.iter().map(header).collect(), ..self }
     }
 
     /// The same with encrypted connections, if there is a certificate.
@@ -83,7 +88,7 @@ impl InstallationKey {
     /// `UNAUTHENTICATED` if the caller has another key.
     pub fn check(&self, metadata: &MetadataMap, process: &str) -> Result<(), Status> {
         let given = metadata.get(HEADER).map(MetadataValue::as_bytes).unwrap_or_default();
-        if bool::from(given.ct_eq(self.header.as_bytes())) {
+        if self.accepted.iter().any(|key| given.ct_eq(key.as_bytes()).into()) {
             return Ok(());
         }
         let message = format!(
@@ -91,6 +96,13 @@ impl InstallationKey {
         );
         Err(Status::unauthenticated(message))
     }
+}
+
+fn header(key: &[u8; 32]) -> MetadataValue<Ascii> {
+    let mut value: MetadataValue<Ascii> =
+        format!("Bearer {}", hex::encode(key)).parse().expect("hexadecimal digits are a header's value");
+    value.set_sensitive(true);
+    value
 }
 
 impl From<[u8; 32]> for InstallationKey {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use braid_auth::NewKey;
+use braid_auth::{AuthError, Keys, NewKey};
 use braid_kv::TikvUri;
 use clap::{Args, Subcommand};
 
@@ -12,7 +12,7 @@ use crate::data_folder::{DataFolder, DataFolderError};
 use crate::logging;
 use crate::options::MasterKeyOptions;
 
-/// Creates access keys without a server: the first of a cluster, or a new one if it was lost.
+/// Works with access keys without a server: creates the first of a cluster, or reseals all under a new master key.
 #[derive(Debug, Args)]
 pub struct Key {
     #[command(subcommand)]
@@ -23,12 +23,31 @@ pub struct Key {
 enum Action {
     /// Create an access key; its secret is printed only once
     Create(Create),
+    /// Seal all stored secrets under the first of the given master keys
+    #[command(
+        after_help = "To rotate the master key, change its file and restart all servers, three times:\n  \
+                            1. the old key, then the new one on a second line\n  \
+                            2. the new key, then the old one; afterwards run this command with that file\n  \
+                            3. the new key alone\n\n\
+                            Example:\n  braid key reseal --kv tikv://pd1:2379 --master-key-file master.key"
+    )]
+    Reseal(Store),
 }
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  braid key create --data /srv/braid --user ada\n  braid key create \
                         --kv tikv://pd1:2379?keyspace=lake --master-key-file master.key")]
 struct Create {
+    #[command(flatten)]
+    store: Store,
+
+    /// User that the key is for; created if it does not exist
+    #[arg(long, value_name = "NAME", default_value = "admin", allow_hyphen_values = true)]
+    user: String,
+}
+
+#[derive(Debug, Args)]
+struct Store {
     /// Data folder; stop its server first
     #[arg(long, value_name = "DIR", default_value = "braid-data", env = "BRAID_DATA")]
     data: PathBuf,
@@ -39,46 +58,57 @@ struct Create {
 
     #[command(flatten)]
     master_key: MasterKeyOptions,
-
-    /// User that the key is for; created if it does not exist
-    #[arg(long, value_name = "NAME", default_value = "admin", allow_hyphen_values = true)]
-    user: String,
 }
 
 impl Key {
     /// Runs the command.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid", "warn");
-        let Action::Create(create) = self.action;
-        let key = create_key(&create).await?;
-        println!("This access key of '{}' is shown only now.", create.user);
-        println!("  export BRAID_ACCESS_KEY_ID={}", key.id);
-        println!("  export BRAID_SECRET_ACCESS_KEY={}", key.secret.expose());
+        match self.action {
+            Action::Create(create) => {
+                let key = create_key(&create).await?;
+                println!("This access key of '{}' is shown only now.", create.user);
+                println!("  export BRAID_ACCESS_KEY_ID={}", key.id);
+                println!("  export BRAID_SECRET_ACCESS_KEY={}", key.secret.expose());
+            }
+            Action::Reseal(store) => {
+                let count = with_keys(&store, async |keys| keys.reseal().await).await?;
+                println!("All access keys ({count}) are sealed under the first master key.");
+            }
+        }
         Ok(())
     }
 }
 
 async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
-    let bootstrap = match &create.kv {
+    with_keys(&create.store, async |keys| keys.create(&create.user).await).await
+}
+
+/// Opens the store, does `work`, and closes it.
+async fn with_keys<T>(
+    store: &Store,
+    work: impl AsyncFnOnce(Keys) -> Result<T, AuthError>,
+) -> anyhow::Result<T> {
+    let bootstrap = match &store.kv {
         Some(uri) => {
             let kv = KvConfig::Cluster(uri.clone());
-            Bootstrap::open(None, &kv, Some(create.master_key.required()?))?
+            Bootstrap::open(None, &kv, Some(store.master_key.required()?))?
         }
         None => {
-            let folder = DataFolder::open_existing(&create.data).map_err(|error| match error {
+            let folder = DataFolder::open_existing(&store.data).map_err(|error| match error {
                 DataFolderError::InUse { folder } => anyhow::anyhow!(
                     "the server of data folder '{}' is running: stop it first, or use `braid user key create`",
                     folder.display()
                 ),
                 other => other.into(),
             })?;
-            Bootstrap::open(Some(folder), &KvConfig::Embedded, create.master_key.given()?)?
+            Bootstrap::open(Some(folder), &KvConfig::Embedded, store.master_key.given()?)?
         }
     };
     let kv = bootstrap.open_kv().await?.kv;
-    let key = bootstrap.keys(&kv).await?.create(&create.user).await;
+    let done = work(bootstrap.keys(&kv).await?).await;
     kv.close().await;
-    Ok(key?)
+    Ok(done?)
 }
 
 #[cfg(test)]
@@ -89,9 +119,11 @@ mod tests {
     async fn keys_are_made_for_folders_that_are_there_and_only_for_those() {
         let parent = tempfile::tempdir().unwrap();
         let create = |name: &str| Create {
-            data: parent.path().join(name),
-            kv: None,
-            master_key: MasterKeyOptions::default(),
+            store: Store {
+                data: parent.path().join(name),
+                kv: None,
+                master_key: MasterKeyOptions::default(),
+            },
             user: "ada".into(),
         };
         let error = create_key(&create("absent")).await.unwrap_err();

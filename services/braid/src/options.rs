@@ -81,7 +81,7 @@ impl MetricOptions {
 #[derive(Debug, Default, Args)]
 pub(crate) struct MasterKeyOptions {
     /// File with the installation's master key: 64 hexadecimal digits, the same for all nodes. `openssl rand -hex 32`
-    /// creates one. Alternatively, set BRAID_MASTER_KEY to the digits
+    /// creates one; during a rotation, the file has one key a line. Alternatively, set BRAID_MASTER_KEY to the digits
     #[arg(long, value_name = "FILE", env = "BRAID_MASTER_KEY_FILE")]
     master_key_file: Option<PathBuf>,
 }

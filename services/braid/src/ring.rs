@@ -18,7 +18,8 @@ pub(crate) const COORDINATORS: &str = "coordinators";
 
 /// What this process proves itself with to processes of one kind.
 pub(crate) fn installation_key(master: &MasterKey, purpose: &str, tls: Option<PeerTls>) -> InstallationKey {
-    InstallationKey::new(master.derive(purpose)).with_tls(tls)
+    let keys = master.derive_all(purpose);
+    InstallationKey::new(*keys.signing()).accepting(keys.accepted()).with_tls(tls)
 }
 
 /// The cluster of a server, whose workers follow the coordinators until `stop`; `None` if it is told of neither.

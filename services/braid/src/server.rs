@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use axum::Router;
-use braid_auth::{Keys, NewKey, Sessions};
+use braid_auth::{DerivedKeys, Keys, NewKey, Sessions};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_client::{Client, ClientConfig};
 use braid_gateway::Gateway;
@@ -104,8 +104,8 @@ impl Server {
         let settings = settings(&config);
         let metadata = Metadata::new(parts.clone(), settings.clone())?;
         if let Some(slot) = gateway {
-            let session_key = bootstrap.master.derive("sessions");
-            slot.fill(&over(&metadata, parts, settings, session_key, &config)?);
+            let session_key = bootstrap.master.derive_all("sessions");
+            slot.fill(&over(&metadata, parts, settings, &session_key, &config)?);
         }
         let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http };
         on_failure.disarm();
@@ -207,7 +207,7 @@ pub(crate) fn parts(
         workers: None,
         cluster: None,
         keys: Arc::clone(keys),
-        intent_key: bootstrap.master.derive("upload intents"),
+        intent_key: bootstrap.master.derive_all("upload intents"),
         clock: Arc::clone(&bootstrap.clock),
         random: Arc::clone(&bootstrap.random),
     }
@@ -244,7 +244,7 @@ fn over(
     metadata: &Metadata,
     parts: Parts,
     settings: Settings,
-    session_key: [u8; 32],
+    session_key: &DerivedKeys,
     config: &ServerConfig,
 ) -> anyhow::Result<Gateway> {
     let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));

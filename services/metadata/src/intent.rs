@@ -5,7 +5,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use braid_types::{BranchName, Code, Error, IdentityHasher, ObjectPath, RepositoryId, Time};
+use braid_auth::DerivedKeys;
+use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryId, Time};
 use hmac::{Hmac, KeyInit, Mac};
 use prost::Message;
 use sha2::Sha256;
@@ -51,19 +52,12 @@ struct Body {
 
 /// Signs intents and checks them.
 pub(crate) struct Intents {
-    key: [u8; 32],
+    keys: DerivedKeys,
 }
 
 impl Intents {
-    pub(crate) fn new(key: [u8; 32]) -> Self {
-        Self { key }
-    }
-
-    /// A name for the installation that has this key: the same on all its nodes, another one everywhere else. It tells
-    /// nothing of the key.
-    pub(crate) fn installation(&self) -> String {
-        let hash = IdentityHasher::new().string("installation").bytes(&self.key).finish();
-        hex::encode(&hash[..16])
+    pub(crate) fn new(keys: impl Into<DerivedKeys>) -> Self {
+        Self { keys: keys.into() }
     }
 
     /// The intent as text.
@@ -77,7 +71,7 @@ impl Intents {
             expires: intent.expires.seconds,
         };
         let mut bytes = body.encode_to_vec();
-        let mac = self.mac(&bytes).finalize().into_bytes();
+        let mac = mac(self.keys.signing(), &bytes).finalize().into_bytes();
         bytes.extend_from_slice(&mac);
         URL_SAFE_NO_PAD.encode(bytes)
     }
@@ -115,8 +109,8 @@ impl Intents {
 
     fn open(&self, text: &str) -> Option<Intent> {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
-        let (body, mac) = bytes.split_last_chunk::<MAC_BYTES>()?;
-        self.mac(body).verify_slice(mac).ok()?;
+        let (body, signature) = bytes.split_last_chunk::<MAC_BYTES>()?;
+        self.keys.accepted().iter().find(|key| mac(key, body).verify_slice(signature).is_ok())?;
         let body = Body::decode(body).ok()?;
         let place = Place {
             repository: RepositoryId::from_slice(&body.repository)?,
@@ -126,12 +120,10 @@ impl Intents {
         let expires = Time::from_seconds(body.expires);
         Some(Intent { place, address: body.address, content_type: body.content_type, expires })
     }
+}
 
-    fn mac(&self, body: &[u8]) -> Hmac<Sha256> {
-        let mut mac = Hmac::new_from_slice(&self.key).expect("HMAC takes a key of any length");
-        mac.update(body);
-        mac
-    }
+fn mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
+    Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length").chain_update(body)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_auth::Keys;
+use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
 use braid_catalog::{Catalog, Components};
 use braid_kv::Kv;
@@ -37,8 +37,8 @@ pub struct Parts {
     /// Who may call.
     pub keys: Arc<Keys>,
     /// Signs upload intents: the same on every node and after every start, such as
-    /// [`MasterKey::derive("upload intents")`](braid_auth::MasterKey::derive).
-    pub intent_key: [u8; 32],
+    /// [`MasterKey::derive_all("upload intents")`](braid_auth::MasterKey::derive_all).
+    pub intent_key: DerivedKeys,
     /// The time.
     pub clock: Arc<dyn Clock>,
     /// Randomness, for ids.
@@ -133,7 +133,7 @@ impl Metadata {
             parts.stores,
             parts.range_memory,
             parts.workers.clone(),
-            &intents.installation(),
+            parts.keys.installation(),
         ));
         let components = Components {
             kv: parts.kv,

@@ -43,7 +43,7 @@ impl Ground {
         ground
     }
 
-    fn key_file(&self) -> PathBuf {
+    pub(super) fn key_file(&self) -> PathBuf {
         self.folder.path().join("master.key")
     }
 
@@ -119,6 +119,10 @@ impl Ground {
 
     pub(super) fn create_key(&self) -> Ended {
         create_key(&self.kv, &self.key_file())
+    }
+
+    pub(super) fn reseal(&self) -> Ended {
+        run(&["key", "reseal", "--kv", &self.kv, "--master-key-file", self.key_file().to_str().unwrap()], &[])
     }
 
     /// Another key of the administrator.

@@ -118,7 +118,7 @@ impl Cluster {
             stores: Arc::new(StoreSet::new(None, Some(Arc::new(buckets)))),
             range_memory: Arc::new(RangeMemory::new(CacheOptions::none())),
             keys: Arc::new(keys),
-            intent_key: master.derive("upload intents"),
+            intent_key: master.derive_all("upload intents"),
             clock,
             random,
         };

@@ -62,7 +62,7 @@ impl Installation {
             stores: stores(&s3),
             range_memory: memory(),
             keys: Arc::new(keys),
-            intent_key: master.derive("upload intents"),
+            intent_key: master.derive_all("upload intents"),
             clock,
             random,
         };

@@ -278,3 +278,49 @@ async fn a_lost_answer_does_not_lose_the_first_administrators_key() {
     let key = keys.create_first_admin().await.unwrap().expect("nobody else asked");
     keys.authenticate(&key.id, key.secret.expose()).await.unwrap();
 }
+
+impl Installation {
+    /// Opens the keys with one master key for each digit.
+    async fn open_with(&self, digits: &str) -> Result<Keys, AuthError> {
+        let lines: Vec<String> = digits.chars().map(|digit| digit.to_string().repeat(64)).collect();
+        let master = lines.join("\n").parse().unwrap();
+        Keys::open(Arc::clone(&self.kv), &master, self.clock.clone(), self.random.clone()).await
+    }
+}
+
+#[tokio::test]
+async fn a_rotation_keeps_all_access_keys_and_the_name_of_the_installation() {
+    let installation = Installation::new();
+    let old = installation.open_with("1").await.unwrap();
+    assert_eq!(old.installation(), "647ccfc4156f4451a359135f23db1f87", "as storage namespaces have it");
+    let mut created = Vec::new();
+    for user in 0..1_001 {
+        created.push(old.create(&user.to_string()).await.unwrap());
+    }
+    let (behind, ahead) =
+        (installation.open_with("12").await.unwrap(), installation.open_with("21").await.unwrap());
+    let early = ahead.create("ada").await.unwrap();
+    old.authenticate(&early.id, early.secret.expose()).await.unwrap();
+    assert_eq!(installation.open_with("2").await.err(), Some(AuthError::WrongMasterKey));
+
+    assert_eq!(ahead.reseal().await, Ok(1_002));
+    created.extend([early, behind.create_key_of("ada").await.unwrap()]);
+    assert_eq!(old.create("ada").await.err(), Some(AuthError::WrongMasterKey));
+    assert_eq!(installation.open_with("1").await.err(), Some(AuthError::WrongMasterKey));
+    let new = installation.open_with("2").await.unwrap();
+    for key in created {
+        new.authenticate(&key.id, key.secret.expose()).await.unwrap();
+    }
+    assert_eq!([behind.installation(), ahead.installation(), new.installation()], [old.installation(); 3]);
+}
+
+#[tokio::test]
+async fn a_key_that_is_created_during_a_reseal_does_not_stay_under_the_old_master_key() {
+    let installation = Installation::new();
+    installation.open_with("1").await.unwrap();
+    let keys = installation.open_with("21").await.unwrap();
+    let mut txn = installation.kv.begin(Mode::Optimistic).await.unwrap();
+    keys.put(&mut *txn, "ada", &keys.new_key()).await.unwrap();
+    keys.reseal().await.unwrap();
+    assert!(matches!(txn.commit().await, Outcome::Conflict(_)));
+}

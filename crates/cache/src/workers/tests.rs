@@ -1,4 +1,3 @@
-
 use braid_types::{Code, RangeId};
 use parking_lot::Mutex;
 

@@ -87,7 +87,7 @@ impl Installation {
             stores: Arc::clone(&self.stores),
             range_memory: Arc::new(RangeMemory::new(CacheOptions::default())),
             keys: Arc::clone(keys),
-            intent_key: self.master.derive("upload intents"),
+            intent_key: self.master.derive_all("upload intents"),
             clock: self.clock.clone(),
             random: self.random.clone(),
         }

@@ -1,0 +1,152 @@
+//! The master keys of a process, and which of them the stored secrets are sealed under.
+//!
+//! All secrets are sealed under one master key at any time: the one that opens the check record. So a process that can open the check
+//! record can open every secret, and a key that is dropped too early stops the process at its start.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use braid_kv::{KeyRange, Kv, ScanOptions, Transaction};
+use braid_types::{IdentityHasher, Random};
+use bytes::Bytes;
+
+use crate::change::{Change, carry_out};
+use crate::record::{self, StoredKey};
+use crate::seal::Sealer;
+use crate::{AuthError, MasterKey, NewKey, Secret};
+
+/// What is sealed in the check record, and for whom.
+const CHECK_TEXT: &[u8] = b"braid";
+const CHECK_OWNER: &str = "check";
+
+/// Access keys that are read in one request.
+const PAGE: usize = 1_000;
+
+/// Seals and opens the secrets of access keys.
+pub(crate) struct KeyRing {
+    /// One for each master key, in their order.
+    sealers: Vec<Sealer>,
+    random: Arc<dyn Random>,
+    pub(crate) installation: String,
+}
+
+impl KeyRing {
+    /// Checks that one of the master keys is the store's. A new store is tied to the first.
+    pub(crate) async fn open(
+        kv: &Arc<dyn Kv>,
+        master: &MasterKey,
+        random: Arc<dyn Random>,
+    ) -> Result<Self, AuthError> {
+        let masters: Vec<MasterKey> = master.each().collect();
+        let sealers: Vec<Sealer> = masters.iter().map(Sealer::new).collect();
+        let snapshot = kv.snapshot().await?;
+        let check = match snapshot.get(record::CHECK).await? {
+            Some(check) => check,
+            None => carry_out(kv, "check", &Check { sealed: &new_check(&sealers[0], &*random) }).await?,
+        };
+        let in_use = opener_of(&sealers, &check)?;
+        let installation = match snapshot.get(record::INSTALLATION).await? {
+            Some(name) => String::from_utf8_lossy(&name).into_owned(),
+            None => installation_name(&masters[in_use]),
+        };
+        Ok(Self { sealers, random, installation })
+    }
+
+    /// Seals the secret of a key that `txn` stores. The user is sealed in with the id, so that a record cannot be given to another user.
+    pub(crate) async fn seal(
+        &self,
+        txn: &mut dyn Transaction,
+        user: &str,
+        key: &NewKey,
+    ) -> Result<Vec<u8>, AuthError> {
+        let check = txn.get(record::CHECK).await?.unwrap_or_default();
+        let sealer = &self.sealers[opener_of(&self.sealers, &check)?];
+        // A concurrent reseal would miss this key. Outside a rotation, new keys need not conflict with each other.
+        if self.sealers.len() > 1 {
+            txn.lock(Bytes::from_static(record::CHECK));
+        }
+        Ok(sealer.seal(&owner(&key.id, user), key.secret.expose().as_bytes(), &*self.random))
+    }
+
+    /// Opens the secret of a stored key.
+    pub(crate) fn unseal(&self, id: &str, stored: &StoredKey) -> Result<Secret, AuthError> {
+        let owner = owner(id, &stored.user);
+        let plain = self.sealers.iter().find_map(|sealer| sealer.open(&owner, &stored.sealed_secret).ok());
+        let secret = plain.and_then(|plain| String::from_utf8(plain.to_vec()).ok());
+        secret.map(Secret::new).ok_or_else(|| AuthError::Corrupt {
+            record: format!("access key {id}"),
+            reason: "its secret was not sealed for it under this master key".to_owned(),
+        })
+    }
+
+    /// Seals all secrets under the first master key; returns their number.
+    pub(crate) async fn reseal(&self, kv: &Arc<dyn Kv>) -> Result<usize, AuthError> {
+        carry_out(kv, "access keys", &Reseal(self)).await
+    }
+}
+
+struct Reseal<'a>(&'a KeyRing);
+
+#[async_trait]
+impl Change for Reseal<'_> {
+    type Answer = usize;
+
+    async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<usize, AuthError> {
+        let ring = self.0;
+        txn.put(Bytes::from_static(record::CHECK), new_check(&ring.sealers[0], &*ring.random));
+        txn.put(Bytes::from_static(record::INSTALLATION), ring.installation.clone().into());
+        let (mut rest, mut count) = (KeyRange::prefix(&record::key("")), 0);
+        loop {
+            let page = txn.scan(&rest, ScanOptions::first(PAGE)).await?;
+            let Some((last, _)) = page.last() else { return Ok(count) };
+            rest = rest.after(last);
+            count += page.len();
+            for (key, value) in page {
+                let id = record::parse_key(&key)?;
+                let mut stored = StoredKey::decode_value(&id, &value)?;
+                let opened = NewKey { secret: ring.unseal(&id, &stored)?, id };
+                stored.sealed_secret = ring.seal(txn, &stored.user, &opened).await?;
+                txn.put(key, stored.encode_value());
+            }
+        }
+    }
+}
+
+/// A known text, sealed, unless one is there.
+struct Check<'a> {
+    sealed: &'a Bytes,
+}
+
+#[async_trait]
+impl Change for Check<'_> {
+    type Answer = Bytes;
+
+    async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<Bytes, AuthError> {
+        let key = Bytes::from_static(record::CHECK);
+        if let Some(found) = txn.get(&key).await? {
+            return Ok(found);
+        }
+        txn.insert(key, self.sealed.clone());
+        Ok(self.sealed.clone())
+    }
+}
+
+fn new_check(sealer: &Sealer, random: &dyn Random) -> Bytes {
+    sealer.seal(CHECK_OWNER, CHECK_TEXT, random).into()
+}
+
+/// Returns the position of the sealer that opens the check record.
+fn opener_of(sealers: &[Sealer], check: &[u8]) -> Result<usize, AuthError> {
+    sealers.iter().position(|sealer| sealer.open(CHECK_OWNER, check).is_ok()).ok_or(AuthError::WrongMasterKey)
+}
+
+/// The name of the installation that began with this key. It is stored in storage namespaces, and tells nothing of the key.
+fn installation_name(first: &MasterKey) -> String {
+    let hash = IdentityHasher::new().string("installation").bytes(&first.derive("upload intents")).finish();
+    hex::encode(&hash[..16])
+}
+
+/// What a secret is sealed for. Ids hold no blank, so no two keys have the same owner.
+fn owner(id: &str, user: &str) -> String {
+    format!("{id} {user}")
+}
