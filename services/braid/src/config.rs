@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use braid_auth::MasterKey;
+use braid_cache::FileCacheOptions;
 use braid_kv::TikvUri;
 use braid_metadata::TlsIdentity;
 use braid_peers::PeerTls;
@@ -48,6 +49,8 @@ pub struct ServerConfig {
     pub cluster_tls: Option<PeerTls>,
     /// The address under which this process is registered, if it is a worker.
     pub worker_name: Option<String>,
+    /// The cache of a worker that runs in this process, with a coordinator; needs the data folder.
+    pub local_worker: Option<FileCacheOptions>,
 }
 
 /// Where mutable state is kept.
@@ -81,6 +84,7 @@ impl ServerConfig {
             zone: None,
             cluster_tls: None,
             worker_name: None,
+            local_worker: None,
         }
     }
 

@@ -1,6 +1,7 @@
 //! The `braid` binary: servers that start in process, the demonstration, and the command line.
 
 mod bootstrap;
+mod cache_options;
 mod cluster;
 mod command;
 mod config;
@@ -18,6 +19,7 @@ mod http_span;
 mod installation;
 mod key;
 mod kv_check;
+mod local_cluster;
 mod logging;
 mod metadata;
 mod metrics;

@@ -23,6 +23,7 @@ use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, GatewaySlot};
 use crate::http;
 use crate::installation::InstallationError;
+use crate::local_cluster::LocalCluster;
 use crate::metrics;
 use crate::readiness::Readiness;
 use crate::ring;
@@ -54,12 +55,13 @@ pub struct Server {
 struct Tasks {
     metadata: JoinHandle<anyhow::Result<()>>,
     http: JoinHandle<anyhow::Result<()>>,
+    local_cluster: Option<LocalCluster>,
 }
 
 impl Server {
     /// Serves what `config` names. Health and readiness are served at once; gRPC as soon as the key-value store can be
     /// reached, for which this waits.
-    pub async fn start(config: ServerConfig) -> anyhow::Result<Self> {
+    pub async fn start(mut config: ServerConfig) -> anyhow::Result<Self> {
         let folder = config.data.as_deref().map(DataFolder::open).transpose()?;
         let bootstrap =
             Bootstrap::open(folder, &config.kv, config.master_key.clone())?.retaining(config.mvcc_retention);
@@ -94,6 +96,7 @@ impl Server {
         readiness.kv_is(Arc::clone(&kv), &home);
         let keys = Arc::new(bootstrap.keys(&kv).await?);
         let first_key = if config.first_key { keys.create_first_admin().await? } else { None };
+        let local_cluster = Box::pin(LocalCluster::start(&mut config, &bootstrap, stores.clone())).await?;
         let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
         let parts = Parts {
             workers: cluster.as_ref().map(|cluster| Arc::clone(&cluster.workers)),
@@ -103,11 +106,14 @@ impl Server {
         watch(&parts);
         let settings = settings(&config);
         let metadata = Metadata::new(parts.clone(), settings.clone())?;
+        if let Some(local) = &local_cluster {
+            local.jobs.compute_with(&metadata);
+        }
         if let Some(slot) = gateway {
             let session_key = bootstrap.master.derive_all("sessions");
             slot.fill(&over(&metadata, parts, settings, &session_key, &config)?);
         }
-        let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http };
+        let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http, local_cluster };
         on_failure.disarm();
         Ok(Self {
             grpc: grpc_address,
@@ -170,8 +176,12 @@ impl Server {
             Ok(ended) => ended.context("the HTTP server panicked")?,
             Err(_) => Ok(()),
         };
+        let local_cluster = match self.tasks.local_cluster {
+            Some(cluster) => cluster.stop().await,
+            None => Ok(()),
+        };
         self.kv.close().await;
-        metadata.and(http)
+        metadata.and(http).and(local_cluster)
     }
 }
 

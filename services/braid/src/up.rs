@@ -6,6 +6,7 @@ use braid_kv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 
+use crate::cache_options::CacheOptions;
 use crate::config::{KvConfig, ServerConfig};
 use crate::options::{ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, MetricOptions, S3Options};
 use crate::server::{Server, reachable};
@@ -56,6 +57,13 @@ pub struct Up {
     #[command(flatten)]
     gateway: GatewayOptions,
 
+    /// Also run a worker and a coordinator. With --storage and --cache-dir, the worker keeps trees from S3 on a local disk
+    #[arg(long, env = "BRAID_ALL_ROLES")]
+    all_roles: bool,
+
+    #[command(flatten)]
+    cache: CacheOptions,
+
     #[command(flatten)]
     metrics: MetricOptions,
 }
@@ -63,7 +71,7 @@ pub struct Up {
 impl Up {
     /// Serves until told to stop.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        logging::start("braid", "info,s3s=off");
+        logging::start("braid", "info,s3s=off,openraft=off");
         self.metrics.apply();
         let data = self.data.clone();
         serve::run(self.config().await?, |server| {
@@ -81,7 +89,12 @@ impl Up {
             Some(uri) => self.s3.storage(&uri).await?,
             None => StorageConfig::Local,
         };
+        let cache = self.cache.given();
+        if cache.disk.is_some() && !self.all_roles {
+            tracing::warn!("--cache-dir has no effect without --all-roles");
+        }
         Ok(ServerConfig {
+            local_worker: self.all_roles.then_some(cache),
             mvcc_retention: self.cluster.retention(),
             kv: self.kv.map_or(KvConfig::Embedded, KvConfig::Cluster),
             master_key: self.master_key.given()?,

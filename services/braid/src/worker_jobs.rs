@@ -42,6 +42,11 @@ impl WorkerJobs {
         (jobs, tokio::spawn(working))
     }
 
+    /// Computes parts with this service from now on.
+    pub(crate) fn compute_with(&self, metadata: &Metadata) {
+        self.0.get_or_init(|| metadata.part_computer());
+    }
+
     async fn work(
         self: Arc<Self>,
         config: ServerConfig,
@@ -60,7 +65,7 @@ impl WorkerJobs {
         let parts = Parts { workers, ..parts(&bootstrap, &kv, stores, &keys) };
         watch(&parts);
         let metadata = Metadata::new(parts, settings(&config))?;
-        let _ = self.0.set(metadata.part_computer());
+        self.compute_with(&metadata);
         metadata.run_background_tasks(stop.cancelled_owned()).await;
         kv.close().await;
         Ok(())

@@ -6,6 +6,8 @@ use serde_json::Value;
 
 use super::ground::Ground;
 use super::server::{Key, Server};
+use super::workers::counted;
+use crate::lake::{commit, create_lake, listing, write};
 
 /// The workers, once one with the key-value store has registered.
 async fn workers(key: &Key, node: &Server) -> Vec<Value> {
@@ -58,4 +60,24 @@ async fn without_coordinators_the_fixed_workers_are_shown_and_cannot_be_drained(
     let found = key.run(&node, &["admin", "workers", "-o", "json"]).json();
     assert!(found[0]["failure"].is_string() && found[0]["figures"].is_null(), "{found:?}");
     key.run(&node, &["admin", "coordinator", "members"]).refused(1, &["--coordinators"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_process_runs_all_roles_also_after_a_restart() {
+    let data = tempfile::tempdir().unwrap();
+    let mut server = Server::start_with(data.path(), &["--all-roles"], &[]).await;
+    let key = server.key().await;
+    create_lake(&key.client(&server)).await;
+    write(&key.client(&server), "main", "a", "text").await;
+    commit(&key.client(&server), "main").await.unwrap();
+    let (status, _, log) = server.terminate().await;
+    assert_eq!(status.code(), Some(0), "{log}");
+
+    let server = Server::start_with(data.path(), &["--all-roles"], &[]).await;
+    while counted(&server, "braid_workers{state=\"used\"}").await == 0 {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    assert_eq!(workers(&key, &server).await.len(), 1);
+    assert_eq!(listing(&key.client(&server), "main").await.len(), 1);
+    assert!(counted(&server, "braid_worker_files_total{from=\"store\"}").await > 0);
 }
