@@ -12,6 +12,7 @@ use braid_types::{Code, CommitId, Entry, Error};
 use futures::future::try_join_all;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::lake::{
@@ -32,11 +33,27 @@ pub(crate) struct Told {
     pub(crate) merges: Vec<CommitId>,
 }
 
+/// The turns that one client has finished.
+#[derive(Debug, Clone, Default)]
+struct Turns {
+    count: usize,
+    longest: Duration,
+}
+
+async fn timed(turns: &watch::Sender<Turns>, turn: impl Future<Output = ()>) {
+    let begun = Instant::now();
+    turn.await;
+    turns.send_modify(|turns| {
+        *turns = Turns { count: turns.count + 1, longest: turns.longest.max(begun.elapsed()) }
+    });
+}
+
 /// Clients at work, until they are stopped.
 pub(crate) struct Traffic {
     told: Arc<watch::Sender<Told>>,
     stop: CancellationToken,
     clients: JoinSet<()>,
+    turns: Vec<watch::Sender<Turns>>,
 }
 
 impl Traffic {
@@ -48,6 +65,7 @@ impl Traffic {
             told: Arc::new(watch::Sender::new(Told::default())),
             stop: CancellationToken::new(),
             clients: JoinSet::new(),
+            turns: Vec::new(),
         }
     }
 
@@ -55,13 +73,14 @@ impl Traffic {
     pub(crate) fn write(&mut self, name: &str, client: &Client, witness: &Client) {
         let (client, witness, name) = (client.clone(), witness.clone(), name.to_owned());
         let (told, stop) = (Arc::clone(&self.told), self.stop.clone());
+        let turns = self.new_turns();
         self.clients.spawn(async move {
             for round in 0.. {
                 if stop.is_cancelled() {
                     return;
                 }
                 let pair = [format!("left/{name}-{round}"), format!("right/{name}-{round}")];
-                put_pair(&client, &pair).await;
+                timed(&turns, put_pair(&client, &pair)).await;
                 witness.stat_object(&lake(), &reference("main"), &path(&pair[0])).await.unwrap();
                 told.send_modify(|told| told.paths.extend(pair));
             }
@@ -109,15 +128,33 @@ impl Traffic {
         F: Future<Output = ()> + Send + 'static,
     {
         let (told, stop, mut news) = (Arc::clone(&self.told), self.stop.clone(), self.told.subscribe());
+        let turns = self.new_turns();
         self.clients.spawn(async move {
             loop {
                 tokio::select! {
                     () = stop.cancelled() => return,
                     changed = news.changed() => changed.unwrap(),
                 }
-                turn(Arc::clone(&told)).await;
+                timed(&turns, turn(Arc::clone(&told))).await;
             }
         });
+    }
+
+    fn new_turns(&mut self) -> watch::Sender<Turns> {
+        let turns = watch::Sender::default();
+        self.turns.push(turns.clone());
+        turns
+    }
+
+    /// Waits until every client has begun and finished a turn. Returns the longest turn since the last call, retries included.
+    pub(crate) async fn all_advance(&mut self) -> Duration {
+        self.turns.iter().for_each(|turns| turns.send_modify(|turns| turns.count = 0));
+        let begun = Instant::now();
+        while self.turns.iter().any(|turns| turns.borrow().count < 2) {
+            assert!(begun.elapsed() < PATIENCE, "a client is stuck");
+            self.more(2, 0, 0).await;
+        }
+        self.turns.iter().map(|turns| turns.send_replace(Turns::default()).longest).max().unwrap()
     }
 
     /// Waits until so many more writes, commits and merges were done; fails if a client does.

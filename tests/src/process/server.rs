@@ -71,6 +71,13 @@ impl Server {
         server
     }
 
+    /// Starts a gateway of a cluster on a free port, and waits until it is up. It serves no gRPC.
+    pub(super) async fn gateway(environment: &[(&str, &str)]) -> Self {
+        let mut server = Self::spawn(&["gateway"], environment).await;
+        server.after("storage  ").await;
+        server
+    }
+
     /// Starts a worker of a cluster on free ports, and waits until it is up.
     pub(super) async fn worker(options: &[&str], environment: &[(&str, &str)]) -> Self {
         let mut server = Self::spawn(&[&["worker"], options].concat(), environment).await;
@@ -89,7 +96,11 @@ impl Server {
     async fn spawn(arguments: &[&str], environment: &[(&str, &str)]) -> Self {
         let home = tempfile::tempdir().unwrap();
         let mut command = command(&home);
-        command.args(arguments).args(["--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
+        let has_grpc = arguments[0] != "gateway";
+        command
+            .args(arguments)
+            .args(["--http", "127.0.0.1:0"])
+            .args(has_grpc.then_some("--grpc=127.0.0.1:0"));
         command.envs(environment.iter().copied());
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = tokio::process::Command::from(command).kill_on_drop(true).spawn().unwrap();
@@ -103,7 +114,9 @@ impl Server {
         let lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let (printed, _home) = (String::new(), home);
         let mut server = Self { grpc: nowhere, http: nowhere, child, lines, printed, stderr, _home };
-        server.grpc = server.address_after("gRPC ").await;
+        if has_grpc {
+            server.grpc = server.address_after("gRPC ").await;
+        }
         server.http = server.address_after("HTTP ").await;
         server
     }

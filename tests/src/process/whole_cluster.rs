@@ -11,7 +11,7 @@ use super::binary::run;
 use super::ground::printed_key;
 use super::server::{Key, Server};
 use super::workers::counted;
-use crate::lake::patient;
+use crate::lake::{lake, patient};
 use crate::tcp_proxy::TcpProxy;
 use crate::traffic::Traffic;
 
@@ -110,36 +110,54 @@ async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
     let key = installation.key();
     let [one, two] = [0, 1].map(|node| patient(&proxies[node].url(), &key.id, &key.secret));
     let mut traffic = traffic(&one, &two).await;
-    traffic.more(16, 1, 1).await;
+    let gateway = Server::gateway(&installation.environment()).await;
+    let mut work_while = async |fault: &str| {
+        traffic.more(8, 1, 1).await;
+        println!("figure longest_wait_{fault} {} ms", traffic.all_advance().await.as_millis());
+        let path = traffic.told().paths.pop().unwrap();
+        assert_eq!(read_by_rest(&gateway, &key, &path).await, path);
+    };
+    work_while("nothing_failed").await;
 
     lost.kill().await;
-    traffic.more(16, 1, 1).await;
+    work_while("worker_killed").await;
     frozen.pause();
-    traffic.more(16, 1, 1).await;
+    work_while("worker_frozen").await;
     frozen.resume();
+
+    let replacement = installation.worker().await;
+    while counted(&replacement, "worker_files_total{from=\"memory\"}").await == 0 {
+        work_while("cache_refills").await;
+    }
 
     // One of them leads the others.
     for number in 0..3 {
         coordinators.remove(0).kill().await;
-        traffic.more(8, 1, 1).await;
+        work_while("coordinator_killed").await;
         coordinators.push(installation.coordinator(number).await);
     }
     for coordinator in coordinators.drain(..2) {
         coordinator.kill().await;
     }
-    traffic.more(16, 1, 1).await;
+    work_while("majority_lost").await;
 
     installation.zone_is_lost(true);
-    traffic.more(16, 1, 1).await;
+    work_while("express_lost").await;
     installation.zone_is_lost(false);
 
     // The clients of a node that is paused, and then wakes up in the middle of its work, turn to the other one.
     second.pause();
     proxies[1].set_target(first.grpc);
-    traffic.more(16, 1, 1).await;
+    work_while("node_cut_off").await;
     second.resume();
-    traffic.more(16, 1, 1).await;
+    work_while("node_back").await;
 
     assert!(counted(&last, "worker_files_total{from=\"memory\"}").await > 0);
     traffic.finish(&one).await;
+}
+
+async fn read_by_rest(gateway: &Server, key: &Key, path: &str) -> String {
+    let url = format!("http://{}/api/v1/repositories/{}/refs/main/objects?path={path}", gateway.http, lake());
+    let request = crate::http::client().get(url).basic_auth(&key.id, Some(&key.secret));
+    request.send().await.unwrap().text().await.unwrap()
 }

@@ -4,7 +4,8 @@
 use std::time::{Duration, Instant};
 
 use braid_cache::CacheOptions;
-use braid_types::{ObjectPath, Random, RefExpression, SeededRandom};
+use braid_client::Warm;
+use braid_types::{ObjectPath, PathPrefix, Random, RefExpression, SeededRandom};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::data;
@@ -14,6 +15,8 @@ use crate::service::express::{Installation, Lake, STANDARD};
 /// The reads that fill the worker's memory, and those that are measured after them.
 const FILLING: usize = 40_000;
 const READS: usize = 20_000;
+/// How many nodes are started for one read each.
+const NEW_NODES: usize = 200;
 /// How many are under way at a time.
 const CLIENTS: usize = 32;
 
@@ -52,12 +55,40 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     figures.per("cluster_reads_hits", 100.0 * (READS as f64 - requests as f64), READS as f64, "%")?;
     figures.mib("cluster_reads_from_store", bytes)?;
     figures.short_time("cluster_reads_median_us", times[READS / 2])?;
-    figures.time("cluster_reads_p99_ms", times[READS * 99 / 100])
+    figures.time("cluster_reads_p99_ms", times[READS * 99 / 100])?;
+    from_cache(figures, installation.with_worker(usize::try_from(2 * written)?, NODE).await?, &lake).await
+}
+
+/// One read at a time, anywhere in a tree that the worker has all of: by a node that knows the ranges, and by new nodes.
+async fn from_cache(figures: &mut Figures, installation: Installation, lake: &Lake) -> anyhow::Result<()> {
+    let (running, main) = (installation.new_node()?, RefExpression::parse("main")?);
+    let (repository, reference) = (lake.repository.clone(), main.clone());
+    running.warm(Warm { repository, reference, prefix: PathPrefix::default() }).await?;
+    installation.take_counts();
+    for (name, reads, is_new) in
+        [("cluster_stat_from_worker_us", READS, false), ("cluster_stat_new_node_us", NEW_NODES, true)]
+    {
+        let mut times = Vec::with_capacity(reads);
+        for number in 0..reads {
+            let node = if is_new { installation.new_node()? } else { running.clone() };
+            let path = ObjectPath::new(data::path(scattered(number, lake.entries)))?;
+            let begun = Instant::now();
+            node.stat_object(&lake.repository, &main, &path).await?;
+            times.push(begun.elapsed());
+        }
+        times.sort_unstable();
+        figures.short_time(name, times[reads / 2])?;
+    }
+    let requests = installation.take_counts().operations.iter().map(|count| count.requests).sum();
+    figures.count("cluster_stat_store_requests", requests, "requests")
 }
 
 /// An entry: the one of rank n is chosen 1/n as often as the first (Zipf's law), and ranks lie anywhere in the tree.
 fn chosen(random: &dyn Random, entries: usize) -> usize {
     let share = u32::from_be_bytes(random.bytes()) as f64 / f64::from(u32::MAX);
-    let rank = (entries as f64).powf(share) as usize;
+    scattered((entries as f64).powf(share) as usize, entries)
+}
+
+fn scattered(rank: usize, entries: usize) -> usize {
     rank.wrapping_mul(7_919 * 104_729) % entries
 }
