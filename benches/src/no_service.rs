@@ -30,6 +30,10 @@ pub(crate) fn measure_cluster(figures: &mut Figures) -> anyhow::Result<()> {
     measure(figures)
 }
 
+pub(crate) fn measure_history(figures: &mut Figures) -> anyhow::Result<()> {
+    measure(figures)
+}
+
 pub(crate) fn run_role(_: &str) -> anyhow::Result<()> {
     measure(&mut Figures::new(std::io::sink()))
 }

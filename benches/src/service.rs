@@ -10,6 +10,7 @@ mod express;
 mod fleet;
 mod floor;
 mod gateway;
+mod history;
 mod http;
 mod merging;
 mod mutations;
@@ -63,6 +64,11 @@ pub(crate) fn measure_references(figures: &mut Figures) -> anyhow::Result<()> {
 /// Transactions, on each backend.
 pub(crate) fn measure_transactions(figures: &mut Figures) -> anyhow::Result<()> {
     tokio::runtime::Runtime::new()?.block_on(Box::pin(transactions::measure(figures)))
+}
+
+/// A long history, with and without packs.
+pub(crate) fn measure_history(figures: &mut Figures) -> anyhow::Result<()> {
+    tokio::runtime::Runtime::new()?.block_on(Box::pin(history::measure(figures)))
 }
 
 /// A cluster of processes.

@@ -31,12 +31,14 @@ enum Suite {
     Express,
     /// Nodes and workers as processes.
     Cluster,
+    /// A long history, with and without packs.
+    History,
     /// The client for TiKV against the protocol server of its tests.
     Tikv,
 }
 
 /// Those of whole servers.
-const SERVERS: [Suite; 7] = [
+const SERVERS: [Suite; 8] = [
     Suite::Service,
     Suite::Merging,
     Suite::References,
@@ -44,12 +46,13 @@ const SERVERS: [Suite; 7] = [
     Suite::Gateway,
     Suite::Express,
     Suite::Cluster,
+    Suite::History,
 ];
 
 /// A suite was asked for that there is not.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "there is no suite '{name}'; there are range, tree, service, merging, references, txn, gateway, express, cluster and tikv, and tree/PART with {}",
+    "there is no suite '{name}'; there are range, tree, service, merging, references, txn, gateway, express, cluster, history and tikv, and tree/PART with {}",
     parts()
 )]
 pub struct UnknownSuite {
@@ -90,6 +93,7 @@ pub fn run(names: &[String]) -> anyhow::Result<()> {
             Suite::Gateway => service::measure_gateway(&mut figures)?,
             Suite::Express => service::measure_express(&mut figures)?,
             Suite::Cluster => service::measure_cluster(&mut figures)?,
+            Suite::History => service::measure_history(&mut figures)?,
             Suite::Tikv => tikv::measure(&mut figures)?,
         }
     }
@@ -115,6 +119,7 @@ fn named(name: &str) -> Result<Suite, UnknownSuite> {
         "gateway" => Ok(Suite::Gateway),
         "express" => Ok(Suite::Express),
         "cluster" => Ok(Suite::Cluster),
+        "history" => Ok(Suite::History),
         "tikv" => Ok(Suite::Tikv),
         _ => {
             let part = name.strip_prefix("tree/").and_then(Part::named);
@@ -157,6 +162,7 @@ mod tests {
             "gateway",
             "express",
             "cluster",
+            "history",
             "tikv",
         ];
         let names = suites.into_iter().chain(Part::MEASURED.map(Part::name));

@@ -11,6 +11,7 @@ mod documentation;
 mod examples;
 mod express;
 mod ground;
+mod history;
 mod kills;
 mod lifecycle;
 mod load;

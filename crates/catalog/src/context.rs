@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
+use braid_packs::{PackCache, Sizes};
 use braid_tree::{Pool, RangeStore, TreeFormat};
 use braid_types::{
     Clock, Code, Commit, CommitId, Error, Random, RepositoryId, RepositoryName, Result, StagingToken, Time,
@@ -65,6 +66,14 @@ pub struct Settings {
     pub part_bytes: u64,
     /// How many commits are kept in memory.
     pub cached_commits: u64,
+    /// A repository is packed in the background after so many changes of its refs.
+    pub pack_after: usize,
+    /// Commits that are packed and published together.
+    pub pack_batch: usize,
+    /// The sizes of packs.
+    pub pack_sizes: Sizes,
+    /// A search for a merge base reads so many commits before it looks for packs.
+    pub short_walk: u32,
     /// Overrides the rules of trees, for tests with small ranges; `None` takes those of the repository's format version.
     pub tree_format: Option<TreeFormat>,
     /// How many threads compute folds, merges and diffs; with 0 they are computed where they are awaited.
@@ -89,6 +98,10 @@ impl Default for Settings {
             part_entries: 100_000,
             part_bytes: 32 << 20,
             cached_commits: 100_000,
+            pack_after: 256,
+            pack_batch: 10_000,
+            pack_sizes: Sizes::default(),
+            short_walk: 64,
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -102,6 +115,7 @@ pub struct Context {
     pub(crate) settings: Arc<Settings>,
     lanes: Cache<[u8; 16], LanePool>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
+    pub(crate) packs: PackCache,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -114,6 +128,7 @@ impl Context {
         Self {
             lanes: Cache::builder().max_capacity(10_000).time_to_idle(idle).build(),
             commits: Cache::new(settings.cached_commits),
+            packs: PackCache::default(),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {

@@ -4,6 +4,7 @@
 //! descendant that a walk can reach is handled before the commit itself, and what is known of a commit when it is
 //! taken from the queue is final.
 
+mod ancestry;
 mod known_ancestors;
 mod merge_base;
 mod queue;
@@ -16,8 +17,9 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use braid_types::{Commit, CommitId, Result};
 
+pub(crate) use ancestry::{Ancestry, rank};
 pub(crate) use known_ancestors::KnownAncestors;
-pub(crate) use merge_base::merge_base;
+pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;
 
 /// Where commits are read from.

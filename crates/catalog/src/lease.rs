@@ -26,16 +26,19 @@ pub(crate) enum Task {
     Garbage,
     /// Making committed data durable.
     Copies,
+    /// Packing history.
+    Packs,
 }
 
 impl Task {
-    const ALL: [Self; 3] = [Self::CleanUp, Self::Garbage, Self::Copies];
+    const ALL: [Self; 4] = [Self::CleanUp, Self::Garbage, Self::Copies, Self::Packs];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::CleanUp => "clean-up",
             Self::Garbage => "garbage",
             Self::Copies => "copies",
+            Self::Packs => "packs",
         }
     }
 }

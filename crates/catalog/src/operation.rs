@@ -2,6 +2,7 @@
 
 pub(crate) mod exchange;
 pub(crate) mod heads;
+pub(crate) mod history;
 pub(crate) mod layers;
 pub(crate) mod maintenance;
 pub(crate) mod parts;

@@ -11,6 +11,7 @@
 //! | `f` | the fence of a repository's state | [`repository`] |
 //! | `i` | staging token, or whole repository, to clean up; a restore under way | [`pending_deletion`] |
 //! | `j` | import of objects | [`import`] |
+//! | `k` | the packs of a repository | [`packs`] |
 //! | `l` | lease of a background task | [`lease`] |
 //! | `m` | upload in parts that is under way | [`upload`] |
 //! | `n` | storage namespace taken by a repository | [`repository`] |
@@ -31,6 +32,7 @@ mod key;
 mod layer;
 pub(crate) mod lease;
 pub(crate) mod moved_change;
+pub(crate) mod packs;
 pub(crate) mod path_change;
 pub(crate) mod pending_copy;
 pub(crate) mod pending_deletion;

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use braid_packs::PackStore;
 use braid_tree::{FileId, RangeStore};
-use braid_types::Result;
+use braid_types::{Code, Error, Result};
 
 use crate::refs_dump::RefsManifest;
 
@@ -38,6 +39,15 @@ pub trait Storage: Send + Sync + 'static {
     async fn fast_ranges(&self, namespace: &str) -> Result<Option<Arc<dyn RangeStore>>> {
         let _ = namespace;
         Ok(None)
+    }
+
+    /// The packs of a namespace.
+    fn packs(&self, namespace: &str) -> Result<Arc<dyn PackStore>> {
+        Err(Error::new(
+            Code::InvalidArgument,
+            namespace,
+            format!("storage namespace '{namespace}' cannot keep packs"),
+        ))
     }
 
     /// Makes files durable that were written to the [fast ranges](Self::fast_ranges).

@@ -24,6 +24,7 @@ mod leases;
 mod merging;
 mod model;
 mod moved_changes;
+mod packs;
 mod parts;
 mod pulls;
 mod queue;

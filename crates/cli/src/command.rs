@@ -3,9 +3,9 @@
 use clap::{Parser, Subcommand};
 
 use crate::commands::{
-    admin, apply, branch, cat, checkout, cherry_pick, clone, commit, commit_set, completion, cp, diff, du,
-    dump, fsck, get, import, info, log, ls, merge, merge_base, mv, pr, pull, put, repo, restore, revert, rm,
-    show, stat, status, tag, user, warm, whoami,
+    admin, apply, blame, branch, cat, checkout, cherry_pick, clone, commit, commit_set, completion, contains,
+    cp, diff, du, dump, fsck, get, import, info, log, ls, merge, merge_base, mv, pack, pr, pull, put, repo,
+    restore, revert, rm, show, stat, status, tag, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -75,6 +75,12 @@ pub enum Command {
     Log(log::Log),
     /// Show a commit and its changes
     Show(show::Show),
+    /// Show which commit put each object of a directory there
+    Blame(blame::Blame),
+    /// List the commits that contain an object's data
+    Contains(contains::Contains),
+    /// Index the history of a repository now
+    Pack(pack::Pack),
     /// Merge a ref into a branch
     Merge(merge::Merge),
     /// Show the common ancestor of two refs
@@ -115,6 +121,9 @@ impl Command {
             Self::Stat(command) => command.run(session).await,
             Self::Ls(command) => command.run(session).await,
             Self::Du(command) => command.run(session).await,
+            Self::Blame(command) => command.run(session).await,
+            Self::Contains(command) => command.run(session).await,
+            Self::Pack(command) => command.run(session).await,
             Self::Warm(command) => command.run(session).await,
             Self::Rm(command) => command.run(session).await,
             Self::Mv(command) => command.run(session).await,

@@ -8,6 +8,7 @@ use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::proto::auth_service_client::AuthServiceClient;
 use braid_wire::proto::cluster_service_client::ClusterServiceClient;
 use braid_wire::proto::commit_service_client::CommitServiceClient;
+use braid_wire::proto::history_service_client::HistoryServiceClient;
 use braid_wire::proto::import_service_client::ImportServiceClient;
 use braid_wire::proto::multipart_service_client::MultipartServiceClient;
 use braid_wire::proto::object_service_client::ObjectServiceClient;
@@ -220,6 +221,10 @@ impl Client {
 
     pub(crate) fn commit_service(&self) -> CommitServiceClient<Transport> {
         CommitServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
+    }
+
+    pub(crate) fn history_service(&self) -> HistoryServiceClient<Transport> {
+        HistoryServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
     }
 
     pub(crate) fn auth_service(&self) -> AuthServiceClient<Transport> {

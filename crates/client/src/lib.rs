@@ -11,6 +11,7 @@ mod connecting;
 mod credentials;
 mod direct;
 mod gather;
+mod history;
 mod imports;
 mod multipart;
 mod nodes;
@@ -32,20 +33,21 @@ mod transport;
 mod tests;
 
 pub use braid_types as types;
+pub use braid_types::PackProgress;
 pub use braid_wire::{
-    AccessKey, AccessKeys, Apply, ApplyOperation, ApplyResult, Branch, BranchProtection, BranchRetention,
-    CherryPick, CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators, ClusterWorker,
-    ClusterWorkers, CommitBranch, CommitInfo, CommitSet, CommitTree, CompleteMultipartUpload, CompletedPart,
-    ConflictChoice, CoordinatorRole, Copy, CopyObject, CreateBranch, CreateMultipartUpload,
+    AccessKey, AccessKeys, Apply, ApplyOperation, ApplyResult, Blame, BlameLine, Branch, BranchProtection,
+    BranchRetention, CherryPick, CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators,
+    ClusterWorker, ClusterWorkers, CommitBranch, CommitInfo, CommitSet, CommitTree, CompleteMultipartUpload,
+    CompletedPart, ConflictChoice, CoordinatorRole, Copy, CopyObject, CreateBranch, CreateMultipartUpload,
     CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, Diff, DiffBranch, DiffEntry, DiffItem,
     DiffKind, DiffMode, Download, DumpEvent, DumpRefs, DumpedRefs, FaultSubject, Fsck, FsckEvent, FsckFault,
     FsckProgress, GetUsage, HardResetBranch, Identity, Import, ImportCommit, ImportSource, ImportSourceKind,
-    ImportStatus, Limits, Link, LinkObject, ListAccessKeys, ListBranches, ListConflicts, ListDiff,
-    ListImports, ListItem, ListMergeConflicts, ListMultipartUploads, ListObjects, ListParts,
-    ListPullRequests, ListRepositories, ListTags, ListUsers, Log, Merge, MergeBase, MergeConflict,
+    ImportStatus, Limits, Link, LinkObject, ListAccessKeys, ListBranches, ListCommitsContaining,
+    ListConflicts, ListDiff, ListImports, ListItem, ListMergeConflicts, ListMultipartUploads, ListObjects,
+    ListParts, ListPullRequests, ListRepositories, ListTags, ListUsers, Log, Merge, MergeBase, MergeConflict,
     MergePullRequest, MergePullRequestWithChoices, MergeSide, MergeStrategy, MergeWithChoices, MoveDirectory,
     MoveObject, MultipartUpload, MultipartUploads, NewAccessKey, Object, ObjectMetadata, ObjectSummary,
-    Operation, Page, Part, PartTarget, PartUpload, Parts, PickOptions, Precondition, PrefixChanges,
+    Operation, Pack, Page, Part, PartTarget, PartUpload, Parts, PickOptions, Precondition, PrefixChanges,
     PrefixUsage, PullRequest, PullRequestFilter, PullRequestStatus, RefKind, RefsManifest, RefsProgress,
     Removal, Repository, RepositoryDataProgress, ResetScope, ResolvedRef, RestoreEvent, RestoreRefs,
     RestoredRefs, Retention, Revert, RevertWithOptions, Rule, ServerInfo, SetBranchProtection, SetMember,

@@ -89,10 +89,16 @@ impl Diff {
 
     /// Only differences of paths that begin so.
     #[must_use]
-    pub fn under(mut self, prefix: &[u8]) -> Self {
-        let bounds = Bounds { until: prefix_end(prefix), ..self.scan.bounds().clone() };
+    pub fn under(self, prefix: &[u8]) -> Self {
+        self.between(Bytes::copy_from_slice(prefix), prefix_end(prefix))
+    }
+
+    /// Only differences of paths from `start` on, and before `until`.
+    #[must_use]
+    pub fn between(mut self, start: Bytes, until: Option<Bytes>) -> Self {
+        let bounds = Bounds { until, ..self.scan.bounds().clone() };
         self.scan.restart(bounds);
-        self.starting_at(Bytes::copy_from_slice(prefix))
+        self.starting_at(start)
     }
 
     /// Only differences of paths after this one.

@@ -32,7 +32,7 @@ pub use id::{
 pub use name::{BranchName, RepositoryName, TagName};
 pub use path::{ObjectPath, PathPrefix};
 pub use pattern::PathPattern;
-pub use progress::{FsckProgress, RefsProgress};
+pub use progress::{FsckProgress, PackProgress, RefsProgress};
 pub use pull_id::PullId;
 pub use random::{Random, SeededRandom, SystemRandom};
 pub use reference::{Modifier, RefExpression, RefKind, View};

@@ -33,3 +33,16 @@ pub struct RefsProgress {
     /// Restored commits whose parents were found.
     pub checked: u64,
 }
+
+/// How much of a repository's history is packed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct PackProgress {
+    /// Commits that are packed, those of earlier runs included.
+    pub commits: u64,
+    /// All commits.
+    pub commits_total: u64,
+    /// Changes of paths that the packed commits made.
+    pub changes: u64,
+    /// The size of the published packs.
+    pub bytes: u64,
+}

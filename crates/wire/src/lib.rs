@@ -9,6 +9,7 @@ mod conflicts;
 mod diff;
 mod field;
 mod fsck;
+mod history;
 mod import;
 mod link_each;
 mod merge;
@@ -52,6 +53,7 @@ pub use conflicts::{
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
 pub use fsck::{FaultSubject, Fsck, FsckEvent, FsckFault};
+pub use history::{Blame, BlameLine, ListCommitsContaining, Pack};
 pub use import::{
     CancelImport, GetImport, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,
     StartImport, StartImportWithOptions,

@@ -20,6 +20,7 @@ enum Task {
     Garbage,
     Imports,
     Copies,
+    Packs,
 }
 
 impl Task {
@@ -29,6 +30,7 @@ impl Task {
             Self::Garbage => core.settings.garbage_interval,
             Self::Imports => core.settings.import_interval,
             Self::Copies => core.settings.copy_interval,
+            Self::Packs => core.settings.pack_interval,
         }
     }
 
@@ -38,13 +40,14 @@ impl Task {
             Self::Garbage => collect_garbage(core).await,
             Self::Imports => imports::take_over(core).await,
             Self::Copies => copy_committed(core).await,
+            Self::Packs => pack_history(core).await,
         }
     }
 }
 
 /// Does what is due every so often until `stop`, then leaves it to the other nodes.
 pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
-    let each = [Task::CleanUp, Task::Garbage, Task::Imports, Task::Copies];
+    let each = [Task::CleanUp, Task::Garbage, Task::Imports, Task::Copies, Task::Packs];
     futures::future::join_all(each.map(|task| every(&core, task, &stop))).await;
     match tokio::time::timeout(RELEASE, core.catalog.release_leases()).await {
         Ok(Ok(())) => {}
@@ -98,6 +101,14 @@ async fn copy_committed(core: &Core) {
         }
         Ok(None) => tracing::trace!("another node makes committed data durable"),
         Err(error) => tracing::warn!(%error, "committed data is not durable yet; the next run tries again"),
+    }
+}
+
+async fn pack_history(core: &Core) {
+    let packed = core.catalog.pack_due().await;
+    count("packs", packed.as_ref().copied());
+    if let Err(error) = packed {
+        tracing::warn!(%error, "history was not packed; the next run goes on where this one stopped");
     }
 }
 

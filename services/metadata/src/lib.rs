@@ -21,6 +21,7 @@ mod metadata;
 mod multipart;
 mod namespaces;
 mod own_objects;
+mod pack_files;
 mod part_workers;
 mod refs_dump;
 mod serve;

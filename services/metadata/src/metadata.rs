@@ -70,6 +70,8 @@ pub struct Settings {
     pub import_interval: Duration,
     /// How often it is seen to that committed data becomes durable which is in a fast copy only.
     pub copy_interval: Duration,
+    /// How often repositories are looked for whose history is due to be packed.
+    pub pack_interval: Duration,
     /// How long calls may go on after a shutdown began.
     pub drain: Duration,
     /// What the server proves itself with; without it, connections are not encrypted.
@@ -92,6 +94,7 @@ impl Default for Settings {
             garbage_interval: Duration::from_secs(600),
             import_interval: Duration::from_secs(10),
             copy_interval: Duration::from_secs(60),
+            pack_interval: Duration::from_secs(300),
             drain: Duration::from_secs(30),
             tls: None,
             catalog: braid_catalog::Settings::default(),

@@ -9,6 +9,7 @@ use braid_types::{Code, Result};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::namespaces::{Location, MARKER, Namespace, Namespaces};
+use crate::pack_files::PACKS;
 use crate::store_error::store_error;
 use crate::uploads::whole_address;
 
@@ -85,7 +86,7 @@ fn folders(namespace: &Namespace) -> Vec<Folder> {
         store: Arc::clone(&data.store),
         name: DATA,
     });
-    [inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
+    [inside(PACKS), inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
 }
 
 async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {

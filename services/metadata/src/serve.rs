@@ -9,6 +9,7 @@ use braid_meters::GrpcCalls;
 use braid_wire::proto::auth_service_server::AuthServiceServer;
 use braid_wire::proto::cluster_service_server::ClusterServiceServer;
 use braid_wire::proto::commit_service_server::CommitServiceServer;
+use braid_wire::proto::history_service_server::HistoryServiceServer;
 use braid_wire::proto::import_service_server::ImportServiceServer;
 use braid_wire::proto::multipart_service_server::MultipartServiceServer;
 use braid_wire::proto::object_service_server::{ObjectService, ObjectServiceServer};
@@ -172,6 +173,7 @@ services!(
     ObjectServiceServer,
     MultipartServiceServer,
     CommitServiceServer,
+    HistoryServiceServer,
     ImportServiceServer,
     PullRequestServiceServer,
     ServerServiceServer,

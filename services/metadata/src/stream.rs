@@ -8,11 +8,11 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
-use braid_types::Error;
+use braid_types::{Error, PackProgress};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{
-    Call, CommitInfo, DiffItem, Download, DumpEvent, FsckEvent, ListItem, MergeConflict, Object, Page,
-    PrefixUsage, RepositoryDataProgress, RestoreEvent,
+    BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, FsckEvent, ListItem, MergeConflict, Object,
+    Page, PrefixUsage, RepositoryDataProgress, RestoreEvent,
 };
 use futures::{Stream, StreamExt, stream};
 use tokio::time::{Instant, timeout_at};
@@ -93,6 +93,18 @@ impl Weigh for FsckEvent {
 impl Weigh for RepositoryDataProgress {
     fn weight(&self) -> usize {
         32
+    }
+}
+
+impl Weigh for PackProgress {
+    fn weight(&self) -> usize {
+        32
+    }
+}
+
+impl Weigh for BlameLine {
+    fn weight(&self) -> usize {
+        96 + self.path.as_bytes().len() + self.committer.len() + self.summary.len()
     }
 }
 

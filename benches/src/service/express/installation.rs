@@ -8,7 +8,7 @@ use braid_client::{Client, ClientConfig};
 use braid_dev_s3::{Counts, DevS3, Settings};
 use braid_kv::{Embedded, EmbeddedSettings, Kv};
 use braid_metadata::{Metadata, Parts};
-use braid_objects::Stores;
+use braid_objects::{MAX_PAGE, Stores};
 use braid_tree::RangeStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use braid_worker::WorkerServer;
@@ -112,6 +112,12 @@ impl Installation {
     pub(in crate::service) fn trees(&self) -> anyhow::Result<Arc<dyn RangeStore>> {
         let objects = self.unmeasured.open(&self.namespace.parse()?)?;
         Ok(Arc::new(RangeCache::new(memory(), self.namespace.as_str(), objects)))
+    }
+
+    /// The size of the first page of objects under a prefix of the repository's namespace.
+    pub(in crate::service) async fn stored_bytes(&self, prefix: &str) -> anyhow::Result<u64> {
+        let page = self.unmeasured.open(&self.namespace.parse()?)?.list(prefix, None, MAX_PAGE).await?;
+        Ok(page.items.iter().map(|object| object.size).sum())
     }
 
     /// Lets the storage take its time from now on, or no longer.

@@ -115,15 +115,24 @@ impl Lake {
         side: Side,
         seed: u64,
     ) -> anyhow::Result<BranchName> {
-        let changes = data::rewritten(seed, place.changed(self.entries, side));
-        let changes = stream::iter(changes.into_iter().map(Ok));
-        let changed = fold(&self.trees, &self.pool, &self.format, self.base, changes).await?;
+        let tree = self.rewritten(seed, place.changed(self.entries, side)).await?;
         let branch = self.branch(client, name).await?;
-        self.commit(client, branch.clone(), changed.tree).await?;
+        self.commit(client, branch.clone(), tree).await?;
         Ok(branch)
     }
 
-    async fn commit(&self, client: &Client, branch: BranchName, tree: TreeId) -> anyhow::Result<()> {
+    /// Makes the first tree of `main` with other content at the paths of these numbers.
+    pub(in crate::service) async fn rewritten(&self, seed: u64, paths: Vec<usize>) -> anyhow::Result<TreeId> {
+        let changes = stream::iter(data::rewritten(seed, paths).into_iter().map(Ok));
+        Ok(fold(&self.trees, &self.pool, &self.format, self.base, changes).await?.tree)
+    }
+
+    pub(in crate::service) async fn commit(
+        &self,
+        client: &Client,
+        branch: BranchName,
+        tree: TreeId,
+    ) -> anyhow::Result<()> {
         let commit = CommitTree {
             repository: self.repository.clone(),
             branch,

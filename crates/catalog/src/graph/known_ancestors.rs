@@ -41,6 +41,11 @@ impl KnownAncestors {
         self.known.len()
     }
 
+    /// How many generations are still to be read to get down to this one.
+    pub(crate) fn distance_to(&self, generation: u32) -> u32 {
+        self.edge.highest_generation().unwrap_or_default().saturating_sub(generation)
+    }
+
     /// Whether `id` is the head or an ancestor of it.
     pub(crate) async fn has(&mut self, commits: &dyn Commits, id: CommitId) -> Result<bool> {
         if self.known.contains(&id) {

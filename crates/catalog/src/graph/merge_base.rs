@@ -20,13 +20,23 @@ pub(crate) async fn merge_base(
     left: CommitId,
     right: CommitId,
 ) -> Result<Option<CommitId>> {
+    merge_base_while(commits, left, right, |_| true).await
+}
+
+/// The same, but also `None` as soon as `goes_on` refuses a commit that is to be visited.
+pub(crate) async fn merge_base_while(
+    commits: &dyn Commits,
+    left: CommitId,
+    right: CommitId,
+    mut goes_on: impl FnMut(&CommitId) -> bool,
+) -> Result<Option<CommitId>> {
     let mut queue = Queue::default();
     let mut painted: HashMap<CommitId, u8> = HashMap::new();
     for (id, side) in [(left, LEFT), (right, RIGHT)] {
         *painted.entry(id).or_default() |= side;
         queue.add(commits, id).await?;
     }
-    while let Some((id, commit)) = queue.take() {
+    while let Some((id, commit)) = queue.take().filter(|(id, _)| goes_on(id)) {
         let sides = painted.get(&id).copied().unwrap_or_default();
         if sides == LEFT | RIGHT {
             return Ok(Some(id));

@@ -1,15 +1,12 @@
 //! Commits waiting to be visited, each once, the one of the highest generation first.
 
-use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 use std::sync::Arc;
 
-use braid_types::{Commit, CommitId, Result, Time};
+use braid_packs::Rank;
+use braid_types::{Commit, CommitId, Result};
 
-use super::Commits;
-
-/// What orders commits: generation, then time, then the smaller id.
-pub(super) type Rank = (u32, Time, Reverse<CommitId>);
+use super::{Commits, rank};
 
 #[derive(Debug)]
 struct Waiting {
@@ -51,7 +48,7 @@ impl Queue {
             return Ok(());
         }
         let commit = commits.commit(&id).await?;
-        self.waiting.push(Waiting { rank: (commit.generation, commit.time, Reverse(id)), commit });
+        self.waiting.push(Waiting { rank: rank(id, &commit), commit });
         Ok(())
     }
 

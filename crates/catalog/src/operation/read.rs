@@ -4,8 +4,6 @@ pub(crate) mod diff;
 pub(crate) mod differences;
 pub(crate) mod du;
 pub(crate) mod list_objects;
-pub(crate) mod log;
-pub(crate) mod merge_base;
 pub(crate) mod staged_diff;
 pub(crate) mod stat;
 pub(crate) mod warm;

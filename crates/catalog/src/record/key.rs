@@ -12,6 +12,7 @@ pub(super) enum Table {
     RepositoryFence = b'f',
     PendingDeletion = b'i',
     Import = b'j',
+    Packs = b'k',
     Lease = b'l',
     Upload = b'm',
     Namespace = b'n',

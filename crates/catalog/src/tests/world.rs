@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_packs::testing::MemoryPacks;
 use braid_tree::TreeFormat;
 use braid_types::{ManualClock, SeededRandom, Time};
 use bytes::Bytes;
@@ -17,7 +18,7 @@ use parking_lot::Mutex;
 
 use self::ranges::TestStorage;
 use super::backend::Backend;
-use crate::{Catalog, Components, Settings};
+use crate::{Catalog, Components, PackSizes, Settings};
 
 pub(super) use self::ranges::TestRanges;
 
@@ -50,6 +51,8 @@ pub(super) struct World {
     pub(super) part_bytes: u64,
     /// How often catalogs write down how far an import is.
     pub(super) import_beat: Duration,
+    /// How many commits catalogs read before they look for packs.
+    pub(super) short_walk: u32,
 }
 
 type Interruption = Box<dyn FnOnce() -> BoxFuture<'static, ()> + Send>;
@@ -130,6 +133,7 @@ impl World {
         let ranges = TestRanges {
             files: Mutex::default(),
             manifest: Mutex::default(),
+            packs: MemoryPacks::default(),
             fuse: Arc::clone(&fuse),
             counters: Arc::clone(&counters),
         };
@@ -151,6 +155,7 @@ impl World {
             part_entries: Settings::default().part_entries,
             part_bytes: Settings::default().part_bytes,
             import_beat: Duration::from_secs(3600),
+            short_walk: Settings::default().short_walk,
         }
     }
 
@@ -225,6 +230,10 @@ impl World {
             part_entries: self.part_entries,
             part_bytes: self.part_bytes,
             import_beat: self.import_beat,
+            pack_after: 8,
+            pack_batch: 7,
+            pack_sizes: PackSizes { group: 4 << 10, file: 4 << 10, buffer: 8 << 10 },
+            short_walk: self.short_walk,
             ..Settings::default()
         };
         Catalog::new(parts, settings)

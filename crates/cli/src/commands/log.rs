@@ -17,7 +17,8 @@ use crate::view::CommitView;
 #[command(after_help = "Examples:
   braid log braid://lake/main --limit 10
   braid log braid://lake/main --since 2026-01-01T00:00:00Z --first-parent
-  braid log braid://lake/main --path data/a.csv --prefix logs/")]
+  braid log braid://lake/main --path data/a.csv --prefix logs/
+  braid log braid://lake/main -- data/a.csv logs")]
 pub struct Log {
     /// braid://repository/ref
     at: RefAddress,
@@ -45,6 +46,10 @@ pub struct Log {
     /// Only commits that changed a path that begins with this (repeatable)
     #[arg(long, value_name = "PREFIX", value_parser = prefix, allow_hyphen_values = true)]
     prefix: Vec<PathPrefix>,
+
+    /// Only commits that changed one of these objects or directories
+    #[arg(last = true, value_name = "PATH", value_parser = path)]
+    changed: Vec<ObjectPath>,
 }
 
 fn path(text: &str) -> Result<ObjectPath, braid_types::Error> {
@@ -56,7 +61,12 @@ fn prefix(text: &str) -> Result<PathPrefix, braid_types::Error> {
 }
 
 impl Log {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(mut self, session: Session<'_>) -> Result<Exit, Failure> {
+        for path in self.changed {
+            // A path of the greatest length is no directory.
+            self.prefix.extend(PathPrefix::new(format!("{}/", path.as_str().trim_end_matches('/'))));
+            self.path.push(path);
+        }
         let request = LogRequest {
             repository: self.at.repository,
             reference: self.at.reference,

@@ -9,9 +9,8 @@ use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
-use crate::commits::RepositoryCommits;
 use crate::context::Context;
-use crate::graph::{Commits, merge_base};
+use crate::graph::Commits;
 use crate::hooks::HookedChange;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
@@ -56,9 +55,8 @@ impl Context {
         destination: CommitId,
         source: CommitId,
     ) -> Result<TreeId> {
-        let commits = RepositoryCommits::new(self, reads, repository.id);
-        let base =
-            merge_base(&commits, destination, source).await?.ok_or_else(|| no_base(destination, source))?;
+        let base = self.find_merge_base(reads, repository, destination, source).await?;
+        let base = base.ok_or_else(|| no_base(destination, source))?;
         Ok(self.load_commit(reads, repository, &base).await?.metarange)
     }
 }

@@ -22,7 +22,7 @@ use crate::branch_state::dirty;
 use crate::branch_state::is_clean;
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
-use crate::graph::KnownAncestors;
+use crate::graph::{Commits, KnownAncestors};
 use crate::load::{load_branch, load_writable};
 use crate::operation::layers::seal_all::Cut;
 use crate::record::pending_copy::PendingCopy;
@@ -226,8 +226,17 @@ impl<'a> Plan<'a> {
                 course.reached.insert(begun)
             }
         };
-        let has = reached.has(&commits, commit).await?;
-        let base = match reached.base(&commits, commit).await? {
+        let mut base = None;
+        // A walk serves the next merges too, so packs pay only for one merge from far back.
+        let distance = reached.distance_to(commits.commit(&commit).await?.generation);
+        if self.log.is_empty() && distance > 16 * self.context.settings.short_walk {
+            base = self.context.packed_merge_base(&self.draft, repository, reached.head(), commit).await?;
+        }
+        if base.is_none() {
+            base = reached.base(&commits, commit).await?;
+        }
+        let has = base == Some(commit);
+        let base = match base {
             Some(base) => Some(self.context.load_commit(&self.draft, repository, &base).await?.metarange),
             None => None,
         };

@@ -1,10 +1,12 @@
 //! The ranges of a test's repositories, in memory.
 
 use std::collections::HashMap;
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use async_trait::async_trait;
+use braid_packs::testing::MemoryPacks;
 use braid_sstable::Table;
 use braid_tree::{FileId, Metarange, RangeStore, TreeError, open_range};
 use braid_types::{Code, MetarangeId, RangeId, Result};
@@ -12,7 +14,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use super::{Counters, Fuse, Step, dead};
-use crate::{RefsManifest, Storage};
+use crate::{PackStore, RefsManifest, Storage};
 
 pub(in crate::tests) struct TestStorage(pub(in crate::tests) Arc<TestRanges>);
 
@@ -44,11 +46,41 @@ impl Storage for TestStorage {
     async fn ranges(&self, _namespace: &str) -> Result<Arc<dyn RangeStore>> {
         Ok(self.0.clone())
     }
+
+    fn packs(&self, _namespace: &str) -> Result<Arc<dyn PackStore>> {
+        Ok(Arc::new(Self(Arc::clone(&self.0))))
+    }
+}
+
+impl TestStorage {
+    fn live_packs(&self) -> Result<&MemoryPacks> {
+        if self.0.fuse.burn() == Step::Alive { Ok(&self.0.packs) } else { Err(dead().into()) }
+    }
+}
+
+#[async_trait]
+impl PackStore for TestStorage {
+    async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes> {
+        self.live_packs()?.read(name, span).await
+    }
+
+    async fn write(&self, name: &str, content: Bytes) -> Result<()> {
+        self.live_packs()?.write(name, content).await
+    }
+
+    async fn list(&self) -> Result<Vec<String>> {
+        self.live_packs()?.list().await
+    }
+
+    async fn delete(&self, name: &str) -> Result<()> {
+        self.live_packs()?.delete(name).await
+    }
 }
 
 pub(in crate::tests) struct TestRanges {
     pub(super) files: Mutex<HashMap<[u8; 32], Bytes>>,
     pub(in crate::tests) manifest: Mutex<Option<RefsManifest>>,
+    pub(in crate::tests) packs: MemoryPacks,
     pub(super) fuse: Arc<Fuse>,
     pub(super) counters: Arc<Counters>,
 }

@@ -1,14 +1,17 @@
 //! History from a ref backwards.
 
+mod candidates;
+
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
 use braid_tree::{Diff, Pool, RangeStore, TreeId, lookup};
 use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, Time};
 
+use self::candidates::{Candidates, Verdict};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
-use crate::graph::Walk;
+use crate::graph::{Commits, Walk};
 use crate::load::load_repository;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
@@ -42,7 +45,7 @@ pub struct History {
     stop_at: Option<CommitId>,
     /// The commit that is still to be passed by.
     after: Option<CommitId>,
-    walk: Option<Walk>,
+    walk: Option<Candidates>,
 }
 
 impl Context {
@@ -59,7 +62,11 @@ impl Context {
             None => None,
         };
         let commits = RepositoryCommits::new(self, &snapshot, repository.id);
-        let walk = Walk::new(&commits, start, request.first_parent).await?;
+        let walk =
+            match Box::pin(self.packed_candidates(&snapshot, &repository, &request, start, stop_at)).await? {
+                Some(candidates) => candidates,
+                None => Candidates::All(Walk::new(&commits, start, request.first_parent).await?),
+            };
         let ranges = self.ranges(&repository).await?;
         Ok(History {
             context: self.clone(),
@@ -83,7 +90,7 @@ impl History {
             let Some(walk) = slot.as_mut() else {
                 return Ok(None);
             };
-            let Some((id, commit)) = walk.next(&commits).await? else {
+            let Some((id, commit, verdict)) = walk.next(&commits).await? else {
                 *slot = None;
                 return Ok(None);
             };
@@ -97,7 +104,8 @@ impl History {
                 continue;
             }
             let recent = request.since.is_none_or(|since| commit.time >= since);
-            if recent && (Touches { ranges, pool: context.pool(), request }).any(&commits, &commit).await? {
+            let touches = Touches { ranges, pool: context.pool(), request };
+            if recent && (verdict == Verdict::Changed || touches.any(&commits, &commit).await?) {
                 return Ok(Some((id, commit)));
             }
         }
@@ -113,7 +121,6 @@ struct Touches<'a> {
 impl Touches<'_> {
     /// Whether the commit changed any of the paths or prefixes asked for, compared with every parent.
     async fn any(&self, commits: &RepositoryCommits<'_>, commit: &Commit) -> Result<bool> {
-        use crate::graph::Commits;
         if self.request.paths.is_empty() && self.request.prefixes.is_empty() {
             return Ok(true);
         }

@@ -2,9 +2,7 @@
 
 use braid_types::{CommitId, RefExpression, RepositoryName, Result};
 
-use crate::commits::RepositoryCommits;
 use crate::context::Context;
-use crate::graph::merge_base;
 use crate::load::load_repository;
 use crate::operation::heads::merge::no_base;
 use crate::resolve::resolve;
@@ -24,8 +22,7 @@ impl Context {
         let repository = load_repository(&snapshot, repository).await?;
         let left = resolve(self, &snapshot, &repository, left).await?.committed(left)?.commit;
         let right = resolve(self, &snapshot, &repository, right).await?.committed(right)?.commit;
-        let commits = RepositoryCommits::new(self, &snapshot, repository.id);
-        let base = merge_base(&commits, left, right).await?;
+        let base = self.find_merge_base(&snapshot, &repository, left, right).await?;
         Ok((left, right, base.ok_or_else(|| no_base(left, right))?))
     }
 }

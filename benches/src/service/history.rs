@@ -1,0 +1,123 @@
+//! Questions about a long history, before and after it is packed. The store is a local S3 without latency.
+//!
+//! The commits take turns among a few trees, which keeps the ranges of 100,000 commits in memory. Each changes 10 paths in two ranges.
+
+use std::time::Instant;
+
+use anyhow::{Context, ensure};
+use braid_client::{Blame, Client, Log, Pack};
+use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression};
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::express::{Installation, Lake, STANDARD};
+use crate::data;
+use crate::figures::Figures;
+use crate::timing::middle;
+
+const COMMITS: usize = 100_000;
+const TREES: usize = 100;
+/// Fewer than the trees, so that no commit meets its own tree.
+const UNDER_WAY: usize = 32;
+
+pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
+    let installation = Installation::over(&STANDARD).await?;
+    let (lake, client) = (Lake::make(&installation).await?, installation.new_node()?);
+    make_history(&lake, &client).await?;
+    ask(figures, &installation, &lake, "unpacked", 1).await?;
+
+    let begun = Instant::now();
+    let mut reports: Vec<_> =
+        client.pack(Pack { repository: lake.repository.clone(), rebuild: false }).try_collect().await?;
+    let packed = reports.pop().context("packing reports its end")?;
+    figures.time("history_pack_ms", begun.elapsed())?;
+    figures.count("history_changes", packed.changes, "changes")?;
+    let graph = installation.stored_bytes("_braid/packs/graph/").await?;
+    figures.per("history_graph_bytes_per_commit", graph as f64, packed.commits as f64, "B")?;
+    figures.per(
+        "history_path_bytes_per_change",
+        (packed.bytes - graph) as f64,
+        packed.changes as f64,
+        "B",
+    )?;
+    ask(figures, &installation, &lake, "packed", 9).await
+}
+
+async fn make_history(lake: &Lake, client: &Client) -> anyhow::Result<()> {
+    lake.branch(client, "old").await?;
+    let (main, mut trees) = (BranchName::new("main")?, Vec::new());
+    for first in (0..TREES).map(|number| number * (lake.entries / TREES)) {
+        trees.push(lake.rewritten(3, (first..first + 5).collect()).await?);
+    }
+    let commits =
+        stream::iter(0..COMMITS).map(|number| lake.commit(client, main.clone(), trees[number % TREES]));
+    commits.buffered(UNDER_WAY).try_collect().await
+}
+
+/// Asks each question twice on each of so many new nodes.
+async fn ask(
+    figures: &mut Figures,
+    installation: &Installation,
+    lake: &Lake,
+    state: &str,
+    nodes: usize,
+) -> anyhow::Result<()> {
+    for (name, question) in
+        [("merge_base", Question::MergeBase), ("log", Question::Log), ("blame", Question::Blame)]
+    {
+        let mut times = [Vec::new(), Vec::new()];
+        for _ in 0..nodes {
+            let node = installation.new_node()?;
+            for times in &mut times {
+                let begun = Instant::now();
+                question.ask(&node, lake).await?;
+                times.push(begun.elapsed());
+            }
+        }
+        for (memory, times) in ["cold", "warm"].into_iter().zip(times) {
+            figures.time(&format!("history_{name}_{state}_{memory}_ms"), middle(times))?;
+        }
+    }
+    Ok(())
+}
+
+/// Each answer is at the far end of the history.
+#[derive(Clone, Copy)]
+enum Question {
+    MergeBase,
+    Log,
+    Blame,
+}
+
+impl Question {
+    async fn ask(self, client: &Client, lake: &Lake) -> anyhow::Result<()> {
+        let (repository, reference) = (lake.repository.clone(), RefExpression::parse("main")?);
+        let path = data::path(lake.entries / 2 + 500);
+        match self {
+            Self::MergeBase => {
+                client.find_merge_base(&repository, &reference, &RefExpression::parse("old")?).await?;
+            }
+            Self::Log => {
+                let (paths, prefixes) = (vec![ObjectPath::new(path)?], Vec::new());
+                let log = Log {
+                    repository,
+                    reference,
+                    limit: None,
+                    first_parent: false,
+                    since: None,
+                    stop_at: None,
+                    after: None,
+                    paths,
+                    prefixes,
+                };
+                ensure!(client.log(log).try_collect::<Vec<_>>().await?.len() == 1, "the log is wrong");
+            }
+            Self::Blame => {
+                let prefix = PathPrefix::new(path.trim_end_matches(|c| c != '/'))?;
+                let lines: Vec<_> =
+                    client.blame(Blame { repository, reference, prefix }).try_collect().await?;
+                ensure!(lines.len() == data::PARTS_A_DAY, "the blame has {} lines", lines.len());
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,179 @@
+//! Which commit put each object where it is: the first in the log that has this version of it, while none of its parents has.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use braid_packs::{PathSpan, Rank, Touch, version_of};
+use braid_tree::{Cursor, TreeCursor, key_after};
+use braid_types::{
+    Code, Commit, CommitId, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result,
+};
+use bytes::Bytes;
+use futures::Stream;
+
+use crate::commits::RepositoryCommits;
+use crate::context::Context;
+use crate::graph::{Ancestry, Walk, rank};
+use crate::load::load_repository;
+use crate::record::RepositoryRecord;
+use crate::resolve::resolve;
+
+/// Objects that share one pass over history.
+const BATCH: usize = 50_000;
+
+/// An object, and the commit that put it there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Blamed {
+    /// The object's path.
+    pub path: ObjectPath,
+    /// The commit's id.
+    pub id: CommitId,
+    /// The commit.
+    pub commit: Arc<Commit>,
+}
+
+/// Objects by path; never none.
+struct Batch {
+    objects: Vec<Origin>,
+    unknown: usize,
+}
+
+struct Origin {
+    path: Bytes,
+    version: i64,
+    commit: Option<Rank>,
+}
+
+impl Context {
+    /// Returns the committed objects under `prefix` by path, each with its commit.
+    pub fn blame(
+        &self,
+        name: RepositoryName,
+        reference: RefExpression,
+        prefix: PathPrefix,
+    ) -> impl Stream<Item = Result<Blamed>> + Send + use<> {
+        let context = self.clone();
+        async_stream::try_stream! {
+            let (repository, start, mut cursor) = context.open_blame(&name, &reference, &prefix).await?;
+            while let Some(mut batch) = Batch::read(&mut cursor, &prefix).await? {
+                Box::pin(context.find_origins(&repository, start, &mut batch)).await?;
+                let snapshot = context.snapshot().await?;
+                for origin in batch.objects {
+                    let (path, id) = origin.found()?;
+                    yield Blamed { path, id, commit: context.load_commit(&snapshot, &repository, &id).await? };
+                }
+            }
+        }
+    }
+
+    async fn open_blame(
+        &self,
+        name: &RepositoryName,
+        reference: &RefExpression,
+        prefix: &PathPrefix,
+    ) -> Result<(RepositoryRecord, CommitId, TreeCursor)> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, name).await?;
+        let start = resolve(self, &snapshot, &repository, reference).await?.committed(reference)?.commit;
+        let tree = self.load_commit(&snapshot, &repository, &start).await?.metarange;
+        let mut cursor = TreeCursor::new(self.ranges(&repository).await?, tree);
+        cursor.seek(prefix.as_bytes()).await?;
+        Ok((repository, start, cursor))
+    }
+
+    async fn find_origins(
+        &self,
+        repository: &RepositoryRecord,
+        start: CommitId,
+        batch: &mut Batch,
+    ) -> Result<()> {
+        let snapshot = self.snapshot().await?;
+        let commits = RepositoryCommits::new(self, &snapshot, repository.id);
+        if let Some(packs) = self.open_packs(&snapshot, repository).await {
+            let ancestry = Ancestry::of(&commits, packs.graph(), start, false).await?;
+            let (reached, span) = (packs.graph().reachable(&ancestry.frontier, false), batch.span());
+            let visit = |touch: &Touch| {
+                if reached[touch.position as usize] && !touch.is_merged {
+                    batch.note(touch.path(), touch.version, packs.graph().rank(touch.position));
+                }
+            };
+            let read = packs.touches(&span, visit).await;
+            if self.unless_damaged(repository, packs.manifest(), read).await.is_some() {
+                for rank in ancestry.unpacked {
+                    self.note_changes(repository, rank, batch).await?;
+                }
+                return Ok(());
+            }
+            batch.forget();
+        }
+        let mut walk = Walk::new(&commits, start, false).await?;
+        while batch.unknown > 0
+            && let Some((id, commit)) = walk.next(&commits).await?
+        {
+            self.note_changes(repository, rank(id, &commit), batch).await?;
+        }
+        Ok(())
+    }
+
+    async fn note_changes(
+        &self,
+        repository: &RepositoryRecord,
+        rank @ (_, _, Reverse(id)): Rank,
+        batch: &mut Batch,
+    ) -> Result<()> {
+        let mut changes = self.changes_of(repository, id, batch.span()).await?;
+        while let Some(change) = changes.next().await? {
+            if !change.is_merged {
+                batch.note(&change.path, change.new.as_ref().map(version_of), rank);
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Batch {
+    async fn read(cursor: &mut TreeCursor, prefix: &PathPrefix) -> Result<Option<Self>> {
+        let mut objects = Vec::new();
+        while objects.len() < BATCH
+            && let Some(record) = cursor.next().await?
+            && record.key.starts_with(prefix.as_bytes())
+        {
+            objects.push(Origin { version: version_of(&record.entry()?), path: record.key, commit: None });
+        }
+        Ok((!objects.is_empty()).then_some(Self { unknown: objects.len(), objects }))
+    }
+
+    fn span(&self) -> PathSpan {
+        PathSpan {
+            start: self.objects[0].path.clone(),
+            end: self.objects.last().map(|last| key_after(&last.path)),
+        }
+    }
+
+    /// Notes that a commit wrote this version of a path.
+    fn note(&mut self, path: &[u8], version: Option<i64>, commit: Rank) {
+        let Ok(place) = self.objects.binary_search_by(|object| object.path[..].cmp(path)) else { return };
+        let object = &mut self.objects[place];
+        if version == Some(object.version) {
+            self.unknown -= usize::from(object.commit.is_none());
+            object.commit = object.commit.max(Some(commit));
+        }
+    }
+
+    fn forget(&mut self) {
+        self.unknown = self.objects.len();
+        self.objects.iter_mut().for_each(|object| object.commit = None);
+    }
+}
+
+impl Origin {
+    fn found(&self) -> Result<(ObjectPath, CommitId)> {
+        let path = ObjectPath::from_key(&self.path)?;
+        let Some((_, _, Reverse(id))) = self.commit else {
+            let message =
+                format!("no commit wrote '{path}': check the repository with `braid fsck --history`");
+            return Err(Error::new(Code::Corrupt, path.as_str(), message));
+        };
+        Ok((path, id))
+    }
+}

@@ -1,0 +1,85 @@
+//! What packs hold, read from the key-value store and from trees.
+
+use std::sync::Arc;
+
+use braid_kv::ScanOptions;
+use braid_packs::{Graph, PathChange, PathSpan, Rank};
+use braid_tree::{Diff, RangeStore, Record, TreeId, lookup};
+use braid_types::{Commit, CommitId, Result};
+
+use crate::context::Context;
+use crate::graph::rank;
+use crate::record::{self, RepositoryRecord};
+use crate::view::Reads;
+
+/// Commits that are read in one request.
+const PAGE: usize = 1_000;
+
+/// The changes of one commit, by path.
+pub(super) struct CommitChanges {
+    pub(super) commit: Arc<Commit>,
+    diff: Diff,
+    ranges: Arc<dyn RangeStore>,
+    other_parents: Vec<TreeId>,
+}
+
+impl Context {
+    /// Opens the changes that a commit made in `span`. Commits never change, so long work needs no single snapshot.
+    pub(super) async fn changes_of(
+        &self,
+        repository: &RepositoryRecord,
+        id: CommitId,
+        span: PathSpan,
+    ) -> Result<CommitChanges> {
+        let snapshot = self.snapshot().await?;
+        let commit = self.load_commit(&snapshot, repository, &id).await?;
+        let mut parents = Vec::new();
+        for parent in &commit.parents {
+            parents.push(self.load_commit(&snapshot, repository, parent).await?.metarange);
+        }
+        let (ranges, mut parents) = (self.ranges(repository).await?, parents.into_iter());
+        let diff = Diff::new(Arc::clone(&ranges), self.pool(), parents.next().flatten(), commit.metarange);
+        let diff = diff.between(span.start, span.end);
+        Ok(CommitChanges { commit, diff, ranges, other_parents: parents.collect() })
+    }
+}
+
+impl CommitChanges {
+    pub(super) async fn next(&mut self) -> Result<Option<PathChange>> {
+        let Some(found) = self.diff.next().await? else { return Ok(None) };
+        let mut is_merged = false;
+        for tree in &self.other_parents {
+            let there = lookup(&*self.ranges, *tree, &found.key).await?;
+            is_merged |= there.as_ref().map(Record::identity) == found.right.as_ref().map(Record::identity);
+        }
+        let entry = |side: Option<Record>| side.as_ref().map(Record::entry).transpose();
+        Ok(Some(PathChange {
+            path: found.key.to_vec(),
+            old: entry(found.left)?,
+            new: entry(found.right)?,
+            is_merged,
+        }))
+    }
+}
+
+/// Returns all commits of a repository that are not in `graph`, parents first. Those that no ref reaches are among them.
+pub(super) async fn unpacked_commits(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    graph: Option<&Graph>,
+) -> Result<Vec<Rank>> {
+    let (mut rest, mut found) = (record::commit::range(&repository.id), Vec::new());
+    loop {
+        let page = reads.scan(&rest, ScanOptions::first(PAGE)).await?;
+        let Some((last, _)) = page.last() else { break };
+        rest = rest.after(last);
+        for (key, row) in page {
+            let id = record::commit::parse_key(&repository.id, &key)?;
+            if graph.is_none_or(|graph| graph.position(&id).is_none()) {
+                found.push(rank(id, &record::commit::decode(&id, &row)?));
+            }
+        }
+    }
+    found.sort_unstable();
+    Ok(found)
+}

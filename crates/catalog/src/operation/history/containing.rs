@@ -1,0 +1,66 @@
+//! The commits that contain some data, under any path.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use braid_packs::{Fingerprint, PathSpan, Rank};
+use braid_types::{Commit, CommitId, RepositoryName, Result};
+use futures::Stream;
+
+use super::changes::unpacked_commits;
+use crate::context::Context;
+use crate::load::load_repository;
+use crate::record::RepositoryRecord;
+
+impl Context {
+    /// Returns all commits with an object of this content, in the order of a log, whether a ref reaches them or not.
+    pub fn commits_containing(
+        &self,
+        name: RepositoryName,
+        content: Fingerprint,
+    ) -> impl Stream<Item = Result<(CommitId, Arc<Commit>)>> + Send + use<> {
+        let context = self.clone();
+        async_stream::try_stream! {
+            let repository = load_repository(&context.snapshot().await?, &name).await?;
+            let found = Box::pin(context.find_containing(&repository, &content)).await?;
+            let snapshot = context.snapshot().await?;
+            for (_, _, Reverse(id)) in found.into_iter().rev() {
+                yield (id, context.load_commit(&snapshot, &repository, &id).await?);
+            }
+        }
+    }
+
+    /// A commit has as many copies as its first parent, and those that it added.
+    async fn find_containing(
+        &self,
+        repository: &RepositoryRecord,
+        content: &Fingerprint,
+    ) -> Result<Vec<Rank>> {
+        let (mut found, mut graph) = (HashMap::new(), None);
+        if let Some(packs) = self.open_packs(&self.snapshot().await?, repository).await
+            && let Some(copies) =
+                self.unless_damaged(repository, packs.manifest(), packs.copies(content).await).await
+        {
+            let packed = graph.insert(Arc::clone(packs.graph()));
+            for (position, copies) in packed.positions().zip(copies).filter(|(_, copies)| *copies > 0) {
+                found.insert(packed.id(position), (packed.rank(position), copies));
+            }
+        }
+        let unpacked = unpacked_commits(&self.snapshot().await?, repository, graph.as_deref()).await?;
+        for rank @ (_, _, Reverse(id)) in unpacked {
+            let mut changes = self.changes_of(repository, id, PathSpan::default()).await?;
+            let parent = changes.commit.parents.first().and_then(|parent| found.get(parent));
+            let mut copies = parent.map_or(0, |(_, copies)| *copies);
+            while let Some(change) = changes.next().await? {
+                copies += change.copies_added(content);
+            }
+            if copies > 0 {
+                found.insert(id, (rank, copies));
+            }
+        }
+        let mut ranks: Vec<Rank> = found.into_values().map(|(rank, _)| rank).collect();
+        ranks.sort_unstable();
+        Ok(ranks)
+    }
+}

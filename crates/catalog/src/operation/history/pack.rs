@@ -1,0 +1,194 @@
+//! Packing the commits of a repository.
+//!
+//! Files are written first, then the manifest is swapped, then unused files are deleted: a crash at any step leaves packs that are right.
+//! Of two builders, the first to swap wins, and the other goes on from there. The lease only saves that double work.
+
+use std::cmp::Reverse;
+use std::pin::pin;
+use std::time::Duration;
+
+use braid_kv::ScanOptions;
+use braid_packs::{Builder, Manifest, PackStore, Packs, PathChange, PathSpan, Rank, is_damage};
+use braid_types::{CommitId, PackProgress, RepositoryName, Result};
+use futures::{Stream, StreamExt, TryStreamExt, stream};
+use parking_lot::Mutex;
+
+use super::changes::{CommitChanges, unpacked_commits};
+use crate::attempt::{Attempt, repeatable, retry};
+use crate::context::Context;
+use crate::lease::Task;
+use crate::load::load_writable;
+use crate::packed::load_packs;
+use crate::record::packs::PacksRecord;
+use crate::record::{self, RepositoryRecord, RepositoryState};
+
+/// Commits whose trees are read at the same time.
+const READ_AHEAD: usize = 8;
+
+/// Repositories that are listed in one request.
+const PAGE: usize = 100;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
+
+impl Context {
+    /// Packs all commits that are not packed yet, or with `rebuild` all of them. Reports progress; the last report is the result.
+    /// Dropping the stream stops the work, and keeps the batches that are finished.
+    pub fn pack(
+        &self,
+        name: RepositoryName,
+        rebuild: bool,
+    ) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
+        let context = self.clone();
+        async_stream::try_stream! {
+            let repository = load_writable(&context.snapshot().await?, &name).await?;
+            let packer = Packer { context, repository, progress: Mutex::default() };
+            let mut work = Box::pin(packer.run(rebuild));
+            loop {
+                let ended = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await.ok().transpose()?;
+                let progress = *packer.progress.lock();
+                yield progress;
+                if ended.is_some() {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Packs each repository that has changed enough. Returns `false` if another process has this task.
+    ///
+    /// # Errors
+    /// The last failure; the other repositories are packed all the same.
+    pub async fn pack_due(&self) -> Result<bool> {
+        let Some(mut lease) = self.take_lease(Task::Packs).await? else { return Ok(false) };
+        let (mut rest, mut result) = (record::repository::range(""), Ok(true));
+        loop {
+            let page = self.snapshot().await?.scan(&rest, ScanOptions::first(PAGE)).await?;
+            let Some((last, _)) = page.last() else { return result };
+            rest = rest.after(last);
+            for (key, row) in page {
+                let repository = RepositoryRecord::decode(record::repository::parse_key(&key)?, &row)?;
+                if repository.state != RepositoryState::Active || !self.is_due(&repository).await? {
+                    continue;
+                }
+                let mut packing = pin!(self.pack(repository.name, false));
+                while let Some(progress) = packing.next().await {
+                    lease.keep(self).await?;
+                    result = progress.and(result);
+                }
+            }
+        }
+    }
+
+    async fn is_due(&self, repository: &RepositoryRecord) -> Result<bool> {
+        let (snapshot, id, enough) = (self.snapshot().await?, &repository.id, self.settings.pack_after);
+        let news = match load_packs(&snapshot, repository).await?.complete_at {
+            Some(stamp) => {
+                record::ref_change::range(id).after(&record::ref_change::key(id, stamp.into(), 0, [0; 6]))
+            }
+            None => record::commit::range(id),
+        };
+        Ok(snapshot.scan(&news, ScanOptions::first(enough).keys_only()).await?.len() == enough)
+    }
+}
+
+struct Packer {
+    context: Context,
+    repository: RepositoryRecord,
+    progress: Mutex<PackProgress>,
+}
+
+impl Packer {
+    async fn run(&self, rebuild: bool) -> Result<()> {
+        if rebuild {
+            retry(&self.context, || async {
+                let found = load_packs(&self.context.snapshot().await?, &self.repository).await?;
+                repeatable(self.context.drop_packs(&self.repository, &found.manifest).await)
+            })
+            .await?;
+        }
+        retry(&self.context, || async { repeatable(self.attempt().await) }).await
+    }
+
+    async fn attempt(&self) -> Result<Attempt<()>> {
+        let mut manifest = load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest;
+        match Box::pin(self.extend(&mut manifest)).await {
+            Err(error) if is_damage(&error) => {
+                tracing::warn!(repository = %self.repository.name, %error, "packing begins again");
+                // If the file is gone because another builder merged it, this drops nothing.
+                let _ = self.context.drop_packs(&self.repository, &manifest).await?;
+                Ok(Attempt::LostRace(error))
+            }
+            ended => ended,
+        }
+    }
+
+    /// Packs batch after batch; `manifest` is always the last one that was published.
+    async fn extend(&self, manifest: &mut Manifest) -> Result<Attempt<()>> {
+        let Self { context, repository, .. } = self;
+        let (snapshot, store) =
+            (context.snapshot().await?, context.parts.storage.packs(&repository.storage_namespace)?);
+        let mut packs = context.packs.open(store.clone(), manifest.clone()).await?;
+        packs.check().await?;
+        let unpacked = unpacked_commits(&snapshot, repository, Some(packs.graph())).await?;
+        let stamp = u64::from(snapshot.timestamp());
+        drop(snapshot);
+        let mut rest = &unpacked[..];
+        self.report(packs.manifest(), rest);
+        loop {
+            let batch;
+            (batch, rest) = rest.split_at(rest.len().min(context.settings.pack_batch));
+            let record = PacksRecord {
+                manifest: self.build(&packs, batch).await?,
+                complete_at: rest.is_empty().then_some(stamp),
+            };
+            if let lost @ Attempt::LostRace(_) = context.publish_packs(repository, &record).await? {
+                return Ok(lost);
+            }
+            *manifest = record.manifest;
+            self.report(manifest, rest);
+            self.delete_unused(&*store).await?;
+            if rest.is_empty() {
+                return Ok(Attempt::Done(()));
+            }
+            packs = context.packs.open(store.clone(), manifest.clone()).await?;
+        }
+    }
+
+    async fn delete_unused(&self, store: &dyn PackStore) -> Result<()> {
+        let listed = store.list().await?;
+        for name in
+            load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest.unused(listed)
+        {
+            store.delete(&name).await?;
+        }
+        Ok(())
+    }
+
+    async fn build(&self, packs: &Packs, batch: &[Rank]) -> Result<Manifest> {
+        let mut builder = Builder::new(packs, self.context.settings.pack_sizes, self.context.random());
+        let ids: Vec<CommitId> = batch.iter().map(|(_, _, Reverse(id))| *id).collect();
+        let mut commits = stream::iter(ids).map(|id| self.begin(id)).buffered(READ_AHEAD);
+        while let Some((id, mut next, mut changes)) = commits.try_next().await? {
+            let position = builder.add_commit(id, &changes.commit)?;
+            while let Some(change) = next {
+                builder.add_change(position, change).await?;
+                self.progress.lock().changes += 1;
+                next = changes.next().await?;
+            }
+            self.progress.lock().commits += 1;
+        }
+        builder.finish().await
+    }
+
+    /// Reads the first change of a commit, which is most of the wait for a small one.
+    async fn begin(&self, id: CommitId) -> Result<(CommitId, Option<PathChange>, CommitChanges)> {
+        let mut changes = self.context.changes_of(&self.repository, id, PathSpan::default()).await?;
+        Ok((id, changes.next().await?, changes))
+    }
+
+    fn report(&self, manifest: &Manifest, rest: &[Rank]) {
+        let (commits, changes, bytes) = (manifest.commits(), manifest.changes(), manifest.bytes());
+        *self.progress.lock() =
+            PackProgress { commits, commits_total: commits + rest.len() as u64, changes, bytes };
+    }
+}

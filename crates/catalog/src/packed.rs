@@ -1,0 +1,113 @@
+//! Opening and publishing the packs of a repository. Packs are optional: whoever cannot read them does without.
+
+use braid_packs::{Manifest, Packs, is_damage};
+use braid_types::{CommitId, Result};
+
+use crate::attempt::{Attempt, finish, lost_race};
+use crate::commits::RepositoryCommits;
+use crate::context::Context;
+use crate::graph::{Ancestry, merge_base, merge_base_while};
+use crate::load::{load_repository, no_repository};
+use crate::record::RepositoryRecord;
+use crate::record::packs::{self, PacksRecord};
+use crate::view::Reads;
+
+pub(crate) async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<PacksRecord> {
+    packs::decode(reads.get(&packs::key(&repository.id)).await?)
+}
+
+impl Context {
+    /// Returns the packs of a repository, if it has any that can be read.
+    pub(crate) async fn open_packs(&self, reads: &dyn Reads, repository: &RepositoryRecord) -> Option<Packs> {
+        let manifest = load_packs(reads, repository).await.ok()?.manifest;
+        if manifest.commits() == 0 {
+            return None;
+        }
+        let store = self.parts.storage.packs(&repository.storage_namespace).ok()?;
+        let opened = Box::pin(self.packs.open(store, manifest.clone())).await;
+        self.unless_damaged(repository, &manifest, opened).await
+    }
+
+    /// Returns what was read from packs. Damaged ones are dropped, so that they are made again.
+    pub(crate) async fn unless_damaged<T>(
+        &self,
+        repository: &RepositoryRecord,
+        manifest: &Manifest,
+        read: Result<T>,
+    ) -> Option<T> {
+        let error = match read {
+            Ok(read) => return Some(read),
+            Err(error) => error,
+        };
+        tracing::warn!(repository = %repository.name, %error, "history is read without packs");
+        if is_damage(&error) {
+            // The next reader tries again.
+            let _ = Box::pin(self.drop_packs(repository, manifest)).await;
+        }
+        None
+    }
+
+    /// Drops the packs of `manifest`, unless others have replaced them.
+    pub(crate) async fn drop_packs(
+        &self,
+        repository: &RepositoryRecord,
+        manifest: &Manifest,
+    ) -> Result<Attempt<()>> {
+        self.publish_packs(repository, &PacksRecord { manifest: manifest.emptied(), complete_at: None }).await
+    }
+
+    /// Stores a manifest, if the one that it was made from is still the newest.
+    pub(crate) async fn publish_packs(
+        &self,
+        repository: &RepositoryRecord,
+        record: &PacksRecord,
+    ) -> Result<Attempt<()>> {
+        let mut txn = self.begin().await?;
+        if load_repository(&txn, &repository.name).await?.id != repository.id {
+            return Err(no_repository(&repository.name));
+        }
+        if load_packs(&txn, repository).await?.manifest.version + 1 != record.manifest.version {
+            return Ok(Attempt::LostRace(lost_race("packs")));
+        }
+        txn.put(packs::key(&repository.id), packs::encode(record));
+        finish(txn, "packs").await
+    }
+
+    /// Returns the merge base of two commits. One that is near costs no look at packs.
+    pub(crate) async fn find_merge_base(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        left: CommitId,
+        right: CommitId,
+    ) -> Result<Option<CommitId>> {
+        let commits = RepositoryCommits::new(self, reads, repository.id);
+        let mut steps = 0..self.settings.short_walk;
+        if let Some(base) = merge_base_while(&commits, left, right, |_| steps.next().is_some()).await? {
+            return Ok(Some(base));
+        }
+        match self.packed_merge_base(reads, repository, left, right).await? {
+            Some(base) => Ok(Some(base)),
+            None => merge_base(&commits, left, right).await,
+        }
+    }
+
+    /// Returns the merge base of two commits; `None` also if there are no packs.
+    pub(crate) async fn packed_merge_base(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        left: CommitId,
+        right: CommitId,
+    ) -> Result<Option<CommitId>> {
+        let Some(packs) = self.open_packs(reads, repository).await else { return Ok(None) };
+        let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
+        // A base among the unpacked commits is found without reading all of them.
+        if let Some(base) = merge_base_while(&commits, left, right, |id| graph.position(id).is_none()).await?
+        {
+            return Ok(Some(base));
+        }
+        let left = Ancestry::of(&commits, graph, left, false).await?;
+        Ok(left.merge_base(&Ancestry::of(&commits, graph, right, false).await?, graph))
+    }
+}

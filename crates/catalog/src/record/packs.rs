@@ -1,0 +1,31 @@
+//! Packs: `k | repository id` → their manifest.
+
+use braid_packs::Manifest;
+use braid_types::{RepositoryId, Result};
+use bytes::Bytes;
+use prost::Message;
+
+use super::key::{self, Table};
+use super::value;
+
+/// The packs of a repository; none by default.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct PacksRecord {
+    #[prost(message, required, tag = "1")]
+    pub(crate) manifest: Manifest,
+    /// The timestamp of a state of the store whose commits are all packed.
+    #[prost(uint64, optional, tag = "2")]
+    pub(crate) complete_at: Option<u64>,
+}
+
+pub(crate) fn key(repository: &RepositoryId) -> Bytes {
+    key::key(Table::Packs, &[repository.as_bytes()])
+}
+
+pub(crate) fn encode(record: &PacksRecord) -> Bytes {
+    value::encode(record)
+}
+
+pub(crate) fn decode(row: Option<Bytes>) -> Result<PacksRecord> {
+    row.map_or_else(|| Ok(PacksRecord::default()), |row| value::decode(&row, "record of packs"))
+}

@@ -1,0 +1,139 @@
+//! Packs change the cost of answers about history, and nothing else.
+
+mod model;
+
+use std::sync::atomic::Ordering;
+
+use braid_types::{CommitId, PackProgress, Result};
+use futures::TryStreamExt;
+
+use super::lake::{Lake, expr, path, repo};
+use super::world::World;
+use crate::LogRequest;
+
+async fn new_lake() -> Lake {
+    let mut world = World::new().await;
+    world.short_walk = 0;
+    Lake::over(world).await
+}
+
+async fn pack(lake: &Lake) -> Result<PackProgress> {
+    Ok(lake.catalog.pack(repo(), false).try_collect::<Vec<_>>().await?.pop().unwrap())
+}
+
+fn log_of(start: &str, at: &str) -> LogRequest {
+    LogRequest {
+        start: expr(start),
+        first_parent: false,
+        since: None,
+        stop_at: None,
+        after: None,
+        paths: vec![path(at)],
+        prefixes: Vec::new(),
+    }
+}
+
+async fn log(lake: &Lake, request: LogRequest) -> Vec<CommitId> {
+    let (mut history, mut found) = (lake.catalog.log(&repo(), request).await.unwrap(), Vec::new());
+    while let Some((id, _)) = history.next().await.unwrap() {
+        found.push(id);
+    }
+    found
+}
+
+/// Adds commits to `main` that each write a path of their own: `NAME-0` and so on.
+async fn add_commits(lake: &Lake, name: &str, count: usize) -> Vec<CommitId> {
+    let mut ids = Vec::new();
+    for number in 0..count {
+        lake.put("main", &format!("{name}-{number}"), "text").await;
+        ids.push(lake.commit("main").await);
+    }
+    ids
+}
+
+/// Checks a log on a new node, and returns whether packs alone answered it.
+async fn is_answered_by_packs(lake: &Lake, at: &str, expected: CommitId) -> bool {
+    let trees = &lake.world.counters.metaranges;
+    trees.store(0, Ordering::Relaxed);
+    assert_eq!(log(&lake.restarted(), log_of("main", at)).await, [expected]);
+    trees.load(Ordering::Relaxed) == 0
+}
+
+#[tokio::test]
+async fn packed_history_is_not_walked() {
+    let lake = new_lake().await;
+    let root = lake.branch("old", "main").await;
+    lake.put("old", "b", "text").await;
+    lake.commit("old").await;
+    let ids = add_commits(&lake, "a", 40).await;
+    assert!(!is_answered_by_packs(&lake, "a-1", ids[1]).await);
+    let done = pack(&lake).await.unwrap();
+    assert_eq!((done.commits, done.commits_total, done.changes), (42, 42, 41));
+    let gets = || lake.world.counters.gets.swap(0, Ordering::Relaxed);
+    gets();
+    assert!(is_answered_by_packs(&lake, "a-1", ids[1]).await);
+    assert_eq!(gets(), 4, "repository, branch, manifest, commit");
+    let found = lake.restarted().catalog.merge_base(&repo(), &expr("main"), &expr("old")).await.unwrap();
+    assert_eq!((found.2, gets()), (root, 6));
+    lake.restarted().merge("old", "main").await;
+    assert!(gets() < 30);
+}
+
+#[tokio::test]
+async fn one_process_packs_in_the_background_once_enough_has_changed() {
+    let lake = new_lake().await;
+    for (name, count, is_due) in [("a", 3, false), ("b", 5, true), ("c", 3, false), ("d", 6, true)] {
+        let ids = add_commits(&lake, name, count).await;
+        assert_eq!(lake.catalog.pack_due().await, Ok(true));
+        assert_eq!(is_answered_by_packs(&lake, &format!("{name}-0"), ids[0]).await, is_due, "{name}");
+    }
+    assert_eq!(lake.restarted().catalog.pack_due().await, Ok(false));
+}
+
+#[tokio::test]
+async fn lost_packs_are_made_again() {
+    let lake = new_lake().await;
+    let ids = add_commits(&lake, "a", 9).await;
+    let lose =
+        |folder: &str| lake.world.ranges.packs.files.lock().retain(|name, _| !name.starts_with(folder));
+    pack(&lake).await.unwrap();
+    for folder in ["graph", "paths"] {
+        lose(folder);
+        assert!(!is_answered_by_packs(&lake, "a-1", ids[1]).await);
+        lake.catalog.pack_due().await.unwrap();
+        assert!(is_answered_by_packs(&lake, "a-1", ids[1]).await, "a reader noticed it");
+        lose(folder);
+        pack(&lake).await.unwrap();
+        assert!(is_answered_by_packs(&lake, "a-1", ids[1]).await, "the builder noticed it");
+    }
+}
+
+#[tokio::test]
+async fn a_builder_that_is_overtaken_does_not_publish_files_that_were_deleted() {
+    let lake = new_lake().await;
+    let ids = add_commits(&lake, "a", 3).await;
+    let other = lake.restarted();
+    lake.world.interrupt_begin(async move || assert_eq!(pack(&other).await.unwrap().commits, 4));
+    assert_eq!(pack(&lake).await.unwrap().commits, 4);
+    assert!(is_answered_by_packs(&lake, "a-1", ids[1]).await);
+}
+
+#[tokio::test]
+async fn a_crash_at_any_step_leaves_right_answers_and_no_file_for_good() {
+    let lake = new_lake().await;
+    let ids = add_commits(&lake, "a", 2).await;
+    for steps in 1.. {
+        let dying = lake.restarted();
+        lake.world.fuse.set(steps);
+        let ended = dying.catalog.pack(repo(), true).try_collect::<Vec<_>>().await;
+        lake.world.fuse.off();
+        assert_eq!(log(&lake.restarted(), log_of("main", "a-0")).await, [ids[0]]);
+        let done = pack(&lake.restarted()).await.unwrap();
+        let stored: u64 = lake.world.ranges.packs.files.lock().values().map(|file| file.len() as u64).sum();
+        assert_eq!((done.commits, done.bytes), (3, stored), "after {steps} steps");
+        if ended.is_ok() {
+            assert!(steps > 20);
+            break;
+        }
+    }
+}

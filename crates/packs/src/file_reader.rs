@@ -1,0 +1,188 @@
+//! Reading parts of a Parquet file. The manifest vouches for the footer, and the footer for each column chunk.
+
+use std::fmt::Display;
+use std::ops::Range;
+use std::sync::Arc;
+
+use braid_types::{Code, Error, Result};
+use bytes::buf::Reader;
+use bytes::{Buf, Bytes};
+use parquet::column::reader::ColumnReaderImpl;
+use parquet::data_type::DataType;
+use parquet::errors::ParquetError;
+use parquet::file::metadata::{ColumnChunkMetaData, ParquetMetaData, ParquetMetaDataReader};
+use parquet::file::reader::{ChunkReader, Length};
+use parquet::file::serialized_reader::SerializedPageReader;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::PackStore;
+use crate::file_writer::{CHECKSUMS, TRAILER_BYTES};
+use crate::manifest::PackFile;
+
+/// The verified footer of a file.
+pub(crate) struct Footer {
+    pub(crate) name: Arc<str>,
+    pub(crate) metadata: ParquetMetaData,
+    checksums: Vec<u64>,
+}
+
+/// The first columns of a row group, which are decoded in the order of the schema.
+pub(crate) struct Group {
+    footer: Arc<Footer>,
+    number: usize,
+    next_column: usize,
+    content: Arc<Part>,
+}
+
+/// Bytes of a file from an offset on.
+struct Part {
+    start: u64,
+    bytes: Bytes,
+}
+
+/// A column's values, with Parquet's definition and repetition levels.
+struct Column<T> {
+    values: Vec<T>,
+    defined: Vec<i16>,
+    repeated: Vec<i16>,
+}
+
+pub(crate) fn damaged(name: &str, reason: impl Display) -> Error {
+    Error::new(Code::Corrupt, name, format!("pack '{name}' is missing or damaged: {reason}"))
+}
+
+/// Returns whether an error is about a pack that is missing or damaged.
+pub fn is_damage(error: &Error) -> bool {
+    error.code() == Code::Corrupt && error.subject().ends_with(".parquet")
+}
+
+impl Footer {
+    pub(crate) async fn read(store: &dyn PackStore, file: &PackFile) -> Result<Arc<Self>> {
+        let name = &*file.name;
+        let bytes = store.read(name, file.footer_start..file.bytes).await?;
+        if xxh3_64(&bytes) != file.footer_checksum {
+            return Err(damaged(name, "the checksum of its footer is wrong"));
+        }
+        let metadata = ParquetMetaDataReader::decode_metadata(&bytes[..bytes.len() - TRAILER_BYTES]);
+        let metadata = metadata.map_err(|error| damaged(name, error))?;
+        let checksums = checksums(&metadata).ok_or_else(|| damaged(name, "it has no checksums"))?;
+        Ok(Arc::new(Self { name: name.into(), metadata, checksums }))
+    }
+
+    pub(crate) fn groups(&self) -> Range<usize> {
+        0..self.metadata.num_row_groups()
+    }
+
+    /// Bounds of the first column in a row group, both included.
+    pub(crate) fn bounds(&self, group: usize) -> Option<(&[u8], &[u8])> {
+        let statistics = self.metadata.row_group(group).column(0).statistics()?;
+        statistics.min_bytes_opt().zip(statistics.max_bytes_opt())
+    }
+
+    /// Reads at most the first `columns` of a row group, in one request.
+    pub(crate) async fn group(
+        self: Arc<Self>,
+        store: &dyn PackStore,
+        number: usize,
+        columns: usize,
+    ) -> Result<Group> {
+        let all = self.metadata.row_group(number).columns();
+        let wanted = &all[..columns.min(all.len())];
+        let start = span(&wanted[0]).start;
+        let bytes = store.read(&self.name, start..span(&wanted[wanted.len() - 1]).end).await?;
+        for (place, span) in wanted.iter().map(span).enumerate() {
+            let found = bytes.get((span.start - start) as usize..(span.end - start) as usize).map(xxh3_64);
+            if found.is_none() || found.as_ref() != self.checksums.get(number * all.len() + place) {
+                return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", span.start)));
+            }
+        }
+        Ok(Group { footer: self, number, next_column: 0, content: Arc::new(Part { start, bytes }) })
+    }
+}
+
+fn span(column: &ColumnChunkMetaData) -> Range<u64> {
+    let (start, length) = column.byte_range();
+    start..start + length
+}
+
+fn checksums(metadata: &ParquetMetaData) -> Option<Vec<u64>> {
+    let pair = metadata.file_metadata().key_value_metadata()?.iter().find(|pair| pair.key == CHECKSUMS)?;
+    pair.value.as_ref()?.split(',').map(|digits| u64::from_str_radix(digits, 16).ok()).collect()
+}
+
+impl Group {
+    pub(crate) fn rows(&self) -> usize {
+        self.footer.metadata.row_group(self.number).num_rows() as usize
+    }
+
+    pub(crate) fn damaged(&self, reason: impl Display) -> Error {
+        damaged(&self.footer.name, reason)
+    }
+
+    pub(crate) fn required<T: DataType>(&mut self) -> Result<Vec<T::T>> {
+        Ok(self.column::<T>()?.values)
+    }
+
+    pub(crate) fn optional<T: DataType>(&mut self) -> Result<Vec<Option<T::T>>> {
+        let Column { values, defined, .. } = self.column::<T>()?;
+        let mut values = values.into_iter();
+        Ok(defined.into_iter().map(|level| if level > 0 { values.next() } else { None }).collect())
+    }
+
+    /// Returns the values of all lists, and which of them each row has.
+    pub(crate) fn list<T: DataType>(&mut self) -> Result<Lists<T::T>> {
+        let Column { values, defined, repeated } = self.column::<T>()?;
+        let (mut starts, mut taken) = (Vec::with_capacity(self.rows() + 1), 0);
+        for (defined, repeated) in defined.into_iter().zip(repeated) {
+            if repeated == 0 {
+                starts.push(taken);
+            }
+            taken += usize::from(defined > 0);
+        }
+        starts.push(taken);
+        Ok(Lists { values, starts })
+    }
+
+    fn column<T: DataType>(&mut self) -> Result<Column<T::T>> {
+        let (chunk, rows) =
+            (self.footer.metadata.row_group(self.number).column(self.next_column), self.rows());
+        self.next_column += 1;
+        let pages = SerializedPageReader::new(Arc::clone(&self.content), chunk, rows, None);
+        let pages = Box::new(pages.map_err(|error| self.damaged(error))?);
+        let mut reader = ColumnReaderImpl::<T>::new(chunk.column_descr_ptr(), pages);
+        let (mut values, mut defined, mut repeated) = (Vec::with_capacity(rows), Vec::new(), Vec::new());
+        let read = reader.read_records(rows, Some(&mut defined), Some(&mut repeated), &mut values);
+        read.map_err(|error| self.damaged(error))?;
+        Ok(Column { values, defined, repeated })
+    }
+}
+
+/// A column of lists.
+pub(crate) struct Lists<T> {
+    values: Vec<T>,
+    starts: Vec<usize>,
+}
+
+impl<T> Lists<T> {
+    pub(crate) fn row(&self, row: usize) -> &[T] {
+        &self.values[self.starts[row]..self.starts[row + 1]]
+    }
+}
+
+impl Length for Part {
+    fn len(&self) -> u64 {
+        self.start + self.bytes.len() as u64
+    }
+}
+
+impl ChunkReader for Part {
+    type T = Reader<Bytes>;
+
+    fn get_read(&self, start: u64) -> Result<Self::T, ParquetError> {
+        Ok(self.get_bytes(start, (self.len() - start) as usize)?.reader())
+    }
+
+    fn get_bytes(&self, start: u64, length: usize) -> Result<Bytes, ParquetError> {
+        self.bytes.get_bytes(start - self.start, length)
+    }
+}

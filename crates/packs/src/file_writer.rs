@@ -1,0 +1,125 @@
+//! Writing a Parquet file, with a checksum of each column chunk in its footer.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use parquet::basic::{Compression, Encoding};
+use parquet::data_type::DataType;
+use parquet::errors::Result;
+use parquet::file::metadata::{KeyValue, RowGroupMetaDataPtr};
+use parquet::file::properties::WriterProperties;
+use parquet::file::writer::{SerializedFileWriter, SerializedRowGroupWriter};
+use parquet::schema::parser::parse_message_type;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::manifest::PackFile;
+
+/// The key in the footer's metadata that lists the checksums.
+pub(crate) const CHECKSUMS: &str = "braid.xxh3";
+
+/// A file ends with the footer's length and four magic bytes.
+pub(crate) const TRAILER_BYTES: usize = 8;
+
+/// A file in memory.
+pub(crate) struct FileWriter {
+    writer: SerializedFileWriter<Vec<u8>>,
+    checksums: Vec<String>,
+}
+
+/// A row group, which takes its columns in the order of the schema.
+pub(crate) struct GroupWriter<'a>(SerializedRowGroupWriter<'a, Vec<u8>>);
+
+impl FileWriter {
+    pub(crate) fn new(schema: &str) -> Result<Self> {
+        let properties = WriterProperties::builder()
+            .set_compression(Compression::SNAPPY)
+            .set_dictionary_enabled(false)
+            .set_column_encoding("path".into(), Encoding::DELTA_BYTE_ARRAY)
+            // Paths often differ only after many bytes.
+            .set_statistics_truncate_length(Some(512));
+        let schema = Arc::new(parse_message_type(schema)?);
+        let writer = SerializedFileWriter::new(Vec::new(), schema, Arc::new(properties.build()))?;
+        Ok(Self { writer, checksums: Vec::new() })
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.writer.bytes_written()
+    }
+
+    pub(crate) fn add_group(&mut self, write: impl FnOnce(&mut GroupWriter<'_>) -> Result<()>) -> Result<()> {
+        let mut group = GroupWriter(self.writer.next_row_group()?);
+        write(&mut group)?;
+        let written = group.close()?;
+        self.writer.flush()?;
+        for column in written.columns() {
+            let (start, length) = column.byte_range();
+            let chunk = &self.writer.inner()[start as usize..][..length as usize];
+            self.checksums.push(format!("{:x}", xxh3_64(chunk)));
+        }
+        Ok(())
+    }
+
+    /// Returns the content, and notes its size and footer in `file`.
+    pub(crate) fn finish(mut self, file: &mut PackFile) -> Result<Bytes> {
+        self.writer.append_key_value_metadata(KeyValue::new(CHECKSUMS.to_owned(), self.checksums.join(",")));
+        let content = self.writer.into_inner()?;
+        let (body, trailer) = content.split_at(content.len() - TRAILER_BYTES);
+        let length = u32::from_le_bytes(*trailer.first_chunk().expect("the trailer has eight bytes"));
+        let start = body.len() - length as usize;
+        file.bytes = content.len() as u64;
+        file.footer_start = start as u64;
+        file.footer_checksum = xxh3_64(&content[start..]);
+        Ok(content.into())
+    }
+}
+
+impl GroupWriter<'_> {
+    fn close(self) -> Result<RowGroupMetaDataPtr> {
+        self.0.close()
+    }
+
+    pub(crate) fn required<T: DataType>(
+        &mut self,
+        values: impl Iterator<Item = impl Into<T::T>>,
+    ) -> Result<()> {
+        self.column::<T>(&values.map(Into::into).collect::<Vec<_>>(), None, None)
+    }
+
+    pub(crate) fn optional<T: DataType>(
+        &mut self,
+        rows: impl Iterator<Item = Option<impl Into<T::T>>>,
+    ) -> Result<()> {
+        let (mut values, mut defined) = (Vec::new(), Vec::new());
+        for row in rows {
+            defined.push(i16::from(row.is_some()));
+            values.extend(row.map(Into::into));
+        }
+        self.column::<T>(&values, Some(&defined), None)
+    }
+
+    pub(crate) fn list<T: DataType>(
+        &mut self,
+        rows: impl Iterator<Item = Vec<impl Into<T::T>>>,
+    ) -> Result<()> {
+        let (mut values, mut defined, mut repeated) = (Vec::new(), Vec::new(), Vec::new());
+        for row in rows {
+            for place in 0..row.len().max(1) {
+                defined.push(i16::from(!row.is_empty()));
+                repeated.push(i16::from(place > 0));
+            }
+            values.extend(row.into_iter().map(Into::into));
+        }
+        self.column::<T>(&values, Some(&defined), Some(&repeated))
+    }
+
+    fn column<T: DataType>(
+        &mut self,
+        values: &[T::T],
+        defined: Option<&[i16]>,
+        repeated: Option<&[i16]>,
+    ) -> Result<()> {
+        let mut column = self.0.next_column()?.expect("the schema has a column for each that is written");
+        column.typed::<T>().write_batch(values, defined, repeated)?;
+        column.close()
+    }
+}

@@ -1,0 +1,136 @@
+//! The packed commits in memory. Parents come before their children, so each question is one pass over an array.
+
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use braid_types::{CommitId, Result};
+
+use crate::commit_row::GraphColumns;
+use crate::file_reader::Group;
+
+/// The number of a packed commit.
+pub type Position = u32;
+
+/// What orders commits in a log: generation, then time in seconds, then the smaller id.
+pub type Rank = (u32, i64, Reverse<CommitId>);
+
+const LEFT: u8 = 1;
+const RIGHT: u8 = 2;
+/// An ancestor of a common ancestor.
+const COVERED: u8 = 4;
+
+/// A set of commits with all their ancestors.
+#[derive(Debug)]
+pub struct Graph {
+    ranks: Vec<Rank>,
+    /// Where each commit's parents start in `parents`, and where the last ones end.
+    starts: Vec<u32>,
+    parents: Vec<Position>,
+    /// Sorted by the first bytes of the id.
+    by_id: Vec<(u32, Position)>,
+}
+
+fn short(id: &CommitId) -> u32 {
+    u32::from_be_bytes(*id.as_bytes().first_chunk().expect("an id has 32 bytes"))
+}
+
+impl Graph {
+    /// Decodes the row groups of all graph packs.
+    pub(crate) fn read(groups: Vec<Group>) -> Result<Self> {
+        let commits = groups.iter().map(Group::rows).sum();
+        let (mut ranks, mut starts, mut parents) = (Vec::with_capacity(commits), vec![0], Vec::new());
+        let mut by_id = Vec::with_capacity(commits);
+        for mut group in groups {
+            let columns = GraphColumns::read(&mut group)?;
+            for (row, id) in columns.ids.iter().enumerate() {
+                let id =
+                    CommitId::from_slice(id.data()).ok_or_else(|| group.damaged("an id is malformed"))?;
+                by_id.push((short(&id), ranks.len() as Position));
+                ranks.push((columns.generations[row] as u32, columns.times[row], Reverse(id)));
+                parents.extend(columns.parent_positions.row(row).iter().map(|parent| *parent as Position));
+                starts.push(parents.len() as u32);
+            }
+        }
+        by_id.sort_unstable_by_key(|(short, _)| *short);
+        Ok(Self { ranks, starts, parents, by_id })
+    }
+
+    /// Roughly its bytes in memory.
+    pub(crate) fn weight(&self) -> usize {
+        self.ranks.len() * (size_of::<Rank>() + 16)
+    }
+
+    /// The positions of all commits.
+    pub fn positions(&self) -> Range<Position> {
+        0..self.ranks.len() as Position
+    }
+
+    /// Returns the position of a commit, if it is packed.
+    pub fn position(&self, id: &CommitId) -> Option<Position> {
+        let wanted = short(id);
+        let from = self.by_id.partition_point(|(short, _)| *short < wanted);
+        let alike = self.by_id[from..].iter().take_while(|(short, _)| *short == wanted);
+        alike.map(|(_, position)| *position).find(|position| self.id(*position) == *id)
+    }
+
+    /// The id of a commit.
+    pub fn id(&self, position: Position) -> CommitId {
+        self.rank(position).2.0
+    }
+
+    /// The rank of a commit.
+    pub fn rank(&self, position: Position) -> Rank {
+        self.ranks[position as usize]
+    }
+
+    /// The parents of a commit.
+    pub fn parents(&self, position: Position) -> &[Position] {
+        &self.parents[self.starts[position as usize] as usize..self.starts[position as usize + 1] as usize]
+    }
+
+    /// Returns for each position whether it is one of `heads` or an ancestor of one, if so asked by first parents only.
+    pub fn reachable(&self, heads: &[Position], first_parent: bool) -> Vec<bool> {
+        let mut reached = vec![false; self.ranks.len()];
+        heads.iter().for_each(|head| reached[*head as usize] = true);
+        let followed = if first_parent { 1 } else { usize::MAX };
+        for position in self.positions().rev() {
+            if reached[position as usize] {
+                self.parents(position)
+                    .iter()
+                    .take(followed)
+                    .for_each(|parent| reached[*parent as usize] = true);
+            }
+        }
+        reached
+    }
+
+    /// Returns the commit of the highest rank that is reachable from both sides.
+    pub fn merge_base(&self, left: &[Position], right: &[Position]) -> Option<Position> {
+        let mut marks = vec![0; self.ranks.len()];
+        left.iter().for_each(|head| marks[*head as usize] |= LEFT);
+        right.iter().for_each(|head| marks[*head as usize] |= RIGHT);
+        // Below it, all that is reachable is covered.
+        let mut lowest = *left.iter().chain(right).min()?;
+        let mut best = Vec::new();
+        for position in self.positions().rev() {
+            if position < lowest {
+                break;
+            }
+            let mut mark = marks[position as usize];
+            if mark == 0 {
+                continue;
+            }
+            if mark == LEFT | RIGHT {
+                best.push(position);
+                mark |= COVERED;
+            }
+            for &parent in self.parents(position) {
+                marks[parent as usize] |= mark;
+                if mark & COVERED == 0 {
+                    lowest = lowest.min(parent);
+                }
+            }
+        }
+        best.into_iter().max_by_key(|position| self.rank(*position))
+    }
+}

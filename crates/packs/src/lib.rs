@@ -1,0 +1,28 @@
+//! Packs: optional indexes over a repository's history, in Parquet.
+//!
+//! *Graph packs* hold commits, *path packs* what each commit changed. A commit is packed only after all its ancestors, and gets the next
+//! *position*, by which rows refer to it. Sorted rows are kept in *runs* of files, which are merged in levels. A [`Manifest`] names the
+//! files, with the checksums by which every byte is verified before it is parsed.
+
+mod builder;
+mod commit_row;
+mod file_reader;
+mod file_writer;
+mod graph;
+mod manifest;
+mod packs;
+mod path_row;
+mod run;
+mod store;
+pub mod testing;
+#[cfg(test)]
+mod tests;
+
+pub use builder::Builder;
+pub use file_reader::is_damage;
+pub use graph::{Graph, Position, Rank};
+pub use manifest::Manifest;
+pub use packs::{PackCache, Packs, PathSpan};
+pub use path_row::{Fingerprint, PathChange, Touch, version_of};
+pub use run::Sizes;
+pub use store::PackStore;

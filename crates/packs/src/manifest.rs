@@ -1,0 +1,101 @@
+//! The list of a repository's packs.
+
+use std::collections::HashSet;
+
+use bytes::Bytes;
+use prost::Message;
+
+/// The files that are a repository's packs at one time.
+#[derive(Clone, PartialEq, Message)]
+pub struct Manifest {
+    /// Grows by one with each manifest of the repository.
+    #[prost(uint64, tag = "1")]
+    pub version: u64,
+    /// Oldest first.
+    #[prost(message, repeated, tag = "2")]
+    pub(crate) graph: Vec<Run>,
+    #[prost(message, repeated, tag = "3")]
+    pub(crate) paths: Vec<Run>,
+}
+
+/// Files whose rows are sorted from the first file to the last.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Run {
+    #[prost(message, repeated, tag = "1")]
+    pub(crate) files: Vec<PackFile>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct PackFile {
+    #[prost(string, tag = "1")]
+    pub(crate) name: String,
+    #[prost(uint64, tag = "2")]
+    pub(crate) bytes: u64,
+    #[prost(uint64, tag = "3")]
+    pub(crate) rows: u64,
+    #[prost(uint64, tag = "4")]
+    pub(crate) footer_start: u64,
+    #[prost(fixed64, tag = "5")]
+    pub(crate) footer_checksum: u64,
+    /// Empty in a graph pack.
+    #[prost(bytes = "bytes", tag = "6")]
+    pub(crate) first_path: Bytes,
+    #[prost(bytes = "bytes", tag = "7")]
+    pub(crate) last_path: Bytes,
+}
+
+impl Run {
+    pub(crate) fn rows(&self) -> u64 {
+        self.files.iter().map(|file| file.rows).sum()
+    }
+}
+
+pub(crate) fn files(runs: &[Run]) -> impl Iterator<Item = &PackFile> {
+    runs.iter().flat_map(|run| &run.files)
+}
+
+impl Manifest {
+    /// The number of packed commits.
+    pub fn commits(&self) -> u64 {
+        self.graph.iter().map(Run::rows).sum()
+    }
+
+    /// The number of changes that they made.
+    pub fn changes(&self) -> u64 {
+        self.paths.iter().map(Run::rows).sum()
+    }
+
+    /// The size of all files.
+    pub fn bytes(&self) -> u64 {
+        self.files().map(|file| file.bytes).sum()
+    }
+
+    /// Returns the next manifest, without any packs.
+    #[must_use]
+    pub fn emptied(&self) -> Self {
+        Self { version: self.version + 1, ..Self::default() }
+    }
+
+    pub(crate) fn files(&self) -> impl Iterator<Item = &PackFile> {
+        files(&self.graph).chain(files(&self.paths))
+    }
+
+    /// Returns the files that can be deleted: those that were merged away, or left by a failed builder or an earlier repository. This
+    /// must be the newest manifest, read after the files were listed. Files for the next one stay: their builder may be running.
+    pub fn unused(&self, mut listed: Vec<String>) -> Vec<String> {
+        let used: HashSet<&str> = self.files().map(|file| &*file.name).collect();
+        listed.retain(|name| {
+            !used.contains(&**name) && version_in(name).is_some_and(|version| version != self.version + 1)
+        });
+        listed
+    }
+}
+
+/// The name of a builder's file for the manifest of this version.
+pub(crate) fn file_name(folder: &str, version: u64, builder: u128, number: u32) -> String {
+    format!("{folder}/{version}-{builder:032x}-{number}.parquet")
+}
+
+fn version_in(name: &str) -> Option<u64> {
+    name.strip_suffix(".parquet")?.split_once('/')?.1.split_once('-')?.0.parse().ok()
+}

@@ -1,0 +1,190 @@
+//! Questions to the packs of one manifest.
+
+use std::sync::Arc;
+
+use braid_types::{Error, Result};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+use moka::future::Cache;
+use moka::policy::EvictionPolicy;
+
+use crate::commit_row::GRAPH_COLUMNS;
+use crate::file_reader::Footer;
+use crate::manifest::{PackFile, files};
+use crate::path_row::{PathRow, TOUCH_COLUMNS};
+use crate::run::Row;
+use crate::{Fingerprint, Graph, Manifest, PackStore, Touch};
+
+/// Requests of one question that are under way at a time.
+const READS: usize = 16;
+
+const GRAPH_BYTES: u64 = 256 << 20;
+const FOOTER_BYTES: u64 = 32 << 20;
+const TOUCH_BYTES: u64 = 64 << 20;
+
+/// A row group of a file.
+type GroupRef = (Arc<Footer>, usize);
+
+/// Decoded parts of packs of all repositories, by the names of their files, which are unique. Cheap to clone.
+#[derive(Clone)]
+pub struct PackCache {
+    /// By the newest file.
+    graphs: Cache<String, Arc<Graph>>,
+    footers: Cache<String, Arc<Footer>>,
+    touches: Cache<(Arc<str>, usize), Arc<[Touch]>>,
+}
+
+impl Default for PackCache {
+    fn default() -> Self {
+        let weight = |bytes: usize| u32::try_from(bytes).unwrap_or(u32::MAX);
+        let of_graph = move |_: &_, graph: &Arc<Graph>| weight(graph.weight());
+        let of_footer = move |_: &_, footer: &Arc<Footer>| weight(footer.metadata.memory_size());
+        let of_touches = move |_: &_, touches: &Arc<[Touch]>| {
+            weight(touches.iter().map(|touch| size_of::<Touch>() + touch.path().len()).sum())
+        };
+        Self {
+            // A new graph must get in, however often the one that it replaces was used.
+            graphs: Cache::builder()
+                .max_capacity(GRAPH_BYTES)
+                .eviction_policy(EvictionPolicy::lru())
+                .weigher(of_graph)
+                .build(),
+            footers: Cache::builder().max_capacity(FOOTER_BYTES).weigher(of_footer).build(),
+            touches: Cache::builder().max_capacity(TOUCH_BYTES).weigher(of_touches).build(),
+        }
+    }
+}
+
+/// The paths from `start` up to `end`, which is not included; all by default.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PathSpan {
+    /// The first path.
+    pub start: Bytes,
+    /// `None` for no end.
+    pub end: Option<Bytes>,
+}
+
+impl PathSpan {
+    /// Returns whether `path` comes before the end.
+    fn reaches(&self, path: &[u8]) -> bool {
+        self.end.as_ref().is_none_or(|end| *path < **end)
+    }
+
+    fn overlaps(&self, first: &[u8], last: &[u8]) -> bool {
+        *self.start <= *last && self.reaches(first)
+    }
+}
+
+/// The packs of a repository. Every method fails with [`Code::Corrupt`](braid_types::Code::Corrupt) if a file is missing or damaged.
+pub struct Packs {
+    pub(crate) store: Arc<dyn PackStore>,
+    pub(crate) manifest: Manifest,
+    cache: PackCache,
+    graph: Arc<Graph>,
+}
+
+impl PackCache {
+    /// Opens the packs of a manifest, and reads their graph.
+    pub async fn open(&self, store: Arc<dyn PackStore>, manifest: Manifest) -> Result<Packs> {
+        let newest = files(&manifest.graph).last().map(|file| file.name.clone()).unwrap_or_default();
+        let graph = self.graphs.try_get_with(newest, Box::pin(self.read_graph(&*store, &manifest))).await;
+        Ok(Packs { graph: graph.map_err(Arc::unwrap_or_clone)?, store, manifest, cache: self.clone() })
+    }
+
+    async fn read_graph(&self, store: &dyn PackStore, manifest: &Manifest) -> Result<Arc<Graph>> {
+        let groups = self.groups(store, files(&manifest.graph).collect()).await?;
+        let reads: Vec<_> =
+            groups.into_iter().map(|(footer, number)| footer.group(store, number, GRAPH_COLUMNS)).collect();
+        Graph::read(stream::iter(reads).buffered(READS).try_collect().await?).map(Arc::new)
+    }
+
+    /// Returns the row groups of these files, in order.
+    async fn groups(&self, store: &dyn PackStore, files: Vec<&PackFile>) -> Result<Vec<GroupRef>> {
+        let reads: Vec<_> = files
+            .into_iter()
+            .map(|file| self.footers.try_get_with_by_ref(&file.name, Footer::read(store, file)))
+            .collect();
+        let footers: Vec<_> =
+            stream::iter(reads).buffered(READS).try_collect().await.map_err(Arc::unwrap_or_clone)?;
+        Ok(footers
+            .iter()
+            .flat_map(|footer| footer.groups().map(|number| (Arc::clone(footer), number)))
+            .collect())
+    }
+}
+
+impl Packs {
+    /// The manifest.
+    pub fn manifest(&self) -> &Manifest {
+        &self.manifest
+    }
+
+    /// The packed commits.
+    pub fn graph(&self) -> &Arc<Graph> {
+        &self.graph
+    }
+
+    /// Checks that the store has every file, by its footer.
+    pub async fn check(&self) -> Result<()> {
+        let reads: Vec<_> = self.manifest.files().map(|file| Footer::read(&*self.store, file)).collect();
+        stream::iter(reads).buffered(READS).map_ok(drop).try_collect().await
+    }
+
+    /// Returns how many changes the files hold that lie wholly in `span`: a lower bound that costs no request.
+    pub fn least_changes(&self, span: &PathSpan) -> u64 {
+        let inside = files(&self.manifest.paths)
+            .filter(|file| span.start <= file.first_path && span.reaches(&file.last_path));
+        inside.map(|file| file.rows).sum()
+    }
+
+    /// Visits the changes of all packed commits to the paths of `span`, in no particular order.
+    pub async fn touches(&self, span: &PathSpan, mut visit: impl FnMut(&Touch) + Send) -> Result<()> {
+        let reads: Vec<_> =
+            self.groups(span).await?.into_iter().map(|group| self.touches_in(group)).collect();
+        let mut groups = stream::iter(reads).buffer_unordered(READS);
+        while let Some(touches) = groups.try_next().await? {
+            let first = touches.partition_point(|touch| *touch.path() < *span.start);
+            touches[first..].iter().take_while(|touch| span.reaches(touch.path())).for_each(&mut visit);
+        }
+        Ok(())
+    }
+
+    /// Returns for each position at how many paths the commit has this content. Reads all path packs.
+    pub async fn copies(&self, content: &Fingerprint) -> Result<Vec<i64>> {
+        let read = |(footer, number): GroupRef| footer.group(&*self.store, number, usize::MAX);
+        let reads: Vec<_> = self.groups(&PathSpan::default()).await?.into_iter().map(read).collect();
+        let mut groups = stream::iter(reads).buffer_unordered(READS);
+        let mut copies = vec![0; self.graph.positions().len()];
+        while let Some(group) = groups.try_next().await? {
+            for row in PathRow::read(group)? {
+                copies[row.touch.position as usize] += row.copies_added(content);
+            }
+        }
+        for position in self.graph.positions() {
+            if let Some(parent) = self.graph.parents(position).first() {
+                copies[position as usize] += copies[*parent as usize];
+            }
+        }
+        Ok(copies)
+    }
+
+    async fn groups(&self, span: &PathSpan) -> Result<Vec<GroupRef>> {
+        let files = files(&self.manifest.paths)
+            .filter(|file| span.overlaps(&file.first_path, &file.last_path))
+            .collect();
+        let mut groups = self.cache.groups(&*self.store, files).await?;
+        groups.retain(|(footer, number)| {
+            footer.bounds(*number).is_none_or(|(first, last)| span.overlaps(first, last))
+        });
+        Ok(groups)
+    }
+
+    async fn touches_in(&self, (footer, number): GroupRef) -> Result<Arc<[Touch]>> {
+        let key = (Arc::clone(&footer.name), number);
+        let read = async {
+            let mut group = footer.group(&*self.store, number, TOUCH_COLUMNS).await?;
+            Ok::<_, Error>(Touch::read(&mut group)?.into())
+        };
+        self.cache.touches.try_get_with(key, read).await.map_err(Arc::unwrap_or_clone)
+    }
+}

@@ -1,0 +1,145 @@
+//! Runs of sorted rows: writing, reading and merging them, a row group at a time.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use braid_types::{Code, Error, Result};
+use bytes::Bytes;
+use parquet::errors::ParquetError;
+
+use crate::file_reader::{Footer, Group};
+use crate::file_writer::{FileWriter, GroupWriter};
+use crate::manifest::{PackFile, Run, file_name};
+use crate::{PackStore, Position};
+
+/// A kind of row.
+pub(crate) trait Row: Sized + Send + Sync {
+    const FOLDER: &str;
+    const SCHEMA: &str;
+
+    /// What rows are sorted by.
+    fn key(&self) -> (&[u8], Position);
+
+    /// Roughly its bytes in memory.
+    fn weight(&self) -> usize;
+
+    fn write(rows: &[Self], group: &mut GroupWriter<'_>) -> Result<(), ParquetError>;
+
+    fn read(group: Group) -> Result<Vec<Self>>;
+}
+
+/// How large the parts of packs get, in bytes.
+#[derive(Debug, Clone, Copy)]
+pub struct Sizes {
+    /// A decoded row group: what a lookup reads.
+    pub group: usize,
+    /// A file.
+    pub file: usize,
+    /// The changes that are sorted in memory.
+    pub buffer: usize,
+}
+
+impl Default for Sizes {
+    fn default() -> Self {
+        Self { group: 2 << 20, file: 16 << 20, buffer: 64 << 20 }
+    }
+}
+
+/// Writes the files of one builder.
+pub(crate) struct Output {
+    pub(crate) store: Arc<dyn PackStore>,
+    pub(crate) sizes: Sizes,
+    /// Of the manifest that the files are for.
+    pub(crate) version: u64,
+    pub(crate) builder: u128,
+    pub(crate) files: u32,
+}
+
+impl Output {
+    /// Adds sorted rows to `runs`. They are merged with the newest runs until each run has more than twice the rows of the next, so
+    /// that the number of runs, and of rewrites of a row, grows with the logarithm of the rows.
+    pub(crate) async fn append<R: Row>(&mut self, runs: &mut Vec<Run>, rows: Vec<R>) -> Result<()> {
+        if rows.is_empty() {
+            return Ok(());
+        }
+        let mut total = rows.len() as u64;
+        let mut sources = vec![RunReader { rows: rows.into(), ..RunReader::new(Run::default()) }];
+        while let Some(run) = runs.pop_if(|run| run.rows() <= 2 * total) {
+            total += run.rows();
+            sources.push(RunReader::new(run));
+        }
+        let mut run = Run::default();
+        while let Some(file) = self.write_file(&mut sources).await? {
+            run.files.push(file);
+        }
+        runs.push(run);
+        Ok(())
+    }
+
+    async fn write_file<R: Row>(&mut self, sources: &mut [RunReader<R>]) -> Result<Option<PackFile>> {
+        let failed = |error| Error::new(Code::Internal, R::FOLDER, format!("cannot encode a pack: {error}"));
+        let (mut writer, mut file) = (FileWriter::new(R::SCHEMA).map_err(failed)?, PackFile::default());
+        while writer.bytes() < self.sizes.file {
+            let rows = self.next_group(sources).await?;
+            let Some(last) = rows.last() else { break };
+            if file.rows == 0 {
+                file.first_path = Bytes::copy_from_slice(rows[0].key().0);
+            }
+            file.last_path = Bytes::copy_from_slice(last.key().0);
+            file.rows += rows.len() as u64;
+            writer.add_group(|group| R::write(&rows, group)).map_err(failed)?;
+            tokio::task::yield_now().await;
+        }
+        if file.rows == 0 {
+            return Ok(None);
+        }
+        self.files += 1;
+        file.name = file_name(R::FOLDER, self.version, self.builder, self.files);
+        let content = writer.finish(&mut file).map_err(failed)?;
+        self.store.write(&file.name, content).await?;
+        Ok(Some(file))
+    }
+
+    /// Takes the smallest rows of all sources.
+    async fn next_group<R: Row>(&self, sources: &mut [RunReader<R>]) -> Result<Vec<R>> {
+        let (mut rows, mut weight) = (Vec::new(), 0);
+        while weight < self.sizes.group {
+            for source in &mut *sources {
+                source.fill(&*self.store).await?;
+            }
+            let left = sources.iter_mut().map(|source| &mut source.rows).filter(|rows| !rows.is_empty());
+            let smallest = left.min_by(|one, other| one[0].key().cmp(&other[0].key()));
+            let Some(row) = smallest.and_then(VecDeque::pop_front) else { break };
+            weight += row.weight();
+            rows.push(row);
+        }
+        Ok(rows)
+    }
+}
+
+struct RunReader<R> {
+    files: VecDeque<PackFile>,
+    groups: VecDeque<(Arc<Footer>, usize)>,
+    rows: VecDeque<R>,
+}
+
+impl<R: Row> RunReader<R> {
+    fn new(run: Run) -> Self {
+        Self { files: run.files.into(), groups: VecDeque::new(), rows: VecDeque::new() }
+    }
+
+    /// Leaves `rows` empty only at the end of the run.
+    async fn fill(&mut self, store: &dyn PackStore) -> Result<()> {
+        while self.rows.is_empty() {
+            if let Some((footer, number)) = self.groups.pop_front() {
+                self.rows = R::read(footer.group(store, number, usize::MAX).await?)?.into();
+            } else if let Some(file) = self.files.pop_front() {
+                let footer = Footer::read(store, &file).await?;
+                self.groups = footer.groups().map(|number| (Arc::clone(&footer), number)).collect();
+            } else {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
