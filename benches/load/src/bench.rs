@@ -19,6 +19,9 @@ use crate::workload::{Scene, Workload, Written};
 /// How long calls that do nothing are measured in each turn.
 const EMPTY: Duration = Duration::from_millis(300);
 
+/// Clients that prepare what is measured.
+const PREPARING: usize = 32;
+
 /// A target, and who calls it.
 struct Side {
     target: Target,
@@ -44,7 +47,7 @@ pub(crate) async fn load(ground: &Ground, variable: Variables<'_>) -> anyhow::Re
     let lake = Lake { objects: ground.objects };
     for target in &ground.targets {
         let key = key_of(target, &ground.keys, variable)?;
-        let mut crew = Crew::new(target, &key, &repository(ground), 16)?;
+        let mut crew = Crew::new(target, &key, &repository(ground), PREPARING)?;
         let namespace = ground.namespaces.iter().find(|(name, _)| *name == target.name);
         let namespace = namespace.map(|(_, namespace)| namespace.as_str());
         fill(&mut crew, &target.name, lake, namespace).await.with_context(|| target.name.clone())?;
@@ -149,8 +152,11 @@ impl<'a> Bench<'a> {
         crew: &mut Crew,
     ) -> anyhow::Result<Round> {
         let plan = workload.plan(scene);
-        for step in plan.before {
-            crew.each(step).await?;
+        if !plan.before.is_empty() {
+            let mut preparing = Crew::new(&side.target, &side.key, &self.repository, PREPARING)?;
+            for step in plan.before {
+                preparing.each(step).await?;
+            }
         }
         let empty_per_s = match side.target.api {
             Api::S3 => None,

@@ -5,7 +5,9 @@ use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
 
-/// Commits, or merges, of a turn for each client.
+/// Merges of a turn for each client.
+const MERGES: usize = 50;
+/// Commits of a turn for each client.
 const HEADS: usize = 5;
 /// Branches that a train has for each client.
 const TRAIN: usize = 50;
@@ -22,13 +24,13 @@ pub(super) fn commits(scene: &Scene) -> Plan {
     Plan::of(scene.each(commits.collect())).after(changed(scene, &names))
 }
 
-/// Branches with changes that are committed, each merged into one that is as `main` was.
+/// A branch with changes that are committed, merged into many that are as `main` was.
 pub(super) fn merges(scene: &Scene) -> Plan {
-    let (sources, destinations) = (names(scene, "merge", HEADS), names(scene, "into", HEADS));
+    let (sources, destinations) = ([scene.branch("merge")], names(scene, "into", MERGES));
     let mut before = changed(scene, &sources);
     before[0].extend(destinations.iter().map(|name| branch(name, MAIN)));
     before.push(sources.iter().map(|name| commit(name)).collect());
-    let merges = sources.iter().zip(&destinations).map(|(source, into)| merge(source, into));
+    let merges = destinations.iter().map(|into| merge(&sources[0], into));
     Plan::of(scene.each(merges.collect())).after(before)
 }
 

@@ -8,6 +8,9 @@ use crate::lake;
 /// What uploads are filled with.
 pub(super) const FILL: u8 = b'x';
 
+/// Branches that a client creates in a turn; they are deleted one by one afterwards.
+const BRANCHES: u64 = 32;
+
 pub(super) fn put(scene: &Scene, presigned: bool) -> Plan {
     let (name, bytes) = (scene.branch("put"), scene.bytes);
     let prefix = format!("put/{}/", scene.branch("files"));
@@ -29,7 +32,7 @@ pub(super) fn put(scene: &Scene, presigned: bool) -> Plan {
 pub(super) fn branches(scene: &Scene) -> Plan {
     Plan::of(scene.streams(|client| {
         let begins = scene.branch(&format!("new-{client}"));
-        (0_u64..).map(move |number| {
+        (0..BRANCHES).map(move |number| {
             let request =
                 Request::CreateBranch { name: format!("{begins}-{number}"), source: MAIN.to_owned() };
             Call::new("branch", request, Expected::Success)
