@@ -25,5 +25,6 @@ mod server_config;
 mod storage_check;
 mod tls;
 mod traces;
+mod upload_costs;
 mod whole_cluster;
 mod workers;

@@ -192,7 +192,7 @@ pub struct PresignPutOptions {
 }
 
 /// A request that anyone may send until it expires.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Presigned {
     /// Where to send it.
     pub url: String,

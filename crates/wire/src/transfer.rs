@@ -205,3 +205,8 @@ message!(StreamDownloads = StreamDownloadsRequest { repository, reference, prefi
 batch!(Upload = CreateUploadsResponse.uploads);
 batch!(Object = LinkUploadsResponse.objects);
 batch!(Download = StreamDownloadsResponse.downloads);
+
+/// Marks the calls of an upload whose data the caller writes to the object store itself, with the server's own access. Such an upload
+/// gets no URL, and its link is not compared with the store. As an extension of a request, it cannot come from another process.
+#[derive(Debug, Clone, Copy)]
+pub struct DirectUpload;

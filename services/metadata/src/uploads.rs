@@ -5,10 +5,11 @@ use std::sync::Arc;
 use braid_catalog::{
     Condition, DirectChange, RepositoryRecord, RepositoryState, RequestContext, StagedChange, StagedOperation,
 };
-use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions};
+use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::{AddressType, BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, limits};
-use braid_wire::{Link, LinkUpload, Object, Upload, UploadTarget};
+use braid_wire::{DirectUpload, Link, LinkUpload, Object, Upload, UploadTarget};
 use futures::{StreamExt, TryStreamExt, stream};
+use tonic::Request;
 
 use crate::intent::{Intent, Place};
 use crate::namespaces::{Location, Namespace, upload_address_type};
@@ -18,13 +19,21 @@ use crate::store_error::store_error;
 /// Most questions to the object store at once, for one call.
 pub(crate) const PARALLEL_HEADS: usize = 64;
 
-/// What a URL may ask of the request that is sent to it.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Headers {
-    /// To come with headers, which say what may be put and that nothing may be replaced.
-    Wanted,
-    /// Nothing but the data.
-    None,
+/// How the data of an upload gets into the object store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Route {
+    /// By a URL with headers, which say what may be put and that nothing may be replaced.
+    Url,
+    /// By a URL that asks for nothing but the data.
+    BareUrl,
+    /// By this process: see [`DirectUpload`].
+    Direct,
+}
+
+impl Route {
+    pub(crate) fn of<W>(request: &Request<W>) -> Self {
+        if request.extensions().get::<DirectUpload>().is_some() { Self::Direct } else { Self::Url }
+    }
 }
 
 /// A link whose intent was found good.
@@ -41,7 +50,7 @@ impl Core {
         repository: &RepositoryName,
         branch: &BranchName,
         targets: Vec<UploadTarget>,
-        headers: Headers,
+        route: Route,
     ) -> Result<Vec<Upload>, Error> {
         check_count("uploads", targets.len(), limits::PAGE_ITEMS)?;
         for target in &targets {
@@ -54,7 +63,7 @@ impl Core {
         let namespace = self.namespaces.open(&record.storage_namespace)?;
         let mut uploads = Vec::with_capacity(targets.len());
         for target in targets {
-            uploads.push(self.create_upload(&record, branch, &namespace, target, headers).await?);
+            uploads.push(self.create_upload(&record, branch, &namespace, target, route).await?);
         }
         Ok(uploads)
     }
@@ -65,23 +74,10 @@ impl Core {
         branch: &BranchName,
         namespace: &Namespace,
         target: UploadTarget,
-        headers: Headers,
+        route: Route,
     ) -> Result<Upload, Error> {
         let address = namespace.upload_address(self.addresses.fresh(self.clock.now()));
-        let location = self.namespaces.locate_upload(namespace, &address)?;
-        let options = match headers {
-            Headers::Wanted => PresignPutOptions {
-                content_type: Some(target.content_type.clone()).filter(|kind| !kind.is_empty()),
-                content_length: target.size,
-                // Data that was linked must not change as long as its URL lives.
-                if_absent: true,
-            },
-            Headers::None => {
-                PresignPutOptions { content_length: target.size, ..PresignPutOptions::default() }
-            }
-        };
-        let signed = location.store.presign_put(&location.key, self.settings.presign_ttl, options).await;
-        let signed = signed.map_err(|error| store_error(&error, target.path.as_str()))?;
+        let signed = self.presign(namespace, &address, &target, route).await?;
         let place = Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() };
         let expires = self.clock.now().plus(self.settings.intent_ttl).whole_seconds();
         let physical_address = whole_address(&repository.storage_namespace, &address);
@@ -95,6 +91,30 @@ impl Core {
             expires_at: Time::from_seconds(signed.expires_at),
             intent,
         })
+    }
+
+    async fn presign(
+        &self,
+        namespace: &Namespace,
+        address: &str,
+        target: &UploadTarget,
+        route: Route,
+    ) -> Result<Presigned, Error> {
+        let options = match route {
+            Route::Direct => return Ok(Presigned::default()),
+            Route::Url => PresignPutOptions {
+                content_type: Some(target.content_type.clone()).filter(|kind| !kind.is_empty()),
+                content_length: target.size,
+                // Data that was linked must not change as long as its URL lives.
+                if_absent: true,
+            },
+            Route::BareUrl => {
+                PresignPutOptions { content_length: target.size, ..PresignPutOptions::default() }
+            }
+        };
+        let location = self.namespaces.locate_upload(namespace, address)?;
+        let signed = location.store.presign_put(&location.key, self.settings.presign_ttl, options).await;
+        signed.map_err(|error| store_error(&error, target.path.as_str()))
     }
 
     fn check_target(&self, target: &UploadTarget) -> Result<(), Error> {
@@ -119,12 +139,17 @@ impl Core {
         repository: &RepositoryName,
         branch: &BranchName,
         links: Vec<Link>,
+        route: Route,
         by: &RequestContext,
     ) -> Result<Vec<Object>, Error> {
         check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
         let (record, checked) = self.check_links(repository, branch, links).await?;
-        let operations: Vec<StagedOperation> =
-            stream::iter(checked).map(uploaded).buffered(PARALLEL_HEADS).try_collect().await?;
+        let operations: Vec<StagedOperation> = if route == Route::Direct {
+            let now = self.clock.now().whole_seconds();
+            checked.into_iter().map(|checked| checked.into_put(now)).collect::<Result<_, _>>()?
+        } else {
+            stream::iter(checked).map(uploaded).buffered(PARALLEL_HEADS).try_collect().await?
+        };
         self.catalog.stage_in(&record, branch, &operations, by).await?;
         Ok(operations
             .into_iter()
@@ -222,6 +247,11 @@ impl Core {
 }
 
 impl Checked {
+    fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
+        let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
+        Ok(StagedOperation::Put { path: self.link.path, entry, condition })
+    }
+
     fn entry(&self, mtime: Time) -> Entry {
         Entry {
             address: self.intent.address.clone(),
@@ -246,9 +276,7 @@ pub(crate) async fn uploaded(checked: Checked) -> Result<StagedOperation, Error>
         Err(error) => return Err(store_error(&error, path)),
     };
     compare(&checked.link, &meta)?;
-    let entry = checked.entry(Time::from_seconds(meta.last_modified));
-    let condition = condition(&checked.link)?;
-    Ok(StagedOperation::Put { path: checked.link.path, entry, condition })
+    checked.into_put(Time::from_seconds(meta.last_modified))
 }
 
 /// What must hold for a link to be staged.

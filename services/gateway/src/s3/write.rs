@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::{Client, Link, Upload, UploadTarget};
+use braid_client::{Client, DirectUpload, Link, Upload, UploadTarget};
 use braid_objects::protocol::{WriteCondition, etag, header_condition, put_output, write_condition};
 use braid_types::{BranchName, Code, Error, RefExpression};
 use http::HeaderMap;
@@ -58,7 +58,7 @@ impl LakeS3 {
         let written = fresh.place.store.write(&fresh.place.key, source, typed).await;
         let written = written.map_err(|error| outcome.or(store_error(&error, &input.key)))?;
         let Received { size, checksum } = outcome.received()?;
-        stage(client, at, fresh, described, size, written.etag.clone()).await?;
+        stage(client.with_extension(DirectUpload), at, fresh, described, size, written.etag.clone()).await?;
         Ok(S3Response::new(put_output(&written.etag, checksum)))
     }
 
@@ -71,7 +71,8 @@ impl LakeS3 {
     ) -> S3Result<Fresh> {
         let content_type = content_type.to_owned();
         let target = UploadTarget { path: at.path.clone(), content_type, size: None };
-        let upload = client.create_upload(&at.repository, &at.branch, target).await;
+        let upload =
+            client.with_extension(DirectUpload).create_upload(&at.repository, &at.branch, target).await;
         let upload = upload.map_err(|error| write_error(&error))?;
         let place = Place::at(&*self.shared.parts.stores, &upload.physical_address);
         Ok(Fresh { upload, place: place.map_err(|error| s3_error(&error))? })

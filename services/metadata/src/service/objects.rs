@@ -14,7 +14,7 @@ use super::Core;
 use crate::call_handler::{Answer, report, span};
 use crate::convert;
 use crate::stream::{Answers, items_of, light_page};
-use crate::uploads::{Headers, check_count, write_condition};
+use crate::uploads::{Route, check_count, write_condition};
 
 #[async_trait]
 impl ObjectService for Core {
@@ -101,10 +101,11 @@ impl ObjectService for Core {
 
     async fn create_upload(&self, request: Request<proto::CreateUploadRequest>) -> Answer<proto::Upload> {
         let span = span!("grpc.object.create_upload", request.get_ref().repository);
+        let route = Route::of(&request);
         let answer = |asked: wire::CreateUpload| async move {
-            let headers = if asked.without_headers { Headers::None } else { Headers::Wanted };
+            let route = if asked.without_headers { Route::BareUrl } else { route };
             let targets = vec![asked.target];
-            let uploads = self.create_uploads(&asked.repository, &asked.branch, targets, headers).await?;
+            let uploads = self.create_uploads(&asked.repository, &asked.branch, targets, route).await?;
             Ok(only(uploads))
         };
         self.calls.read(span, request, answer).await
@@ -116,15 +117,16 @@ impl ObjectService for Core {
     ) -> Answer<proto::CreateUploadsResponse> {
         let span = span!("grpc.object.create_uploads", request.get_ref().repository);
         let answer = |asked: wire::CreateUploads| async move {
-            self.create_uploads(&asked.repository, &asked.branch, asked.targets, Headers::Wanted).await
+            self.create_uploads(&asked.repository, &asked.branch, asked.targets, Route::Url).await
         };
         self.calls.read(span, request, answer).await
     }
 
     async fn link_upload(&self, request: Request<proto::LinkUploadRequest>) -> Answer<proto::Object> {
         let span = span!("grpc.object.link_upload", request.get_ref().repository);
+        let route = Route::of(&request);
         let answer = |asked: wire::LinkUpload, by: RequestContext| async move {
-            Ok(only(self.link_uploads(&asked.repository, &asked.branch, vec![asked.link], &by).await?))
+            Ok(only(self.link_uploads(&asked.repository, &asked.branch, vec![asked.link], route, &by).await?))
         };
         self.calls.write(span, request, answer).await
     }
@@ -135,7 +137,7 @@ impl ObjectService for Core {
     ) -> Answer<proto::LinkUploadsResponse> {
         let span = span!("grpc.object.link_uploads", request.get_ref().repository);
         let answer = |asked: wire::LinkUploads, by: RequestContext| async move {
-            self.link_uploads(&asked.repository, &asked.branch, asked.links, &by).await
+            self.link_uploads(&asked.repository, &asked.branch, asked.links, Route::Url, &by).await
         };
         self.calls.write(span, request, answer).await
     }

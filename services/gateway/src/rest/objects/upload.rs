@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Extension, Request, State};
-use braid_client::{Link, Object, Upload, UploadTarget};
+use braid_client::{Client, DirectUpload, Link, Object, Upload, UploadTarget};
 use braid_types::ObjectPath;
 use http::header::{IF_MATCH, IF_NONE_MATCH};
 use http::{HeaderMap, StatusCode};
@@ -45,7 +45,8 @@ pub(crate) async fn upload(
     let if_absent = if_absent(request.headers())?;
     refuse_storage_class(query.text("storageClass")?)?;
     let metadata = user_metadata(request.headers())?;
-    let upload = caller.client.create_upload(&on.repository, &on.branch, target(on.path.clone())).await?;
+    let client = caller.client.with_extension(DirectUpload);
+    let upload = client.create_upload(&on.repository, &on.branch, target(on.path.clone())).await?;
     let place = Place::at(&*app.parts.stores, &upload.physical_address)?;
     let incoming = Incoming::of(request).await?;
     let stored_type = Some(incoming.content_type.clone()).filter(|kind| !kind.is_empty());
@@ -58,7 +59,7 @@ pub(crate) async fn upload(
         if_absent,
         ..unconditional(upload)
     };
-    let object = linked(&caller, &on, link, &place).await?;
+    let object = linked(&client, &on, link, &place).await?;
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
@@ -95,8 +96,8 @@ pub(crate) fn unconditional(upload: Upload) -> Link {
 }
 
 /// Links what was written, or takes it away again if it certainly was not linked.
-async fn linked(caller: &Caller, on: &ObjectOn, link: Link, place: &Place) -> Result<Object, ApiError> {
-    match caller.client.link_upload(&on.repository, &on.branch, link).await {
+async fn linked(client: &Client, on: &ObjectOn, link: Link, place: &Place) -> Result<Object, ApiError> {
+    match client.link_upload(&on.repository, &on.branch, link).await {
         Ok(object) => Ok(object),
         Err(error) => {
             if !error.may_have_happened() {
