@@ -185,6 +185,10 @@ impl Kv for Embedded {
         Ok(())
     }
 
+    fn is_remote(&self) -> bool {
+        false
+    }
+
     fn lanes(&self) -> u16 {
         LANES
     }

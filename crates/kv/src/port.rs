@@ -113,6 +113,11 @@ pub trait Kv: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Whether a read is a round trip, so that it pays to read keys ahead.
+    fn is_remote(&self) -> bool {
+        true
+    }
+
     /// How many lanes a new [`Fence`](crate::Fence) should have on this store.
     fn lanes(&self) -> u16;
 

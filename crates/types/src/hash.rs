@@ -18,13 +18,15 @@ impl IdentityHasher {
     }
 
     /// Adds raw bytes.
-    pub fn bytes(self, value: &[u8]) -> Self {
-        self.tagged(0, value)
+    pub fn bytes(mut self, value: &[u8]) -> Self {
+        self.add(0, value);
+        self
     }
 
     /// Adds a string.
-    pub fn string(self, value: &str) -> Self {
-        self.tagged(1, value.as_bytes())
+    pub fn string(mut self, value: &str) -> Self {
+        self.add(1, value.as_bytes());
+        self
     }
 
     /// Adds a signed number.
@@ -36,16 +38,16 @@ impl IdentityHasher {
 
     /// Adds a list of strings, in the order given.
     pub fn strings<S: AsRef<str>>(mut self, values: &[S]) -> Self {
-        self.0.update([3]);
-        self = self.length(values.len());
-        values.iter().fold(self, |hasher, value| hasher.string(value.as_ref()))
+        self.header(3, values.len());
+        values.iter().for_each(|value| self.add(1, value.as_ref().as_bytes()));
+        self
     }
 
     /// Adds a map, in key order.
     pub fn map(mut self, values: &BTreeMap<String, String>) -> Self {
-        self.0.update([4]);
-        self = self.length(values.len());
-        values.iter().fold(self, |hasher, (key, value)| hasher.string(key).string(value))
+        self.header(4, values.len());
+        values.iter().flat_map(|(key, value)| [key, value]).for_each(|text| self.add(1, text.as_bytes()));
+        self
     }
 
     /// Adds an object by its own hash.
@@ -59,14 +61,15 @@ impl IdentityHasher {
         self.0.finalize().into()
     }
 
-    fn tagged(mut self, tag: u8, value: &[u8]) -> Self {
-        self.0.update([tag]);
-        self = self.length(value.len());
+    fn add(&mut self, tag: u8, value: &[u8]) {
+        self.header(tag, value.len());
         self.0.update(value);
-        self
     }
 
-    fn length(self, length: usize) -> Self {
-        self.int64(i64::try_from(length).expect("a value in memory is shorter than 2^63 bytes"))
+    /// Adds a tag, and a length as a number.
+    fn header(&mut self, tag: u8, length: usize) {
+        let mut header = [tag, 2, 8, 0, 0, 0, 0, 0, 0, 0, 0];
+        header[3..].copy_from_slice(&(length as u64).to_be_bytes());
+        self.0.update(header);
     }
 }

@@ -46,6 +46,12 @@ impl ObjectPath {
     }
 }
 
+impl From<ObjectPath> for String {
+    fn from(path: ObjectPath) -> Self {
+        path.0
+    }
+}
+
 impl fmt::Display for ObjectPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)

@@ -4,6 +4,7 @@
 //! `links: item 2: path: a path must not be empty`.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use braid_types::{
     BranchName, Code, CommitId, Error, ImportId, MetarangeId, ObjectPath, PathPattern, PathPrefix, PullId,
@@ -29,7 +30,7 @@ pub(crate) trait Text: Sized {
 }
 
 /// Puts the field's name before what is wrong with it.
-pub(crate) fn in_field<T>(field: &str, read: Result<T, Error>) -> Result<T, Error> {
+pub(crate) fn in_field<T>(field: impl Display, read: Result<T, Error>) -> Result<T, Error> {
     read.map_err(|error| Error::new(error.code(), error.subject(), format!("{field}: {}", error.message())))
 }
 
@@ -52,7 +53,7 @@ macro_rules! text {
             }
 
             fn text(self) -> String {
-                $text(&self)
+                $text(self)
             }
         }
 
@@ -71,19 +72,19 @@ macro_rules! text {
 }
 
 text! {
-    RepositoryName, RepositoryName::new, ToString::to_string;
-    BranchName, BranchName::new, ToString::to_string;
-    TagName, TagName::new, ToString::to_string;
-    ObjectPath, ObjectPath::existing, ToString::to_string;
-    PathPrefix, PathPrefix::new, ToString::to_string;
-    PathPattern, PathPattern::new, ToString::to_string;
-    RefExpression, |text: String| RefExpression::parse(&text), ToString::to_string;
-    RepositoryId, |text: String| text.parse(), RepositoryId::to_hex;
-    CommitId, |text: String| text.parse(), CommitId::to_hex;
-    ImportId, |text: String| text.parse(), ImportId::to_hex;
-    MetarangeId, |text: String| text.parse(), MetarangeId::to_hex;
-    PullId, |text: String| text.parse(), ToString::to_string;
-    String, Ok, |text: &String| text.clone();
+    RepositoryName, RepositoryName::new, |value: Self| value.to_string();
+    BranchName, BranchName::new, |value: Self| value.to_string();
+    TagName, TagName::new, |value: Self| value.to_string();
+    ObjectPath, ObjectPath::existing, String::from;
+    PathPrefix, PathPrefix::new, |value: Self| value.to_string();
+    PathPattern, PathPattern::new, |value: Self| value.to_string();
+    RefExpression, |text: String| RefExpression::parse(&text), |value: Self| value.to_string();
+    RepositoryId, |text: String| text.parse(), |id: Self| id.to_hex();
+    CommitId, |text: String| text.parse(), |id: Self| id.to_hex();
+    ImportId, |text: String| text.parse(), |id: Self| id.to_hex();
+    MetarangeId, |text: String| text.parse(), |id: Self| id.to_hex();
+    PullId, |text: String| text.parse(), |value: Self| value.to_string();
+    String, Ok, String::from;
 }
 
 /// An empty string is no value.
@@ -119,8 +120,11 @@ impl<T: Field> Field for Vec<T> {
     type Wire = Vec<T::Wire>;
 
     fn read(wire: Vec<T::Wire>) -> Result<Self, Error> {
-        let items = wire.into_iter().enumerate();
-        items.map(|(index, item)| in_field(&format!("item {index}"), T::read(item))).collect()
+        let mut items = Vec::with_capacity(wire.len());
+        for (index, item) in wire.into_iter().enumerate() {
+            items.push(in_field(format_args!("item {index}"), T::read(item))?);
+        }
+        Ok(items)
     }
 
     fn write(self) -> Vec<T::Wire> {

@@ -29,7 +29,7 @@ impl Object {
         let generation = entry.generation();
         let address = match entry.address_type.is_whole(&entry.address) {
             true => entry.address,
-            false => format!("{}/{}", namespace.trim_end_matches('/'), entry.address),
+            false => [namespace.trim_end_matches('/'), "/", &entry.address].concat(),
         };
         Self { path, entry: Entry { address, address_type: AddressType::Full, ..entry }, generation }
     }

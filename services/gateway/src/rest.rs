@@ -37,9 +37,11 @@ mod view;
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::DefaultBodyLimit;
-use axum::middleware::from_fn_with_state;
+use axum::extract::{DefaultBodyLimit, Request, State};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::Response;
 use axum::routing::get;
+use braid_meters::Operations;
 use http::StatusCode;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -65,10 +67,21 @@ pub(crate) fn router(shared: &App) -> Router {
         .nest("/api/v1", api)
         .route("/_health", get(|| async { "alive!" }))
         .merge(openapi::routes(&description))
-        .layer(DefaultBodyLimit::max(BODY_BYTES))
-        .layer(from_fn_with_state(Arc::clone(shared), headers::common))
-        .layer(from_fn_with_state(operations, counting::count))
+        .layer(from_fn_with_state((Arc::clone(shared), operations), around))
         .with_state(Arc::clone(shared))
+}
+
+/// What happens around every request. It is one layer, because each layer clones all those inside it for each request.
+async fn around(
+    State((app, operations)): State<(App, Operations)>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let waiting = operations.begin(&counting::key_of(&request));
+    DefaultBodyLimit::max(BODY_BYTES).apply(&mut request);
+    let response = headers::common(&app, request, next).await;
+    waiting.answered().ended(response.status().as_u16());
+    response
 }
 
 /// What may be asked without a key.

@@ -14,8 +14,9 @@ use braid_wire::{
     BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, FsckEvent, ListItem, MergeConflict, Object,
     Page, PrefixUsage, RepositoryDataProgress, RestoreEvent,
 };
+use futures::future::{Either, select};
 use futures::{Stream, StreamExt, stream};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tracing::{Instrument, Span};
@@ -249,17 +250,17 @@ async fn gather<I: Weigh>(
     first: I,
     items: &mut (impl Stream<Item = Result<I, Error>> + Unpin),
 ) -> (Vec<I>, Option<Error>) {
-    let flush = Instant::now() + LINGER;
+    let mut flush = pin!(sleep(LINGER));
     let mut weight = first.weight();
     let mut batch = vec![first];
     while batch.len() < MESSAGE_ITEMS && weight < MESSAGE_BYTES {
-        match timeout_at(flush, items.next()).await {
-            Ok(Some(Ok(item))) => {
+        match select(items.next(), &mut flush).await {
+            Either::Left((Some(Ok(item)), _)) => {
                 weight += item.weight();
                 batch.push(item);
             }
-            Ok(Some(Err(error))) => return (batch, Some(error)),
-            Ok(None) | Err(_) => break,
+            Either::Left((Some(Err(error)), _)) => return (batch, Some(error)),
+            Either::Left((None, _)) | Either::Right(_) => break,
         }
     }
     (batch, None)

@@ -1,8 +1,6 @@
 //! Requests by the operations that the description names.
 
-use axum::extract::{MatchedPath, Request, State};
-use axum::middleware::Next;
-use axum::response::Response;
+use axum::extract::{MatchedPath, Request};
 use braid_meters::Operations;
 use http::Method;
 use utoipa::openapi::OpenApi;
@@ -24,15 +22,11 @@ pub(crate) fn operations(description: &mut OpenApi) -> Operations {
     Operations::new("rest", named)
 }
 
-/// Counts a request under its operation.
-pub(crate) async fn count(State(operations): State<Operations>, request: Request, next: Next) -> Response {
-    let path = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let waiting = operations.begin(&key(request.method(), path));
-    let response = next.run(request).await;
-    waiting.answered().ended(response.status().as_u16());
-    response
+/// The key of a request's operation.
+pub(crate) fn key_of(request: &Request) -> String {
+    key(request.method(), request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str))
 }
 
 fn key(method: &Method, path: &str) -> String {
-    format!("{method} {path}")
+    [method.as_str(), path].join(" ")
 }

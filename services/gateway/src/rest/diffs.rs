@@ -1,6 +1,5 @@
 //! What differs.
 
-use axum::Json;
 use axum::extract::Extension;
 use braid_client::{DiffMode, ListDiff};
 use braid_types::{BranchName, RefExpression, RepositoryName};
@@ -32,7 +31,7 @@ async fn staged(
     Extension(caller): Extension<Caller>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
-) -> Result<Json<DiffList>, ApiError> {
+) -> Result<DiffList, ApiError> {
     let (repository, branch) = branch_on(segments)?;
     // An unknown name must be missed as a branch.
     caller.client.get_branch(&repository, &branch).await?;
@@ -63,7 +62,7 @@ async fn between(
     Extension(caller): Extension<Caller>,
     Segments((repository, left, right)): Segments<(String, String, String)>,
     query: Query,
-) -> Result<Json<DiffList>, ApiError> {
+) -> Result<DiffList, ApiError> {
     let repository = RepositoryName::new(repository)?;
     let (left, right) = (RefExpression::parse(&left)?, RefExpression::parse(&right)?);
     let mode = match query.word("type")? {
@@ -87,7 +86,7 @@ async fn page(
     sides: Sides,
     paths: PathsQuery,
     right_stats: bool,
-) -> Result<Json<DiffList>, ApiError> {
+) -> Result<DiffList, ApiError> {
     let Sides { repository, left, right, mode } = sides;
     let PathsQuery { prefix, after, amount, delimiter } = paths;
     let request = ListDiff {
@@ -108,5 +107,5 @@ async fn page(
     };
     let (found, more) = gather(amount, page).await?;
     let shown = found.into_iter().map(|item| DiffView::of(item, right_stats)).collect();
-    Ok(Json(Listed::new(shown, more, |item: &DiffView| item.path.clone())))
+    Ok(Listed::new(shown, more, |item: &DiffView| item.path.clone()))
 }

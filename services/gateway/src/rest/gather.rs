@@ -14,7 +14,11 @@ where
     let (mut found, mut token, mut left) = (Vec::new(), None, amount);
     loop {
         let next = page(left, token).await?;
-        found.extend(next.items);
+        if found.is_empty() {
+            found = next.items;
+        } else {
+            found.extend(next.items);
+        }
         token = next.next_page_token;
         left = amount.saturating_sub(u32::try_from(found.len()).unwrap_or(u32::MAX));
         if left == 0 || token.is_none() {

@@ -1,6 +1,6 @@
 //! What every answer carries.
 
-use axum::extract::{MatchedPath, Request, State};
+use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderValue;
@@ -12,8 +12,8 @@ use super::App;
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 /// Names the request, by the caller's name for it if there is one, and keeps browsers from misreading the answer.
-pub(crate) async fn common(State(app): State<App>, request: Request, next: Next) -> Response {
-    let id = request.headers().get(REQUEST_ID).cloned().unwrap_or_else(|| fresh_id(&app));
+pub(crate) async fn common(app: &App, request: Request, next: Next) -> Response {
+    let id = request.headers().get(REQUEST_ID).cloned().unwrap_or_else(|| fresh_id(app));
     name_span(&request, &id);
     let mut response = next.run(request).await;
     let headers = response.headers_mut();
@@ -29,7 +29,7 @@ fn name_span(request: &Request, id: &HeaderValue) {
     if let Some(endpoint) = request.extensions().get::<MatchedPath>()
         && !span.is_disabled()
     {
-        braid_trace_context::rename(format!("{} {}", request.method(), endpoint.as_str()));
+        braid_trace_context::rename([request.method().as_str(), endpoint.as_str()].join(" "));
         span.record("http.route", endpoint.as_str());
     }
     if let Ok(id) = id.to_str() {

@@ -54,7 +54,11 @@ impl ObjectCursor {
             Some(after) => self.query.after = Some(after),
             None => self.done = true,
         }
-        page.items.into_iter().map(|listed| listing(listed, &self.namespace)).collect()
+        let mut items = Vec::with_capacity(page.items.len());
+        for listed in page.items {
+            items.push(listing(listed, &self.namespace)?);
+        }
+        Ok(items)
     }
 }
 

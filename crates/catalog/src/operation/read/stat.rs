@@ -26,7 +26,9 @@ impl Context {
         path: &ObjectPath,
     ) -> Result<Object> {
         let mut snapshot = self.snapshot().await?;
-        if let Some(keys) = self.hints().reads(repository, reference, path) {
+        if self.parts.kv.is_remote()
+            && let Some(keys) = self.hints().reads(repository, reference, path)
+        {
             snapshot = prefetch_snapshot(snapshot, &keys).await?;
         }
         let repository = load_repository(&snapshot, repository).await?;

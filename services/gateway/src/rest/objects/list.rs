@@ -1,11 +1,9 @@
 //! Listing objects.
 
-use axum::Json;
 use axum::extract::{Extension, State};
 use braid_client::{ListItem, ListObjects, Object};
 use braid_objects::PresignGetOptions;
 use braid_types::Time;
-use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::data::{Place, URL_LIFETIME};
 use crate::rest::App;
@@ -18,9 +16,6 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown};
 
-/// How many URLs are made at once. Each costs a little work and no request.
-const AT_ONCE: usize = 16;
-
 /// Objects by path.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{ref}/objects/ls", operation_id = "listObjects",
@@ -32,7 +27,7 @@ pub(crate) async fn list(
     Extension(caller): Extension<Caller>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
-) -> Result<Json<ObjectList>, ApiError> {
+) -> Result<ObjectList, ApiError> {
     let (repository, reference) = ref_at(segments)?;
     let PathsQuery { prefix, after, amount, delimiter } = query.paths()?;
     let shown = Shown { metadata: query.flag_or("user_metadata", true)? };
@@ -45,15 +40,15 @@ pub(crate) async fn list(
         async move { client.list_objects(request).await }
     };
     let (items, more) = gather(amount, page).await?;
-    let shown = stream::iter(items).map(|item| async {
-        match item {
-            ListItem::CommonPrefix(prefix) => Ok(ObjectStats::common_prefix(prefix.to_string())),
-            ListItem::Object(object) if presign => presigned(&app, object, shown).await,
-            ListItem::Object(object) => Ok(ObjectStats::of(object, shown)),
-        }
-    });
-    let shown: Vec<ObjectStats> = shown.buffered(AT_ONCE).try_collect().await?;
-    Ok(Json(Listed::new(shown, more, |item: &ObjectStats| item.path.clone())))
+    let mut results = Vec::with_capacity(items.len());
+    for item in items {
+        results.push(match item {
+            ListItem::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix.to_string()),
+            ListItem::Object(object) if presign => presigned(&app, object, shown).await?,
+            ListItem::Object(object) => ObjectStats::of(object, shown),
+        });
+    }
+    Ok(Listed::new(results, more, |item: &ObjectStats| item.path.clone()))
 }
 
 async fn presigned(app: &App, object: Object, shown: Shown) -> Result<ObjectStats, ApiError> {

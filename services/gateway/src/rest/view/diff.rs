@@ -64,6 +64,6 @@ impl DiffView {
         let size_bytes = entry.right.as_ref().or(entry.left.as_ref()).map(size);
         let shown = Shown { metadata: true };
         let right = entry.right.filter(|_| right).map(|object| ObjectStats::of(object, shown));
-        Self { kind, path: entry.path.to_string(), path_type: PathType::Object, size_bytes, right }
+        Self { kind, path: entry.path.into(), path_type: PathType::Object, size_bytes, right }
     }
 }

@@ -57,7 +57,7 @@ impl ObjectStats {
     pub(crate) fn of(object: Object, shown: Shown) -> Self {
         let entry = object.entry;
         Self {
-            path: object.path.as_str().to_owned(),
+            path: object.path.into(),
             path_type: PathType::Object,
             physical_address: entry.address,
             physical_address_expiry: None,

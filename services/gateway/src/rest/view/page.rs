@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use axum::response::{IntoResponse, Response};
+use http::header::CONTENT_TYPE;
 use serde::Serialize;
 use utoipa::openapi::RefOr;
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Ref, Schema};
@@ -22,6 +24,15 @@ struct Pagination {
     next_offset: String,
     results: usize,
     max_per_page: u32,
+}
+
+/// Long pages are written into a buffer that need not grow, which is faster than [`axum::Json`].
+impl<T: Serialize> IntoResponse for Listed<T> {
+    fn into_response(self) -> Response {
+        let mut body = Vec::with_capacity(400 * (self.results.len() + 1));
+        serde_json::to_writer(&mut body, &self).expect("a page is JSON");
+        ([(CONTENT_TYPE, "application/json")], body).into_response()
+    }
 }
 
 impl<T: ToSchema> PartialSchema for Listed<T> {
