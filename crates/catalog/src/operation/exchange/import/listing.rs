@@ -38,14 +38,15 @@ pub(super) fn pages(
     pages: usize,
 ) -> impl Stream<Item = Result<Page>> + Send {
     async_stream::try_stream! {
-        let mut left = stretches(&cuts(&*store, &uri).await?).into_iter();
+        let (cuts, first_pages) = cuts(&*store, &uri, pages * AHEAD).await?;
+        let (mut left, mut first_pages) = (stretches(&cuts).into_iter(), first_pages.into_iter());
         // Dropped with the stream, and with it the tasks.
         let mut tasks = JoinSet::new();
         let mut listed = VecDeque::new();
         loop {
             while listed.len() < AHEAD && let Some(stretch) = left.next() {
                 let (sender, receiver) = mpsc::channel(pages.max(1));
-                tasks.spawn(list(Arc::clone(&store), uri.clone(), stretch, sender));
+                tasks.spawn(list(Arc::clone(&store), uri.clone(), stretch, first_pages.next(), sender));
                 listed.push_back(receiver);
             }
             let Some(mut next) = listed.pop_front() else { return };
@@ -62,10 +63,14 @@ async fn list(
     store: Arc<dyn ImportStore>,
     uri: String,
     Stretch { mut after, until }: Stretch,
+    mut first_page: Option<Page>,
     reader: mpsc::Sender<Result<Page>>,
 ) {
     loop {
-        let found = store.list(&uri, after.as_deref()).await;
+        let found = match first_page.take() {
+            Some(page) => Ok(page),
+            None => store.list(&uri, after.as_deref()).await,
+        };
         let is_last = match &found {
             Ok(page) => {
                 let last = page.last().map(|object| object.address.clone());
@@ -85,32 +90,33 @@ async fn list(
     }
 }
 
-/// Addresses at which the listing of a prefix can be cut: the ends of directories in it.
-async fn cuts(store: &dyn ImportStore, uri: &str) -> Result<Vec<String>> {
-    let mut cuts: Vec<String> = Vec::new();
-    let mut inside = uri.to_owned();
-    let mut looks = 0;
-    while looks < LOOKS {
-        let after = cuts.last().filter(|cut| cut.starts_with(&inside)).cloned();
-        looks += 1;
-        let page = store.list(&inside, after.as_deref()).await?;
+/// Addresses at which the listing of a prefix can be cut: the ends of directories in it. The pages that were read to find them are the
+/// first pages of the stretches; up to `kept` of them are returned too.
+async fn cuts(store: &dyn ImportStore, uri: &str, kept: usize) -> Result<(Vec<String>, Vec<Page>)> {
+    let (mut cuts, mut first_pages) = (Vec::<String>::new(), Vec::new());
+    let (mut inside, mut page) = (uri.to_owned(), store.list(uri, None).await?);
+    for _ in 0..LOOKS {
         let (Some(first), Some(last)) = (page.first(), page.last()) else { break };
         let Some(directory) = directory_after(&inside, &last.address) else {
             // Objects without a directory of their own: whatever follows is one stretch.
             break;
         };
-        let holds_all = after.is_none() && first.address.starts_with(&directory);
         let cut = end_of(&directory);
-        if holds_all && store.list(&inside, Some(&cut)).await?.is_empty() {
-            inside = directory;
-            continue;
-        }
         if cuts.last().is_some_and(|before| *before >= cut) {
             break;
         }
+        let next = store.list(uri, Some(&cut)).await?;
+        if cuts.is_empty() && first.address.starts_with(&directory) && next.is_empty() {
+            inside = directory;
+            continue;
+        }
         cuts.push(cut);
+        first_pages.push(std::mem::replace(&mut page, next));
+        first_pages.truncate(kept);
     }
-    Ok(cuts)
+    first_pages.push(page);
+    first_pages.truncate(kept);
+    Ok((cuts, first_pages))
 }
 
 /// The directory just below `inside` that an address is in.
@@ -132,7 +138,53 @@ fn stretches(cuts: &[String]) -> Vec<Stretch> {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use async_trait::async_trait;
+    use braid_types::Time;
+    use futures::TryStreamExt;
+
     use super::*;
+    use crate::record::ImportSource;
+
+    /// Lists its objects in pages of ten, and counts them.
+    struct Counting(Vec<Importable>, AtomicUsize);
+
+    #[async_trait]
+    impl ImportStore for Counting {
+        fn check(&self, _: &str, _: &ImportSource) -> Result<()> {
+            Ok(())
+        }
+
+        async fn list(&self, _: &str, after: Option<&str>) -> Result<Page> {
+            let page: Page =
+                self.0.iter().filter(|object| Some(&*object.address) > after).take(10).cloned().collect();
+            self.1.fetch_add(page.len(), Ordering::Relaxed);
+            Ok(page)
+        }
+
+        async fn find(&self, _: &str) -> Result<Importable> {
+            unreachable!("a prefix is only listed")
+        }
+    }
+
+    #[tokio::test]
+    async fn the_pages_that_find_the_cuts_are_not_listed_again() {
+        let object = |number: usize| Importable {
+            address: format!("s3://b/one/two/{}/{number:03}", number / 19),
+            size: 1,
+            etag: String::new(),
+            content_type: String::new(),
+            mtime: Time::default(),
+        };
+        let store = Arc::new(Counting((0..190).map(object).collect(), AtomicUsize::new(0)));
+        // Each stretch but the last reads one object past its end. Without room, the ten first pages are listed twice.
+        for (room, listed) in [(2, 199), (0, 299)] {
+            let found: Page = pages(store.clone(), "s3://b/".to_owned(), room).try_concat().await.unwrap();
+            assert_eq!(found, store.0);
+            assert_eq!(store.1.swap(0, Ordering::Relaxed), listed);
+        }
+    }
 
     #[test]
     fn stretches_meet_at_the_cuts_and_leave_nothing_out() {
