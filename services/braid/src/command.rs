@@ -101,9 +101,15 @@ fn examples(root: &clap::Command, words: impl Iterator<Item = String>) -> String
 }
 
 /// Runs a command to its exit code.
-pub async fn run(braid: Braid) -> ExitCode {
-    let exit = Box::pin(run_command(braid)).await;
-    traces::finish().await;
+///
+/// Not `async`: the caller's crate would compile all commands a second time.
+pub fn run(braid: Braid) -> ExitCode {
+    let runtime =
+        tokio::runtime::Runtime::new().expect("the operating system gives threads to a starting process");
+    let exit = runtime.block_on(Box::pin(run_command(braid)));
+    runtime.block_on(traces::finish());
+    // A blocked read of standard input must not hold up the end.
+    runtime.shutdown_background();
     exit
 }
 

@@ -49,6 +49,6 @@ impl Process {
 /// Runs this process as `braid ROLE`.
 pub(crate) fn run_role(role: &str) -> anyhow::Result<()> {
     let braid = Braid::try_parse_from(["braid", role])?;
-    tokio::runtime::Runtime::new()?.block_on(Box::pin(braid::run(braid)));
+    braid::run(braid);
     Ok(())
 }
