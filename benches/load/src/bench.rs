@@ -114,8 +114,9 @@ impl<'a> Bench<'a> {
         let mut measured = Measured { workload: name, clients, rate, syncs_per_s: Vec::new(), targets };
         let rounds = if workload.once() { 1..=1 } else { 0..=self.arguments.rounds };
         for round in rounds {
-            let scene = self.scene(round, clients);
-            for ((side, crew), series) in self.sides.iter().zip(&mut crews).zip(&mut measured.targets) {
+            let sides = self.sides.iter().zip(&mut crews).zip(&mut measured.targets);
+            for (number, ((side, crew), series)) in sides.enumerate() {
+                let scene = self.scene(number, round, clients);
                 let turn = self.turn(workload, &scene, side, crew).await;
                 let turn = turn.with_context(|| format!("{} on {}", measured.workload, side.target.name))?;
                 if round > 0 {
@@ -130,11 +131,12 @@ impl<'a> Bench<'a> {
         Ok(measured)
     }
 
-    fn scene(&self, round: u32, clients: usize) -> Scene {
+    /// Two targets may be one server, so each has branches of its own.
+    fn scene(&self, target: usize, round: u32, clients: usize) -> Scene {
         let arguments = self.arguments;
         Scene {
             lake: Lake { objects: arguments.ground.objects },
-            run: self.run.clone(),
+            run: format!("{}-{target}", self.run),
             round,
             clients,
             seed: arguments.seed,

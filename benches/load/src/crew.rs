@@ -106,9 +106,10 @@ async fn drive(
     until: Instant,
 ) -> Result<(Caller, Tally), Failure> {
     let mut tally = Tally::default();
-    for call in stream {
+    for (number, call) in stream.enumerate() {
         let due = pace.next().await;
-        if due >= until {
+        // On a busy machine, a short turn may be over before a client gets to run.
+        if due >= until && number > 0 {
             break;
         }
         match caller.call(&call).await {

@@ -20,7 +20,7 @@ pub(crate) enum Workload {
     Stat,
     /// Single objects that are not committed
     StatStaged,
-    /// Both, half and half
+    /// Single objects, of which half are committed
     StatMixed,
     /// Uploads: through the server by REST and S3, by presigned URL by gRPC
     Put,
@@ -32,7 +32,7 @@ pub(crate) enum Workload {
     ListFull,
     /// Directories of one month
     ListDirectories,
-    /// Creation of branches
+    /// Creation of branches from main
     Branch,
     /// Commits of --changes objects all over the lake
     Commit,
