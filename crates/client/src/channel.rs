@@ -13,7 +13,7 @@ use crate::nodes::Node;
 
 /// How often a connection is probed that is silent while calls are under way: they wait no longer than this and the next for a
 /// server that is gone.
-const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The nodes, each with a channel that connects when it is first used, and again whenever the connection was lost.

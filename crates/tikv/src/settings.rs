@@ -38,7 +38,7 @@ pub struct Settings {
     /// The longest such pause.
     pub backoff_cap: Duration,
 
-    /// How long a lock outlives the last sign of life of its transaction.
+    /// How long a lock outlives the last sign of life of its transaction. The time of a new leader of PD may jump 5 seconds ahead.
     pub lock_ttl: Duration,
     /// How long a commit waits for a living lock of another transaction before it gives up as a conflict.
     pub commit_lock_wait: Duration,
