@@ -26,7 +26,7 @@ impl Process {
         let mut child = Command::new(std::env::current_exe()?)
             .args([ROLE, role])
             .envs(environment.iter().map(|(name, value)| (name, value)))
-            .envs([("BRAID_GRPC", "127.0.0.1:0"), ("BRAID_HTTP", "127.0.0.1:0"), ("RUST_LOG", "warn")])
+            .envs([("BRAID_GRPC", "127.0.0.1:0"), ("BRAID_HTTP", "127.0.0.1:0"), ("BRAID_LOG", "warn")])
             .stdout(Stdio::piped())
             .kill_on_drop(true)
             .spawn()?;
