@@ -26,10 +26,8 @@ const NODE: CacheOptions =
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let installation = Installation::over(&STANDARD).await?;
-    installation.take_counts();
     let lake = Lake::make(&installation).await?;
-    let written: u64 = installation.take_counts().operations.iter().map(|count| count.bytes_in).sum();
-    let installation = installation.with_worker(usize::try_from(written / 10)?, NODE).await?;
+    let installation = installation.with_worker(usize::try_from(lake.bytes / 10)?, NODE).await?;
     installation.warm_up().await?;
     let (node, main) = (installation.new_node()?, RefExpression::parse("main")?);
     let random: &dyn Random = &SeededRandom::new(1);
@@ -51,12 +49,12 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let bytes: u64 = counts.operations.iter().map(|count| count.bytes_out).sum();
     times.sort_unstable();
     figures.count("cluster_reads_entries", lake.entries as u64, "entries")?;
-    figures.mib("cluster_reads_tree", written)?;
+    figures.mib("cluster_reads_tree", lake.bytes)?;
     figures.per("cluster_reads_hits", 100.0 * (READS as f64 - requests as f64), READS as f64, "%")?;
     figures.mib("cluster_reads_from_store", bytes)?;
     figures.short_time("cluster_reads_median_us", times[READS / 2])?;
     figures.time("cluster_reads_p99_ms", times[READS * 99 / 100])?;
-    from_cache(figures, installation.with_worker(usize::try_from(2 * written)?, NODE).await?, &lake).await
+    from_cache(figures, installation.with_worker(usize::try_from(4 * lake.bytes)?, NODE).await?, &lake).await
 }
 
 /// One read at a time, anywhere in a tree that the worker has all of: by a node that knows the ranges, and by new nodes.

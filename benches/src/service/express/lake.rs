@@ -41,6 +41,8 @@ pub(in crate::service) enum Side {
 pub(in crate::service) struct Lake {
     pub(in crate::service) repository: RepositoryName,
     pub(in crate::service) entries: usize,
+    /// The stored size of the tree of `main`.
+    pub(in crate::service) bytes: u64,
     trees: Arc<dyn RangeStore>,
     pool: Pool,
     format: TreeFormat,
@@ -85,7 +87,8 @@ impl Lake {
         let format = TreeFormat::version(TreeFormat::LATEST).context("the latest version is one")?;
         let records = stream::iter(data::records(1, entries, Addresses::Batched).map(Ok));
         let base = build(&trees, &pool, &format, records).await?.tree;
-        let lake = Self { repository, entries, trees, pool, format, base };
+        let bytes = installation.take_counts().operations.iter().map(|count| count.bytes_in).sum();
+        let lake = Self { repository, entries, bytes, trees, pool, format, base };
         lake.commit(&client, BranchName::new("main")?, base).await?;
         for place in [Where::Few, Where::All] {
             lake.change(&client, place.theirs(), place, Side::Theirs, 2).await?;
