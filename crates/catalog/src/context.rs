@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_files::FileStore;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
 use braid_packs::{PackCache, Sizes};
 use braid_tree::{Pool, RangeStore, TreeFormat};
@@ -15,7 +16,7 @@ use crate::hints::Hints;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
-use crate::storage::Storage;
+use crate::storage::{Folder, Storage};
 
 /// Lanes of a branch's fence. Whoever changes the structure of a branch, or seals it, writes every one of them, and those who
 /// write to a branch on one node go together in one transaction: few are enough.
@@ -219,6 +220,11 @@ impl Context {
     /// The ranges of a repository.
     pub(crate) async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
         self.parts.storage.ranges(&repository.storage_namespace).await
+    }
+
+    /// The files in a folder of a repository.
+    pub(crate) fn files(&self, repository: &RepositoryRecord, folder: Folder) -> Result<Arc<dyn FileStore>> {
+        self.parts.storage.files(&repository.storage_namespace, folder)
     }
 
     /// The rules by which a repository's trees are built.

@@ -35,7 +35,8 @@ mod storage;
 mod tests;
 mod view;
 
-pub use braid_packs::{Fingerprint, PackStore, Sizes as PackSizes};
+pub use braid_files::FileStore;
+pub use braid_packs::{Fingerprint, Sizes as PackSizes};
 pub use braid_tree::{DifferenceKind, FileId, Side as MergeSide, Strategy, Usage};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use branch_address::BranchAddress;
@@ -82,5 +83,5 @@ pub use record::{
 pub use refs_dump::RefsManifest;
 pub use request_context::RequestContext;
 pub use resolve::Resolved;
-pub use storage::Storage;
+pub use storage::{Folder, Storage};
 pub use view::Object;

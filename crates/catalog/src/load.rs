@@ -4,7 +4,7 @@ use braid_types::{BranchName, Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 
 use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState};
-use crate::view::Reads;
+use crate::view::{Reads, scan_all};
 
 /// The repository of this name.
 pub(crate) async fn load_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
@@ -73,4 +73,12 @@ pub(crate) fn decode_branch(
 pub(crate) fn no_branch(repository: &RepositoryRecord, name: &BranchName) -> Error {
     let message = format!("repository '{}' has no branch '{name}'", repository.name);
     Error::new(Code::BranchNotFound, name.as_str(), message)
+}
+
+/// All repositories, by name.
+pub(crate) async fn load_repositories(reads: &dyn Reads) -> Result<Vec<RepositoryRecord>> {
+    scan_all(reads, record::repository::range(""), |key, row| {
+        RepositoryRecord::decode(record::repository::parse_key(key)?, row)
+    })
+    .await
 }

@@ -1,6 +1,7 @@
 //! Opening and publishing the packs of a repository. Packs are optional: whoever cannot read them does without.
 
-use braid_packs::{Manifest, Packs, is_damage};
+use braid_files::is_damage;
+use braid_packs::{Manifest, Packs};
 use braid_types::{CommitId, Result};
 
 use crate::attempt::{Attempt, finish, lost_race};
@@ -10,6 +11,7 @@ use crate::graph::{Ancestry, merge_base, merge_base_while};
 use crate::load::{load_repository, no_repository};
 use crate::record::RepositoryRecord;
 use crate::record::packs::{self, PacksRecord};
+use crate::storage::Folder;
 use crate::view::Reads;
 
 pub(crate) async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<PacksRecord> {
@@ -23,7 +25,7 @@ impl Context {
         if manifest.commits() == 0 {
             return None;
         }
-        let store = self.parts.storage.packs(&repository.storage_namespace).ok()?;
+        let store = self.files(repository, Folder::Packs).ok()?;
         let opened = Box::pin(self.packs.open(store, manifest.clone())).await;
         self.unless_damaged(repository, &manifest, opened).await
     }

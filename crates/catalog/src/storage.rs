@@ -3,11 +3,27 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use braid_packs::PackStore;
+use braid_files::FileStore;
 use braid_tree::{FileId, RangeStore};
 use braid_types::{Code, Error, Result};
 
 use crate::refs_dump::RefsManifest;
+
+/// A folder of a storage namespace for files other than trees and data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Folder {
+    /// Packs of history.
+    Packs,
+}
+
+impl Folder {
+    /// The folder's key in the namespace.
+    pub fn key(self) -> &'static str {
+        match self {
+            Self::Packs => "_braid/packs/",
+        }
+    }
+}
 
 /// Opens storage namespaces.
 #[async_trait]
@@ -41,12 +57,12 @@ pub trait Storage: Send + Sync + 'static {
         Ok(None)
     }
 
-    /// The packs of a namespace.
-    fn packs(&self, namespace: &str) -> Result<Arc<dyn PackStore>> {
+    /// The files in a folder of a namespace.
+    fn files(&self, namespace: &str, folder: Folder) -> Result<Arc<dyn FileStore>> {
         Err(Error::new(
             Code::InvalidArgument,
             namespace,
-            format!("storage namespace '{namespace}' cannot keep packs"),
+            format!("storage namespace '{namespace}' has no folder '{}'", folder.key()),
         ))
     }
 

@@ -21,7 +21,7 @@ use bytes::Bytes;
 pub(crate) use changes::Changes;
 pub(crate) use layers::Layers;
 pub(crate) use path_interval::PathInterval;
-pub(crate) use reads::Reads;
+pub(crate) use reads::{Reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
 
 use crate::record::{BranchRecord, staged};

@@ -191,55 +191,29 @@ impl Client {
     pub(crate) fn http(&self) -> &reqwest::Client {
         &self.shared.http
     }
+}
 
-    pub(crate) fn repository_service(&self) -> RepositoryServiceClient<Transport> {
-        RepositoryServiceClient::new(self.shared.transport.clone())
-            .max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
+macro_rules! service_clients {
+    ($($method:ident: $client:ident,)*) => {
+        impl Client {$(
+            pub(crate) fn $method(&self) -> $client<Transport> {
+                $client::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
+            }
+        )*}
+    };
+}
 
-    pub(crate) fn ref_service(&self) -> RefServiceClient<Transport> {
-        RefServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn object_service(&self) -> ObjectServiceClient<Transport> {
-        ObjectServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn multipart_service(&self) -> MultipartServiceClient<Transport> {
-        MultipartServiceClient::new(self.shared.transport.clone())
-            .max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn import_service(&self) -> ImportServiceClient<Transport> {
-        ImportServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn pull_request_service(&self) -> PullRequestServiceClient<Transport> {
-        PullRequestServiceClient::new(self.shared.transport.clone())
-            .max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn commit_service(&self) -> CommitServiceClient<Transport> {
-        CommitServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn history_service(&self) -> HistoryServiceClient<Transport> {
-        HistoryServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn auth_service(&self) -> AuthServiceClient<Transport> {
-        AuthServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn settings_service(&self) -> SettingsServiceClient<Transport> {
-        SettingsServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn cluster_service(&self) -> ClusterServiceClient<Transport> {
-        ClusterServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
-
-    pub(crate) fn server_service(&self) -> ServerServiceClient<Transport> {
-        ServerServiceClient::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-    }
+service_clients! {
+    repository_service: RepositoryServiceClient,
+    ref_service: RefServiceClient,
+    object_service: ObjectServiceClient,
+    multipart_service: MultipartServiceClient,
+    import_service: ImportServiceClient,
+    pull_request_service: PullRequestServiceClient,
+    commit_service: CommitServiceClient,
+    history_service: HistoryServiceClient,
+    auth_service: AuthServiceClient,
+    settings_service: SettingsServiceClient,
+    cluster_service: ClusterServiceClient,
+    server_service: ServerServiceClient,
 }

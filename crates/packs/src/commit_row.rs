@@ -1,12 +1,11 @@
 //! The rows of graph packs.
 
+use braid_files::{Group, GroupWriter, Lists};
 use braid_types::{Commit, CommitId, Result};
 use parquet::data_type::{ByteArray, ByteArrayType, Int64Type};
 use parquet::errors::ParquetError;
 
 use crate::Position;
-use crate::file_reader::{Group, Lists};
-use crate::file_writer::GroupWriter;
 use crate::run::Row;
 
 /// The first columns, which a [`Graph`](crate::Graph) is made of.

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::ops::Range;
 
+use braid_files::Group;
 use braid_types::{CommitId, Result};
 
 use crate::commit_row::GraphColumns;
-use crate::file_reader::Group;
 
 /// The number of a packed commit.
 pub type Position = u32;

@@ -6,23 +6,17 @@
 
 mod builder;
 mod commit_row;
-mod file_reader;
-mod file_writer;
 mod graph;
 mod manifest;
 mod packs;
 mod path_row;
 mod run;
-mod store;
-pub mod testing;
 #[cfg(test)]
 mod tests;
 
 pub use builder::Builder;
-pub use file_reader::is_damage;
 pub use graph::{Graph, Position, Rank};
 pub use manifest::Manifest;
 pub use packs::{PackCache, Packs, PathSpan};
 pub use path_row::{Fingerprint, PathChange, Touch, version_of};
 pub use run::Sizes;
-pub use store::PackStore;

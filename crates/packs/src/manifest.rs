@@ -1,7 +1,10 @@
 //! The list of a repository's packs.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
+use braid_files::{FileStore, Footer, Part};
+use braid_types::Result;
 use bytes::Bytes;
 use prost::Message;
 
@@ -42,6 +45,18 @@ pub(crate) struct PackFile {
     pub(crate) first_path: Bytes,
     #[prost(bytes = "bytes", tag = "7")]
     pub(crate) last_path: Bytes,
+}
+
+impl PackFile {
+    pub(crate) async fn footer(&self, store: &dyn FileStore) -> Result<Arc<Footer>> {
+        let part = Part {
+            name: self.name.clone(),
+            start: self.footer_start,
+            end: self.bytes,
+            checksum: self.footer_checksum,
+        };
+        Footer::read(store, &part).await
+    }
 }
 
 impl Run {

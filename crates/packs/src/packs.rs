@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_files::{FileStore, Footer};
 use braid_types::{Error, Result};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -9,11 +10,10 @@ use moka::future::Cache;
 use moka::policy::EvictionPolicy;
 
 use crate::commit_row::GRAPH_COLUMNS;
-use crate::file_reader::Footer;
 use crate::manifest::{PackFile, files};
 use crate::path_row::{PathRow, TOUCH_COLUMNS};
 use crate::run::Row;
-use crate::{Fingerprint, Graph, Manifest, PackStore, Touch};
+use crate::{Fingerprint, Graph, Manifest, Touch};
 
 /// Requests of one question that are under way at a time.
 const READS: usize = 16;
@@ -77,7 +77,7 @@ impl PathSpan {
 
 /// The packs of a repository. Every method fails with [`Code::Corrupt`](braid_types::Code::Corrupt) if a file is missing or damaged.
 pub struct Packs {
-    pub(crate) store: Arc<dyn PackStore>,
+    pub(crate) store: Arc<dyn FileStore>,
     pub(crate) manifest: Manifest,
     cache: PackCache,
     graph: Arc<Graph>,
@@ -85,13 +85,13 @@ pub struct Packs {
 
 impl PackCache {
     /// Opens the packs of a manifest, and reads their graph.
-    pub async fn open(&self, store: Arc<dyn PackStore>, manifest: Manifest) -> Result<Packs> {
+    pub async fn open(&self, store: Arc<dyn FileStore>, manifest: Manifest) -> Result<Packs> {
         let newest = files(&manifest.graph).last().map(|file| file.name.clone()).unwrap_or_default();
         let graph = self.graphs.try_get_with(newest, Box::pin(self.read_graph(&*store, &manifest))).await;
         Ok(Packs { graph: graph.map_err(Arc::unwrap_or_clone)?, store, manifest, cache: self.clone() })
     }
 
-    async fn read_graph(&self, store: &dyn PackStore, manifest: &Manifest) -> Result<Arc<Graph>> {
+    async fn read_graph(&self, store: &dyn FileStore, manifest: &Manifest) -> Result<Arc<Graph>> {
         let groups = self.groups(store, files(&manifest.graph).collect()).await?;
         let reads: Vec<_> =
             groups.into_iter().map(|(footer, number)| footer.group(store, number, GRAPH_COLUMNS)).collect();
@@ -99,10 +99,10 @@ impl PackCache {
     }
 
     /// Returns the row groups of these files, in order.
-    async fn groups(&self, store: &dyn PackStore, files: Vec<&PackFile>) -> Result<Vec<GroupRef>> {
+    async fn groups(&self, store: &dyn FileStore, files: Vec<&PackFile>) -> Result<Vec<GroupRef>> {
         let reads: Vec<_> = files
             .into_iter()
-            .map(|file| self.footers.try_get_with_by_ref(&file.name, Footer::read(store, file)))
+            .map(|file| self.footers.try_get_with_by_ref(&file.name, file.footer(store)))
             .collect();
         let footers: Vec<_> =
             stream::iter(reads).buffered(READS).try_collect().await.map_err(Arc::unwrap_or_clone)?;
@@ -126,7 +126,7 @@ impl Packs {
 
     /// Checks that the store has every file, by its footer.
     pub async fn check(&self) -> Result<()> {
-        let reads: Vec<_> = self.manifest.files().map(|file| Footer::read(&*self.store, file)).collect();
+        let reads: Vec<_> = self.manifest.files().map(|file| file.footer(&*self.store)).collect();
         stream::iter(reads).buffered(READS).map_ok(drop).try_collect().await
     }
 

@@ -1,12 +1,11 @@
 //! The rows of path packs.
 
+use braid_files::{Group, GroupWriter};
 use braid_types::{Entry, Result};
 use parquet::data_type::{BoolType, ByteArray, ByteArrayType, Int64Type};
 use parquet::errors::ParquetError;
 
 use crate::Position;
-use crate::file_reader::Group;
-use crate::file_writer::GroupWriter;
 use crate::run::Row;
 
 /// The first columns, which a [`Touch`] is made of.

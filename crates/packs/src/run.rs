@@ -3,14 +3,13 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use braid_files::{FileStore, FileWriter, Footer, Group, GroupWriter};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use parquet::errors::ParquetError;
 
-use crate::file_reader::{Footer, Group};
-use crate::file_writer::{FileWriter, GroupWriter};
+use crate::Position;
 use crate::manifest::{PackFile, Run, file_name};
-use crate::{PackStore, Position};
 
 /// A kind of row.
 pub(crate) trait Row: Sized + Send + Sync {
@@ -47,7 +46,7 @@ impl Default for Sizes {
 
 /// Writes the files of one builder.
 pub(crate) struct Output {
-    pub(crate) store: Arc<dyn PackStore>,
+    pub(crate) store: Arc<dyn FileStore>,
     pub(crate) sizes: Sizes,
     /// Of the manifest that the files are for.
     pub(crate) version: u64,
@@ -95,7 +94,8 @@ impl Output {
         }
         self.files += 1;
         file.name = file_name(R::FOLDER, self.version, self.builder, self.files);
-        let content = writer.finish(&mut file).map_err(failed)?;
+        let (content, footer) = writer.finish(&file.name).map_err(failed)?;
+        (file.footer_start, file.bytes, file.footer_checksum) = (footer.start, footer.end, footer.checksum);
         self.store.write(&file.name, content).await?;
         Ok(Some(file))
     }
@@ -129,12 +129,12 @@ impl<R: Row> RunReader<R> {
     }
 
     /// Leaves `rows` empty only at the end of the run.
-    async fn fill(&mut self, store: &dyn PackStore) -> Result<()> {
+    async fn fill(&mut self, store: &dyn FileStore) -> Result<()> {
         while self.rows.is_empty() {
             if let Some((footer, number)) = self.groups.pop_front() {
                 self.rows = R::read(footer.group(store, number, usize::MAX).await?)?.into();
             } else if let Some(file) = self.files.pop_front() {
-                let footer = Footer::read(store, &file).await?;
+                let footer = file.footer(store).await?;
                 self.groups = footer.groups().map(|number| (Arc::clone(&footer), number)).collect();
             } else {
                 break;

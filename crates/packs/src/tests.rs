@@ -3,19 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use braid_files::FileStore;
+use braid_files::testing::MemoryFiles;
 use braid_types::{AddressType, Code, Commit, Entry, Result, SeededRandom, Time};
 
-use crate::testing::MemoryPacks;
-use crate::{
-    Builder, Fingerprint, Manifest, PackCache, PackStore, Packs, PathChange, PathSpan, Position, Sizes,
-};
+use crate::{Builder, Fingerprint, Manifest, PackCache, Packs, PathChange, PathSpan, Position, Sizes};
 
 const SMALL: Sizes = Sizes { group: 8 << 10, file: 8 << 10, buffer: 64 << 10 };
 
 /// A chain of commits, of which number n writes n bytes to the path n modulo 100.
 #[derive(Default, Clone)]
 struct Chain {
-    store: Arc<MemoryPacks>,
+    store: Arc<MemoryFiles>,
     manifest: Manifest,
 }
 

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
-use braid_catalog::{PackStore, RefsManifest, Storage};
+use braid_catalog::{FileStore, Folder, RefsManifest, Storage};
 use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
 use braid_types::{AddressType, Code, Entry, Error, Result};
 use futures::{StreamExt, TryStreamExt, stream};
 use moka::sync::Cache;
 
-use crate::pack_files::PackFiles;
+use crate::folder_files::FolderFiles;
 use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
 use crate::store_error::store_error;
 
@@ -214,8 +214,8 @@ impl Storage for Namespaces {
         Ok(is_fast.then(|| Arc::new(opened.ranges.answered_by_copy()) as Arc<dyn RangeStore>))
     }
 
-    fn packs(&self, namespace: &str) -> Result<Arc<dyn PackStore>> {
-        Ok(Arc::new(PackFiles(Arc::clone(&self.open(namespace)?.store))))
+    fn files(&self, namespace: &str, folder: Folder) -> Result<Arc<dyn FileStore>> {
+        Ok(Arc::new(FolderFiles { store: Arc::clone(&self.open(namespace)?.store), folder: folder.key() }))
     }
 
     async fn make_durable(&self, namespace: &str, files: &[FileId]) -> Result<()> {

@@ -9,13 +9,14 @@ use braid_types::{Code, Result};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::namespaces::{Location, MARKER, Namespace, Namespaces};
-use crate::pack_files::PACKS;
 use crate::store_error::store_error;
 use crate::uploads::whole_address;
 
 /// The folder of trees in a namespace.
 const TREES: &str = "_lakefs/";
 
+/// The folder of the files that only Braid knows.
+const BRAID: &str = "_braid/";
 /// The folder of data.
 const DATA: &str = "data/";
 
@@ -86,7 +87,7 @@ fn folders(namespace: &Namespace) -> Vec<Folder> {
         store: Arc::clone(&data.store),
         name: DATA,
     });
-    [inside(PACKS), inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
+    [inside(BRAID), inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
 }
 
 async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {

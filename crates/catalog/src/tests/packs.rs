@@ -10,6 +10,7 @@ use futures::TryStreamExt;
 use super::lake::{Lake, expr, path, repo};
 use super::world::World;
 use crate::LogRequest;
+use crate::storage::Folder;
 
 async fn new_lake() -> Lake {
     let mut world = World::new().await;
@@ -94,8 +95,9 @@ async fn one_process_packs_in_the_background_once_enough_has_changed() {
 async fn lost_packs_are_made_again() {
     let lake = new_lake().await;
     let ids = add_commits(&lake, "a", 9).await;
-    let lose =
-        |folder: &str| lake.world.ranges.packs.files.lock().retain(|name, _| !name.starts_with(folder));
+    let lose = |folder: &str| {
+        lake.world.ranges.folder(Folder::Packs).files.lock().retain(|name, _| !name.starts_with(folder));
+    };
     pack(&lake).await.unwrap();
     for folder in ["graph", "paths"] {
         lose(folder);
@@ -129,7 +131,8 @@ async fn a_crash_at_any_step_leaves_right_answers_and_no_file_for_good() {
         lake.world.fuse.off();
         assert_eq!(log(&lake.restarted(), log_of("main", "a-0")).await, [ids[0]]);
         let done = pack(&lake.restarted()).await.unwrap();
-        let stored: u64 = lake.world.ranges.packs.files.lock().values().map(|file| file.len() as u64).sum();
+        let stored: u64 =
+            lake.world.ranges.folder(Folder::Packs).files.lock().values().map(|file| file.len() as u64).sum();
         assert_eq!((done.commits, done.bytes), (3, stored), "after {steps} steps");
         if ended.is_ok() {
             assert!(steps > 20);

@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
-use braid_packs::testing::MemoryPacks;
 use braid_tree::TreeFormat;
 use braid_types::{ManualClock, SeededRandom, Time};
 use bytes::Bytes;
@@ -91,6 +90,11 @@ pub(super) struct Fuse {
 }
 
 impl Fuse {
+    /// Burns a step, and fails unless the process outlives it.
+    pub(super) fn step(&self) -> braid_types::Result<()> {
+        if self.burn() == Step::Alive { Ok(()) } else { Err(dead().into()) }
+    }
+
     pub(super) fn set(&self, steps: i64) {
         self.left.store(steps, Ordering::SeqCst);
     }
@@ -133,7 +137,7 @@ impl World {
         let ranges = TestRanges {
             files: Mutex::default(),
             manifest: Mutex::default(),
-            packs: MemoryPacks::default(),
+            folders: Mutex::default(),
             fuse: Arc::clone(&fuse),
             counters: Arc::clone(&counters),
         };

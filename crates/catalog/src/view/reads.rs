@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
+use braid_types::Error;
 use bytes::Bytes;
+use futures::TryStreamExt;
+use futures::stream::BoxStream;
 
 /// Something that reads one state of the store.
 #[async_trait]
@@ -39,3 +42,37 @@ macro_rules! reads {
 
 reads!(Arc<dyn Snapshot>);
 reads!(Box<dyn Transaction>);
+
+/// Rows that are read in one request.
+const PAGE: usize = 1_000;
+
+/// Returns all rows of a range, read page by page.
+pub(crate) fn scan_rows(
+    reads: &dyn Reads,
+    mut range: KeyRange,
+) -> BoxStream<'_, Result<(Bytes, Bytes), KvError>> {
+    Box::pin(async_stream::try_stream! {
+        loop {
+            let page = reads.scan(&range, ScanOptions::first(PAGE)).await?;
+            let rest = page.get(PAGE - 1).map(|(last, _)| range.after(last));
+            for row in page {
+                yield row;
+            }
+            let Some(rest) = rest else { break };
+            range = rest;
+        }
+    })
+}
+
+/// Returns what `decode` makes of each key and value of a range.
+pub(crate) async fn scan_all<T>(
+    reads: &dyn Reads,
+    range: KeyRange,
+    decode: impl Fn(&Bytes, &Bytes) -> Result<T, Error>,
+) -> Result<Vec<T>, Error> {
+    let (mut rows, mut all) = (scan_rows(reads, range), Vec::new());
+    while let Some((key, row)) = rows.try_next().await? {
+        all.push(decode(&key, &row)?);
+    }
+    Ok(all)
+}

@@ -2,18 +2,15 @@
 
 use std::sync::Arc;
 
-use braid_kv::ScanOptions;
 use braid_packs::{Graph, PathChange, PathSpan, Rank};
 use braid_tree::{Diff, RangeStore, Record, TreeId, lookup};
 use braid_types::{Commit, CommitId, Result};
+use futures::TryStreamExt;
 
 use crate::context::Context;
 use crate::graph::rank;
 use crate::record::{self, RepositoryRecord};
-use crate::view::Reads;
-
-/// Commits that are read in one request.
-const PAGE: usize = 1_000;
+use crate::view::{Reads, scan_rows};
 
 /// The changes of one commit, by path.
 pub(super) struct CommitChanges {
@@ -68,16 +65,11 @@ pub(super) async fn unpacked_commits(
     repository: &RepositoryRecord,
     graph: Option<&Graph>,
 ) -> Result<Vec<Rank>> {
-    let (mut rest, mut found) = (record::commit::range(&repository.id), Vec::new());
-    loop {
-        let page = reads.scan(&rest, ScanOptions::first(PAGE)).await?;
-        let Some((last, _)) = page.last() else { break };
-        rest = rest.after(last);
-        for (key, row) in page {
-            let id = record::commit::parse_key(&repository.id, &key)?;
-            if graph.is_none_or(|graph| graph.position(&id).is_none()) {
-                found.push(rank(id, &record::commit::decode(&id, &row)?));
-            }
+    let (mut rows, mut found) = (scan_rows(reads, record::commit::range(&repository.id)), Vec::new());
+    while let Some((key, row)) = rows.try_next().await? {
+        let id = record::commit::parse_key(&repository.id, &key)?;
+        if graph.is_none_or(|graph| graph.position(&id).is_none()) {
+            found.push(rank(id, &record::commit::decode(&id, &row)?));
         }
     }
     found.sort_unstable();

@@ -7,8 +7,9 @@ use std::cmp::Reverse;
 use std::pin::pin;
 use std::time::Duration;
 
+use braid_files::{FileStore, is_damage};
 use braid_kv::ScanOptions;
-use braid_packs::{Builder, Manifest, PackStore, Packs, PathChange, PathSpan, Rank, is_damage};
+use braid_packs::{Builder, Manifest, Packs, PathChange, PathSpan, Rank};
 use braid_types::{CommitId, PackProgress, RepositoryName, Result};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
@@ -17,16 +18,14 @@ use super::changes::{CommitChanges, unpacked_commits};
 use crate::attempt::{Attempt, repeatable, retry};
 use crate::context::Context;
 use crate::lease::Task;
-use crate::load::load_writable;
+use crate::load::{load_repositories, load_writable};
 use crate::packed::load_packs;
 use crate::record::packs::PacksRecord;
 use crate::record::{self, RepositoryRecord, RepositoryState};
+use crate::storage::Folder;
 
 /// Commits whose trees are read at the same time.
 const READ_AHEAD: usize = 8;
-
-/// Repositories that are listed in one request.
-const PAGE: usize = 100;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -60,23 +59,18 @@ impl Context {
     /// The last failure; the other repositories are packed all the same.
     pub async fn pack_due(&self) -> Result<bool> {
         let Some(mut lease) = self.take_lease(Task::Packs).await? else { return Ok(false) };
-        let (mut rest, mut result) = (record::repository::range(""), Ok(true));
-        loop {
-            let page = self.snapshot().await?.scan(&rest, ScanOptions::first(PAGE)).await?;
-            let Some((last, _)) = page.last() else { return result };
-            rest = rest.after(last);
-            for (key, row) in page {
-                let repository = RepositoryRecord::decode(record::repository::parse_key(&key)?, &row)?;
-                if repository.state != RepositoryState::Active || !self.is_due(&repository).await? {
-                    continue;
-                }
-                let mut packing = pin!(self.pack(repository.name, false));
-                while let Some(progress) = packing.next().await {
-                    lease.keep(self).await?;
-                    result = progress.and(result);
-                }
+        let (repositories, mut result) = (load_repositories(&self.snapshot().await?).await?, Ok(true));
+        for repository in repositories {
+            if repository.state != RepositoryState::Active || !self.is_due(&repository).await? {
+                continue;
+            }
+            let mut packing = pin!(self.pack(repository.name, false));
+            while let Some(progress) = packing.next().await {
+                lease.keep(self).await?;
+                result = progress.and(result);
             }
         }
+        result
     }
 
     async fn is_due(&self, repository: &RepositoryRecord) -> Result<bool> {
@@ -125,8 +119,7 @@ impl Packer {
     /// Packs batch after batch; `manifest` is always the last one that was published.
     async fn extend(&self, manifest: &mut Manifest) -> Result<Attempt<()>> {
         let Self { context, repository, .. } = self;
-        let (snapshot, store) =
-            (context.snapshot().await?, context.parts.storage.packs(&repository.storage_namespace)?);
+        let (snapshot, store) = (context.snapshot().await?, context.files(repository, Folder::Packs)?);
         let mut packs = context.packs.open(store.clone(), manifest.clone()).await?;
         packs.check().await?;
         let unpacked = unpacked_commits(&snapshot, repository, Some(packs.graph())).await?;
@@ -154,7 +147,7 @@ impl Packer {
         }
     }
 
-    async fn delete_unused(&self, store: &dyn PackStore) -> Result<()> {
+    async fn delete_unused(&self, store: &dyn FileStore) -> Result<()> {
         let listed = store.list().await?;
         for name in
             load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest.unused(listed)

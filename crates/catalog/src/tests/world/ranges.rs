@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use async_trait::async_trait;
-use braid_packs::testing::MemoryPacks;
+use braid_files::FileStore;
+use braid_files::testing::MemoryFiles;
 use braid_sstable::Table;
 use braid_tree::{FileId, Metarange, RangeStore, TreeError, open_range};
 use braid_types::{Code, MetarangeId, RangeId, Result};
@@ -14,7 +15,8 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use super::{Counters, Fuse, Step, dead};
-use crate::{PackStore, RefsManifest, Storage};
+use crate::storage::Folder;
+use crate::{RefsManifest, Storage};
 
 pub(in crate::tests) struct TestStorage(pub(in crate::tests) Arc<TestRanges>);
 
@@ -47,45 +49,54 @@ impl Storage for TestStorage {
         Ok(self.0.clone())
     }
 
-    fn packs(&self, _namespace: &str) -> Result<Arc<dyn PackStore>> {
-        Ok(Arc::new(Self(Arc::clone(&self.0))))
+    fn files(&self, _namespace: &str, folder: Folder) -> Result<Arc<dyn FileStore>> {
+        Ok(Arc::new(TestFiles { files: self.0.folder(folder), fuse: Arc::clone(&self.0.fuse) }))
     }
 }
 
-impl TestStorage {
-    fn live_packs(&self) -> Result<&MemoryPacks> {
-        if self.0.fuse.burn() == Step::Alive { Ok(&self.0.packs) } else { Err(dead().into()) }
+struct TestFiles {
+    files: Arc<MemoryFiles>,
+    fuse: Arc<Fuse>,
+}
+
+impl TestFiles {
+    fn alive(&self) -> Result<&MemoryFiles> {
+        self.fuse.step().map(|()| &*self.files)
     }
 }
 
 #[async_trait]
-impl PackStore for TestStorage {
+impl FileStore for TestFiles {
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes> {
-        self.live_packs()?.read(name, span).await
+        self.alive()?.read(name, span).await
     }
 
     async fn write(&self, name: &str, content: Bytes) -> Result<()> {
-        self.live_packs()?.write(name, content).await
+        self.alive()?.write(name, content).await
     }
 
     async fn list(&self) -> Result<Vec<String>> {
-        self.live_packs()?.list().await
+        self.alive()?.list().await
     }
 
     async fn delete(&self, name: &str) -> Result<()> {
-        self.live_packs()?.delete(name).await
+        self.alive()?.delete(name).await
     }
 }
 
 pub(in crate::tests) struct TestRanges {
     pub(super) files: Mutex<HashMap<[u8; 32], Bytes>>,
     pub(in crate::tests) manifest: Mutex<Option<RefsManifest>>,
-    pub(in crate::tests) packs: MemoryPacks,
+    pub(super) folders: Mutex<HashMap<Folder, Arc<MemoryFiles>>>,
     pub(super) fuse: Arc<Fuse>,
     pub(super) counters: Arc<Counters>,
 }
 
 impl TestRanges {
+    pub(in crate::tests) fn folder(&self, folder: Folder) -> Arc<MemoryFiles> {
+        Arc::clone(self.folders.lock().entry(folder).or_default())
+    }
+
     pub(in crate::tests) fn lose_everything(&self) {
         self.files.lock().clear();
     }

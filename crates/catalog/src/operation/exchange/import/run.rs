@@ -22,10 +22,10 @@ use super::{ImportStore, no_import};
 use crate::attempt::{finish, retry};
 use crate::context::Context;
 use crate::lease;
-use crate::load::{load_repository, load_writable};
+use crate::load::{load_repositories, load_repository, load_writable};
 use crate::operation::heads::queue::BranchQueues;
 use crate::record::lease::LeaseRecord;
-use crate::record::{ImportRecord, ImportState, RepositoryRecord, import, repository};
+use crate::record::{ImportRecord, ImportState, RepositoryRecord, import};
 
 /// For how long nobody else takes an import of which nothing is heard.
 const LEASE: Duration = Duration::from_secs(30);
@@ -157,18 +157,12 @@ impl Context {
         if imports.is_empty() {
             return Ok(Vec::new());
         }
-        let snapshot = self.snapshot().await?;
-        let (mut range, mut named) = (repository::range(""), Vec::new());
-        loop {
-            let rows = snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else { return Ok(named) };
-            range = range.after(last);
-            for (key, row) in &rows {
-                let record = RepositoryRecord::decode(repository::parse_key(key)?, row)?;
-                let ids = imports.iter().filter(|(of, _)| *of == record.id);
-                named.extend(ids.map(|(_, id)| (record.name.clone(), *id)));
-            }
+        let mut named = Vec::new();
+        for record in load_repositories(&self.snapshot().await?).await? {
+            let ids = imports.iter().filter(|(of, _)| *of == record.id);
+            named.extend(ids.map(|(_, id)| (record.name.clone(), *id)));
         }
+        Ok(named)
     }
 
     async fn forget_import(&self, key: &Bytes, record: &ImportRecord) -> Result<()> {

@@ -9,17 +9,17 @@ use braid_types::Result;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use crate::PackStore;
+use crate::FileStore;
 
-/// Packs in memory.
+/// Files in memory.
 #[derive(Debug, Default)]
-pub struct MemoryPacks {
+pub struct MemoryFiles {
     /// The files, which a test may damage.
     pub files: Mutex<BTreeMap<String, Bytes>>,
     reads: AtomicU64,
 }
 
-impl MemoryPacks {
+impl MemoryFiles {
     /// Returns the number of reads since the last call.
     pub fn take_reads(&self) -> u64 {
         self.reads.swap(0, Ordering::Relaxed)
@@ -27,7 +27,7 @@ impl MemoryPacks {
 }
 
 #[async_trait]
-impl PackStore for MemoryPacks {
+impl FileStore for MemoryFiles {
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes> {
         self.reads.fetch_add(1, Ordering::Relaxed);
         let file = self.files.lock().get(name).cloned().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Where a repository's packs are kept.
+//! A folder of a repository's storage.
 
 use std::ops::Range;
 
@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 /// Immutable files by name.
 #[async_trait]
-pub trait PackStore: Send + Sync + 'static {
+pub trait FileStore: Send + Sync + 'static {
     /// Reads bytes of a file; fewer or none if the file is shorter or missing.
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes>;
 

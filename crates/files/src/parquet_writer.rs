@@ -12,7 +12,7 @@ use parquet::file::writer::{SerializedFileWriter, SerializedRowGroupWriter};
 use parquet::schema::parser::parse_message_type;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::manifest::PackFile;
+use crate::part::Part;
 
 /// The key in the footer's metadata that lists the checksums.
 pub(crate) const CHECKSUMS: &str = "braid.xxh3";
@@ -21,16 +21,17 @@ pub(crate) const CHECKSUMS: &str = "braid.xxh3";
 pub(crate) const TRAILER_BYTES: usize = 8;
 
 /// A file in memory.
-pub(crate) struct FileWriter {
+pub struct FileWriter {
     writer: SerializedFileWriter<Vec<u8>>,
     checksums: Vec<String>,
 }
 
 /// A row group, which takes its columns in the order of the schema.
-pub(crate) struct GroupWriter<'a>(SerializedRowGroupWriter<'a, Vec<u8>>);
+pub struct GroupWriter<'a>(SerializedRowGroupWriter<'a, Vec<u8>>);
 
 impl FileWriter {
-    pub(crate) fn new(schema: &str) -> Result<Self> {
+    /// Begins a file with a schema in Parquet's text form.
+    pub fn new(schema: &str) -> Result<Self> {
         let properties = WriterProperties::builder()
             .set_compression(Compression::SNAPPY)
             .set_dictionary_enabled(false)
@@ -42,11 +43,13 @@ impl FileWriter {
         Ok(Self { writer, checksums: Vec::new() })
     }
 
-    pub(crate) fn bytes(&self) -> usize {
+    /// The size so far.
+    pub fn bytes(&self) -> usize {
         self.writer.bytes_written()
     }
 
-    pub(crate) fn add_group(&mut self, write: impl FnOnce(&mut GroupWriter<'_>) -> Result<()>) -> Result<()> {
+    /// Appends a row group.
+    pub fn add_group(&mut self, write: impl FnOnce(&mut GroupWriter<'_>) -> Result<()>) -> Result<()> {
         let mut group = GroupWriter(self.writer.next_row_group()?);
         write(&mut group)?;
         let written = group.close()?;
@@ -59,17 +62,15 @@ impl FileWriter {
         Ok(())
     }
 
-    /// Returns the content, and notes its size and footer in `file`.
-    pub(crate) fn finish(mut self, file: &mut PackFile) -> Result<Bytes> {
+    /// Returns the content, and where its footer is.
+    pub fn finish(mut self, name: &str) -> Result<(Bytes, Part)> {
         self.writer.append_key_value_metadata(KeyValue::new(CHECKSUMS.to_owned(), self.checksums.join(",")));
         let content = self.writer.into_inner()?;
         let (body, trailer) = content.split_at(content.len() - TRAILER_BYTES);
         let length = u32::from_le_bytes(*trailer.first_chunk().expect("the trailer has eight bytes"));
         let start = body.len() - length as usize;
-        file.bytes = content.len() as u64;
-        file.footer_start = start as u64;
-        file.footer_checksum = xxh3_64(&content[start..]);
-        Ok(content.into())
+        let footer = Part::tail(name, &content, start);
+        Ok((content.into(), footer))
     }
 }
 
@@ -78,14 +79,13 @@ impl GroupWriter<'_> {
         self.0.close()
     }
 
-    pub(crate) fn required<T: DataType>(
-        &mut self,
-        values: impl Iterator<Item = impl Into<T::T>>,
-    ) -> Result<()> {
+    /// Writes a column without nulls.
+    pub fn required<T: DataType>(&mut self, values: impl Iterator<Item = impl Into<T::T>>) -> Result<()> {
         self.column::<T>(&values.map(Into::into).collect::<Vec<_>>(), None, None)
     }
 
-    pub(crate) fn optional<T: DataType>(
+    /// Writes a column with nulls.
+    pub fn optional<T: DataType>(
         &mut self,
         rows: impl Iterator<Item = Option<impl Into<T::T>>>,
     ) -> Result<()> {
@@ -97,10 +97,8 @@ impl GroupWriter<'_> {
         self.column::<T>(&values, Some(&defined), None)
     }
 
-    pub(crate) fn list<T: DataType>(
-        &mut self,
-        rows: impl Iterator<Item = Vec<impl Into<T::T>>>,
-    ) -> Result<()> {
+    /// Writes a column of lists.
+    pub fn list<T: DataType>(&mut self, rows: impl Iterator<Item = Vec<impl Into<T::T>>>) -> Result<()> {
         let (mut values, mut defined, mut repeated) = (Vec::new(), Vec::new(), Vec::new());
         for row in rows {
             for place in 0..row.len().max(1) {

@@ -1,10 +1,10 @@
-//! Reading parts of a Parquet file. The manifest vouches for the footer, and the footer for each column chunk.
+//! Reading parts of a Parquet file. A [`Part`] vouches for the footer, and the footer for each column chunk.
 
 use std::fmt::Display;
 use std::ops::Range;
 use std::sync::Arc;
 
-use braid_types::{Code, Error, Result};
+use braid_types::{Error, Result};
 use bytes::buf::Reader;
 use bytes::{Buf, Bytes};
 use parquet::column::reader::ColumnReaderImpl;
@@ -15,27 +15,29 @@ use parquet::file::reader::{ChunkReader, Length};
 use parquet::file::serialized_reader::SerializedPageReader;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::PackStore;
-use crate::file_writer::{CHECKSUMS, TRAILER_BYTES};
-use crate::manifest::PackFile;
+use crate::FileStore;
+use crate::parquet_writer::{CHECKSUMS, TRAILER_BYTES};
+use crate::part::{Part, damaged};
 
 /// The verified footer of a file.
-pub(crate) struct Footer {
-    pub(crate) name: Arc<str>,
-    pub(crate) metadata: ParquetMetaData,
+pub struct Footer {
+    /// The file's name.
+    pub name: Arc<str>,
+    /// Its schema and row groups.
+    pub metadata: ParquetMetaData,
     checksums: Vec<u64>,
 }
 
 /// The first columns of a row group, which are decoded in the order of the schema.
-pub(crate) struct Group {
+pub struct Group {
     footer: Arc<Footer>,
     number: usize,
     next_column: usize,
-    content: Arc<Part>,
+    content: Arc<Window>,
 }
 
 /// Bytes of a file from an offset on.
-struct Part {
+struct Window {
     start: u64,
     bytes: Bytes,
 }
@@ -47,42 +49,31 @@ struct Column<T> {
     repeated: Vec<i16>,
 }
 
-pub(crate) fn damaged(name: &str, reason: impl Display) -> Error {
-    Error::new(Code::Corrupt, name, format!("pack '{name}' is missing or damaged: {reason}"))
-}
-
-/// Returns whether an error is about a pack that is missing or damaged.
-pub fn is_damage(error: &Error) -> bool {
-    error.code() == Code::Corrupt && error.subject().ends_with(".parquet")
-}
-
 impl Footer {
-    pub(crate) async fn read(store: &dyn PackStore, file: &PackFile) -> Result<Arc<Self>> {
-        let name = &*file.name;
-        let bytes = store.read(name, file.footer_start..file.bytes).await?;
-        if xxh3_64(&bytes) != file.footer_checksum {
-            return Err(damaged(name, "the checksum of its footer is wrong"));
-        }
+    /// Reads a footer in one request.
+    pub async fn read(store: &dyn FileStore, footer: &Part) -> Result<Arc<Self>> {
+        let (name, bytes) = (&*footer.name, footer.read(store).await?);
         let metadata = ParquetMetaDataReader::decode_metadata(&bytes[..bytes.len() - TRAILER_BYTES]);
         let metadata = metadata.map_err(|error| damaged(name, error))?;
         let checksums = checksums(&metadata).ok_or_else(|| damaged(name, "it has no checksums"))?;
         Ok(Arc::new(Self { name: name.into(), metadata, checksums }))
     }
 
-    pub(crate) fn groups(&self) -> Range<usize> {
+    /// The numbers of the row groups.
+    pub fn groups(&self) -> Range<usize> {
         0..self.metadata.num_row_groups()
     }
 
     /// Bounds of the first column in a row group, both included.
-    pub(crate) fn bounds(&self, group: usize) -> Option<(&[u8], &[u8])> {
+    pub fn bounds(&self, group: usize) -> Option<(&[u8], &[u8])> {
         let statistics = self.metadata.row_group(group).column(0).statistics()?;
         statistics.min_bytes_opt().zip(statistics.max_bytes_opt())
     }
 
     /// Reads at most the first `columns` of a row group, in one request.
-    pub(crate) async fn group(
+    pub async fn group(
         self: Arc<Self>,
-        store: &dyn PackStore,
+        store: &dyn FileStore,
         number: usize,
         columns: usize,
     ) -> Result<Group> {
@@ -96,7 +87,7 @@ impl Footer {
                 return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", span.start)));
             }
         }
-        Ok(Group { footer: self, number, next_column: 0, content: Arc::new(Part { start, bytes }) })
+        Ok(Group { footer: self, number, next_column: 0, content: Arc::new(Window { start, bytes }) })
     }
 }
 
@@ -111,26 +102,30 @@ fn checksums(metadata: &ParquetMetaData) -> Option<Vec<u64>> {
 }
 
 impl Group {
-    pub(crate) fn rows(&self) -> usize {
+    /// The number of rows.
+    pub fn rows(&self) -> usize {
         self.footer.metadata.row_group(self.number).num_rows() as usize
     }
 
-    pub(crate) fn damaged(&self, reason: impl Display) -> Error {
+    /// Returns the error for a row that makes no sense.
+    pub fn damaged(&self, reason: impl Display) -> Error {
         damaged(&self.footer.name, reason)
     }
 
-    pub(crate) fn required<T: DataType>(&mut self) -> Result<Vec<T::T>> {
+    /// Decodes a column without nulls.
+    pub fn required<T: DataType>(&mut self) -> Result<Vec<T::T>> {
         Ok(self.column::<T>()?.values)
     }
 
-    pub(crate) fn optional<T: DataType>(&mut self) -> Result<Vec<Option<T::T>>> {
+    /// Decodes a column with nulls.
+    pub fn optional<T: DataType>(&mut self) -> Result<Vec<Option<T::T>>> {
         let Column { values, defined, .. } = self.column::<T>()?;
         let mut values = values.into_iter();
         Ok(defined.into_iter().map(|level| if level > 0 { values.next() } else { None }).collect())
     }
 
     /// Returns the values of all lists, and which of them each row has.
-    pub(crate) fn list<T: DataType>(&mut self) -> Result<Lists<T::T>> {
+    pub fn list<T: DataType>(&mut self) -> Result<Lists<T::T>> {
         let Column { values, defined, repeated } = self.column::<T>()?;
         let (mut starts, mut taken) = (Vec::with_capacity(self.rows() + 1), 0);
         for (defined, repeated) in defined.into_iter().zip(repeated) {
@@ -158,24 +153,25 @@ impl Group {
 }
 
 /// A column of lists.
-pub(crate) struct Lists<T> {
+pub struct Lists<T> {
     values: Vec<T>,
     starts: Vec<usize>,
 }
 
 impl<T> Lists<T> {
-    pub(crate) fn row(&self, row: usize) -> &[T] {
+    /// The list of one row.
+    pub fn row(&self, row: usize) -> &[T] {
         &self.values[self.starts[row]..self.starts[row + 1]]
     }
 }
 
-impl Length for Part {
+impl Length for Window {
     fn len(&self) -> u64 {
         self.start + self.bytes.len() as u64
     }
 }
 
-impl ChunkReader for Part {
+impl ChunkReader for Window {
     type T = Reader<Bytes>;
 
     fn get_read(&self, start: u64) -> Result<Self::T, ParquetError> {
