@@ -6,12 +6,13 @@ use std::{env, fs};
 
 use prost::Message;
 
-const CONTRACTS: [&str; 15] = [
+const CONTRACTS: [&str; 16] = [
     "braid/v1/auth.proto",
     "braid/v1/cluster.proto",
     "braid/v1/commit.proto",
     "braid/v1/coordinator.proto",
     "braid/v1/errors.proto",
+    "braid/v1/gc.proto",
     "braid/v1/history.proto",
     "braid/v1/import.proto",
     "braid/v1/multipart.proto",

@@ -10,6 +10,7 @@ mod demo_on_nodes;
 mod documentation;
 mod examples;
 mod express;
+mod gc;
 mod ground;
 mod history;
 mod kills;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_files::FileStore;
+use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
 use braid_packs::{PackCache, Sizes};
 use braid_tree::{Pool, RangeStore, TreeFormat};
@@ -75,6 +76,10 @@ pub struct Settings {
     pub pack_sizes: Sizes,
     /// A search for a merge base reads so many commits before it looks for packs.
     pub short_walk: u32,
+    /// How long after its address was given out an upload is safe from garbage collection; longer than it can be linked.
+    pub upload_grace: Duration,
+    /// A garbage collection keeps changes of so many objects in memory, at about 200 bytes each.
+    pub gc_buffer_rows: usize,
     /// Overrides the rules of trees, for tests with small ranges; `None` takes those of the repository's format version.
     pub tree_format: Option<TreeFormat>,
     /// How many threads compute folds, merges and diffs; with 0 they are computed where they are awaited.
@@ -103,6 +108,8 @@ impl Default for Settings {
             pack_batch: 10_000,
             pack_sizes: Sizes::default(),
             short_walk: 64,
+            upload_grace: Duration::from_secs(25 * 3600),
+            gc_buffer_rows: 500_000,
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -117,6 +124,8 @@ pub struct Context {
     lanes: Cache<[u8; 16], LanePool>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
     pub(crate) packs: PackCache,
+    /// The partitions that this process has registered.
+    pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -130,6 +139,7 @@ impl Context {
             lanes: Cache::builder().max_capacity(10_000).time_to_idle(idle).build(),
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
+            partitions: Cache::new(10_000),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {

@@ -3,7 +3,7 @@
 use braid_types::{BranchName, Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 
-use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState};
+use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::view::{Reads, scan_all};
 
 /// The repository of this name.
@@ -81,4 +81,18 @@ pub(crate) async fn load_repositories(reads: &dyn Reads) -> Result<Vec<Repositor
         RepositoryRecord::decode(record::repository::parse_key(key)?, row)
     })
     .await
+}
+
+/// The record under a key, if there is one.
+pub(crate) async fn load_row<R: Row>(reads: &dyn Reads, key: &[u8]) -> Result<Option<R>> {
+    reads.get(key).await?.map(|row| R::from_row(&row)).transpose()
+}
+
+/// The current record of exactly this repository, not of a later one of its name.
+pub(crate) async fn reload_repository(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+) -> Result<RepositoryRecord> {
+    let current = load_repository(reads, &repository.name).await?;
+    if current.id == repository.id { Ok(current) } else { Err(no_repository(&repository.name)) }
 }

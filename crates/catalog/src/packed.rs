@@ -4,11 +4,11 @@ use braid_files::is_damage;
 use braid_packs::{Manifest, Packs};
 use braid_types::{CommitId, Result};
 
-use crate::attempt::{Attempt, finish, lost_race};
+use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::graph::{Ancestry, merge_base, merge_base_while};
-use crate::load::{load_repository, no_repository};
+use crate::load::reload_repository;
 use crate::record::RepositoryRecord;
 use crate::record::packs::{self, PacksRecord};
 use crate::storage::Folder;
@@ -58,6 +58,15 @@ impl Context {
         self.publish_packs(repository, &PacksRecord { manifest: manifest.emptied(), complete_at: None }).await
     }
 
+    /// Drops whatever packs a repository has.
+    pub(crate) async fn drop_all_packs(&self, repository: &RepositoryRecord) -> Result<()> {
+        retry(self, || async {
+            let found = load_packs(&self.snapshot().await?, repository).await?;
+            repeatable(self.drop_packs(repository, &found.manifest).await)
+        })
+        .await
+    }
+
     /// Stores a manifest, if the one that it was made from is still the newest.
     pub(crate) async fn publish_packs(
         &self,
@@ -65,9 +74,7 @@ impl Context {
         record: &PacksRecord,
     ) -> Result<Attempt<()>> {
         let mut txn = self.begin().await?;
-        if load_repository(&txn, &repository.name).await?.id != repository.id {
-            return Err(no_repository(&repository.name));
-        }
+        reload_repository(&txn, repository).await?;
         if load_packs(&txn, repository).await?.manifest.version + 1 != record.manifest.version {
             return Ok(Attempt::LostRace(lost_race("packs")));
         }

@@ -9,6 +9,7 @@
 //! | `c` | commit | [`commit`] |
 //! | `d` | committed files that are not durable yet | [`pending_copy`] |
 //! | `f` | the fence of a repository's state | [`repository`] |
+//! | `g` | what garbage collections know of a repository | [`gc`] |
 //! | `i` | staging token, or whole repository, to clean up; a restore under way | [`pending_deletion`] |
 //! | `j` | import of objects | [`import`] |
 //! | `k` | the packs of a repository | [`packs`] |
@@ -24,9 +25,12 @@
 //! | `t` | tag | [`tag`] |
 //! | `u` | pull request | [`pull`] |
 //! | `w` | change log of a repository's refs | [`ref_change`] |
+//! | `x` | a running garbage collection | [`gc_run`] |
 
 pub(crate) mod branch;
 pub(crate) mod commit;
+pub(crate) mod gc;
+pub(crate) mod gc_run;
 pub(crate) mod import;
 mod key;
 mod layer;
@@ -55,3 +59,4 @@ pub use layer::{Layer, SealedLayer};
 pub use pull::{PullRecord, PullState};
 pub use repository::{RepositoryRecord, RepositoryState};
 pub use upload::{CompletedUpload, UploadPlace, UploadRecord};
+pub(crate) use value::Row;

@@ -14,6 +14,10 @@ use crate::refs_dump::RefsManifest;
 pub enum Folder {
     /// Packs of history.
     Packs,
+    /// The ledger of the garbage collection.
+    Gc,
+    /// Lists of roots for lakeFS's Spark job.
+    GcExports,
 }
 
 impl Folder {
@@ -21,6 +25,8 @@ impl Folder {
     pub fn key(self) -> &'static str {
         match self {
             Self::Packs => "_braid/packs/",
+            Self::Gc => "_braid/gc/",
+            Self::GcExports => "_lakefs/retention/gc/",
         }
     }
 }

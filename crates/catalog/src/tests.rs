@@ -13,6 +13,7 @@ mod crash;
 mod data;
 mod fences;
 mod fsck;
+mod gc;
 mod grouped_model;
 mod groups;
 mod guards;

@@ -4,8 +4,8 @@ use clap::{Parser, Subcommand};
 
 use crate::commands::{
     admin, apply, blame, branch, cat, checkout, cherry_pick, clone, commit, commit_set, completion, contains,
-    cp, diff, du, dump, fsck, get, import, info, log, ls, merge, merge_base, mv, pack, pr, pull, put, repo,
-    restore, revert, rm, show, stat, status, tag, user, warm, whoami,
+    cp, diff, du, dump, fsck, gc, get, import, info, log, ls, merge, merge_base, mv, pack, pr, pull, put,
+    repo, restore, revert, rm, show, stat, status, tag, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -91,6 +91,8 @@ pub enum Command {
     Revert(revert::Revert),
     /// Apply the changes of a commit to a branch
     CherryPick(cherry_pick::CherryPick),
+    /// Delete the data that no retained commit needs
+    Gc(gc::Gc),
     /// Check the stored data of a repository for damage
     Fsck(fsck::Fsck),
     /// Write branches, tags and commits into the repository's storage
@@ -144,6 +146,7 @@ impl Command {
             Self::Pr(command) => Box::pin(command.run(session)).await,
             Self::Revert(command) => command.run(session).await,
             Self::CherryPick(command) => command.run(session).await,
+            Self::Gc(command) => Box::pin(command.run(session)).await,
             Self::Fsck(command) => command.run(session).await,
             Self::Dump(command) => command.run(session).await,
             Self::Restore(command) => Box::pin(command.run(session)).await,

@@ -8,6 +8,7 @@ use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::proto::auth_service_client::AuthServiceClient;
 use braid_wire::proto::cluster_service_client::ClusterServiceClient;
 use braid_wire::proto::commit_service_client::CommitServiceClient;
+use braid_wire::proto::gc_service_client::GcServiceClient;
 use braid_wire::proto::history_service_client::HistoryServiceClient;
 use braid_wire::proto::import_service_client::ImportServiceClient;
 use braid_wire::proto::multipart_service_client::MultipartServiceClient;
@@ -204,6 +205,7 @@ macro_rules! service_clients {
 }
 
 service_clients! {
+    gc_service: GcServiceClient,
     repository_service: RepositoryServiceClient,
     ref_service: RefServiceClient,
     object_service: ObjectServiceClient,

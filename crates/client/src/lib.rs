@@ -11,6 +11,7 @@ mod connecting;
 mod credentials;
 mod direct;
 mod gather;
+mod gc;
 mod history;
 mod imports;
 mod multipart;
@@ -40,20 +41,21 @@ pub use braid_wire::{
     ClusterWorker, ClusterWorkers, CommitBranch, CommitInfo, CommitSet, CommitTree, CompleteMultipartUpload,
     CompletedPart, ConflictChoice, CoordinatorRole, Copy, CopyObject, CreateBranch, CreateMultipartUpload,
     CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, Diff, DiffBranch, DiffEntry, DiffItem,
-    DiffKind, DiffMode, DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, FaultSubject, Fsck,
-    FsckEvent, FsckFault, FsckProgress, GetUsage, HardResetBranch, Identity, Import, ImportCommit,
-    ImportSource, ImportSourceKind, ImportStatus, Limits, Link, LinkObject, ListAccessKeys, ListBranches,
-    ListCommitsContaining, ListConflicts, ListDiff, ListImports, ListItem, ListMergeConflicts,
-    ListMultipartUploads, ListObjects, ListParts, ListPullRequests, ListRepositories, ListTags, ListUsers,
-    Log, Merge, MergeBase, MergeConflict, MergePullRequest, MergePullRequestWithChoices, MergeSide,
-    MergeStrategy, MergeWithChoices, MoveDirectory, MoveObject, MultipartUpload, MultipartUploads,
+    DiffKind, DiffMode, DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, ExportGcRoots, FaultSubject,
+    Fsck, FsckEvent, FsckFault, FsckProgress, GcExport, GetGcStatus, GetUsage, HardResetBranch, Identity,
+    Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, Limits, Link, LinkObject,
+    ListAccessKeys, ListBranches, ListCommitsContaining, ListConflicts, ListDiff, ListImports, ListItem,
+    ListMergeConflicts, ListMultipartUploads, ListObjects, ListParts, ListPullRequests, ListRepositories,
+    ListTags, ListUsers, Log, Merge, MergeBase, MergeConflict, MergePullRequest, MergePullRequestWithChoices,
+    MergeSide, MergeStrategy, MergeWithChoices, MoveDirectory, MoveObject, MultipartUpload, MultipartUploads,
     NewAccessKey, Object, ObjectMetadata, ObjectSummary, Operation, Pack, Page, Part, PartTarget, PartUpload,
-    Parts, PickOptions, Precondition, PrefixChanges, PrefixUsage, PullRequest, PullRequestFilter,
-    PullRequestStatus, RefKind, RefsManifest, RefsProgress, Removal, Repository, RepositoryDataProgress,
-    ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredRefs, Retention, Revert, RevertWithOptions,
-    Rule, ServerInfo, SetBranchProtection, SetMember, StartImport, StartImportWithOptions, StreamDownloads,
-    StreamObjects, StreamUsage, Tag, UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress,
-    UploadTarget, Usage, User, Users, Warm, Warmed, WorkerFigures, WorkerState,
+    Parts, PauseGc, PickOptions, PlanGc, Precondition, PrefixChanges, PrefixUsage, PullRequest,
+    PullRequestFilter, PullRequestStatus, RefKind, RefsManifest, RefsProgress, Removal, Repository,
+    RepositoryDataProgress, ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits,
+    RestoredRefs, Retention, Revert, RevertWithOptions, Rule, ServerInfo, SetBranchProtection, SetMember,
+    StartGc, StartImport, StartImportWithOptions, StreamDownloads, StreamObjects, StreamUsage, Tag, UndoGc,
+    UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users,
+    Warm, Warmed, WorkerFigures, WorkerState,
 };
 pub use call::Entries;
 pub use client::Client;

@@ -193,3 +193,13 @@ fn check_entity(id: MetarangeId, file: Bytes, expected: &str) -> Result<(), Tree
         None => Err(TreeError::corrupt(id, format!("it does not say that its records are '{expected}'"))),
     }
 }
+
+/// Tells from its content what the file named `id` is; `None` if it has labels, or is no file of a tree.
+pub fn identify_unlabelled(id: [u8; 32], file: Bytes) -> Option<FileId> {
+    let table = Table::open(file).ok().filter(|table| !table.properties().contains_key(ENTITY))?;
+    match std::str::from_utf8(table.properties().get("type")?).ok()? {
+        metarange::KIND => Some(MetarangeId::from_bytes(id).into()),
+        crate::range_file::KIND => Some(RangeId::from_bytes(id).into()),
+        _ => None,
+    }
+}

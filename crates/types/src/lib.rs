@@ -6,6 +6,7 @@ pub mod content_type;
 mod diff;
 mod entry;
 mod error;
+mod gc;
 mod hash;
 mod id;
 pub mod limits;
@@ -25,6 +26,7 @@ pub use commit::{COMMIT_VERSION, Commit};
 pub use diff::{DiffMode, PrefixChanges};
 pub use entry::{AddressType, Entry, check_metadata};
 pub use error::{Code, Error, GrpcStatus, Result};
+pub use gc::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus};
 pub use hash::IdentityHasher;
 pub use id::{
     CommitId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId, StagingToken,

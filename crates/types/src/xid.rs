@@ -17,7 +17,11 @@ pub fn encode(bytes: [u8; 12]) -> String {
 
 /// The bytes that are written as `text`; nothing if none are.
 pub fn decode(text: &str) -> Option<[u8; 12]> {
-    let digit = |byte: u8| DIGITS.iter().position(|&digit| digit == byte).map(|value| value as u128);
+    let digit = |byte: u8| match byte {
+        b'0'..=b'9' => Some(u128::from(byte - b'0')),
+        b'a'..=b'v' => Some(u128::from(byte - b'a' + 10)),
+        _ => None,
+    };
     if text.len() != CHARS as usize {
         return None;
     }

@@ -9,6 +9,7 @@ mod conflicts;
 mod diff;
 mod field;
 mod fsck;
+mod gc;
 mod history;
 mod import;
 mod link_each;
@@ -53,6 +54,7 @@ pub use conflicts::{
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
 pub use fsck::{FaultSubject, Fsck, FsckEvent, FsckFault};
+pub use gc::{ExportGcRoots, GcExport, GetGcStatus, PauseGc, PlanGc, RestoredCommits, StartGc, UndoGc};
 pub use history::{Blame, BlameLine, ListCommitsContaining, Pack};
 pub use import::{
     CancelImport, GetImport, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,

@@ -14,6 +14,7 @@ mod diffs;
 mod dumps;
 mod error;
 mod gather;
+mod gc;
 mod headers;
 mod imports;
 mod merges;
@@ -29,6 +30,7 @@ mod settings;
 mod setup;
 mod statistics;
 mod tags;
+mod tasks;
 mod trees;
 mod unbuilt;
 mod users;
@@ -107,6 +109,7 @@ const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     users::routes,
     settings::routes,
     dumps::routes,
+    gc::routes,
     trees::routes,
     statistics::routes,
     repositories::routes,

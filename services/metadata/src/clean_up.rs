@@ -71,6 +71,7 @@ async fn every(core: &Core, task: Task, stop: &CancellationToken) {
 }
 
 async fn clean_up(core: &Core) {
+    core.resume_collections().await;
     let cleaned = core.catalog.clean_up().await;
     count("clean_up", cleaned.as_ref().map(Option::is_some));
     match cleaned {

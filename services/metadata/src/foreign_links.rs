@@ -18,6 +18,7 @@ impl Core {
         let condition = write_condition(&path, asked.if_absent, asked.if_etag.as_deref(), None)?;
         let source = ImportSource::Object { uri: uri.clone(), destination: path.clone() };
         self.imports.store().check(&record.storage_namespace, &source)?;
+        self.catalog.announce_link(&record, &uri).await?;
         let found = match self.imports.store().find(&uri).await {
             Ok(found) => found,
             Err(error) if error.code() == Code::DataNotFound => {

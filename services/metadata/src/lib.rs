@@ -15,6 +15,7 @@ mod downloads;
 mod flattening;
 mod folder_files;
 mod foreign_links;
+mod gc;
 mod imports;
 mod in_process;
 mod intent;

@@ -144,7 +144,9 @@ impl Metadata {
             clock: Arc::clone(&parts.clock),
             random: Arc::clone(&parts.random),
         };
-        let mut catalog = Catalog::new(components, settings.catalog.clone());
+        let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
+        let mut catalog =
+            Catalog::new(components, braid_catalog::Settings { upload_grace, ..settings.catalog.clone() });
         if let Some(workers) = parts.workers {
             catalog = catalog.with_part_workers(Arc::new(RemoteParts(workers)));
         }

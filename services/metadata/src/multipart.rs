@@ -36,7 +36,7 @@ impl Core {
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let record = UploadRecord {
             namespace: repository.storage_namespace.to_string(),
-            address: namespace.upload_address(self.addresses.fresh(self.clock.now())),
+            address: self.fresh_address(&repository, &namespace).await?,
             content_type: asked.content_type,
             metadata: asked.metadata,
             started: self.clock.now(),

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use braid_catalog::{DataStore, StoredObject};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_types::{Code, Result};
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, stream};
 
 use crate::namespaces::{Location, MARKER, Namespace, Namespaces};
 use crate::store_error::store_error;
@@ -92,7 +92,9 @@ fn folders(namespace: &Namespace) -> Vec<Folder> {
 
 async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {
     let deletions: Vec<_> = objects.iter().map(|object| object.store.delete(&object.key)).collect();
-    stream::iter(deletions).buffer_unordered(DELETED_AT_ONCE).try_collect().await
+    // No request is left under way after a failure.
+    let ended: Vec<_> = stream::iter(deletions).buffer_unordered(DELETED_AT_ONCE).collect().await;
+    ended.into_iter().collect()
 }
 
 impl Folder {

@@ -9,6 +9,7 @@ use braid_meters::GrpcCalls;
 use braid_wire::proto::auth_service_server::AuthServiceServer;
 use braid_wire::proto::cluster_service_server::ClusterServiceServer;
 use braid_wire::proto::commit_service_server::CommitServiceServer;
+use braid_wire::proto::gc_service_server::GcServiceServer;
 use braid_wire::proto::history_service_server::HistoryServiceServer;
 use braid_wire::proto::import_service_server::ImportServiceServer;
 use braid_wire::proto::multipart_service_server::MultipartServiceServer;
@@ -174,6 +175,7 @@ services!(
     MultipartServiceServer,
     CommitServiceServer,
     HistoryServiceServer,
+    GcServiceServer,
     ImportServiceServer,
     PullRequestServiceServer,
     ServerServiceServer,

@@ -3,6 +3,7 @@
 mod auth;
 mod cluster;
 mod commits;
+mod gc;
 mod history;
 mod imports;
 mod multipart;

@@ -8,7 +8,7 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
-use braid_types::{Error, PackProgress};
+use braid_types::{Error, GcPlan, PackProgress};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{
     BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, FsckEvent, ListItem, MergeConflict, Object,
@@ -100,6 +100,12 @@ impl Weigh for RepositoryDataProgress {
 impl Weigh for PackProgress {
     fn weight(&self) -> usize {
         32
+    }
+}
+
+impl Weigh for GcPlan {
+    fn weight(&self) -> usize {
+        64 + self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len()).sum::<usize>()
     }
 }
 

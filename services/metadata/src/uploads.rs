@@ -44,7 +44,7 @@ pub(crate) struct Checked {
 }
 
 impl Core {
-    /// Places to upload to, in the order of `targets`. Changes nothing.
+    /// Places to upload to, in the order of `targets`. Stages nothing.
     pub(crate) async fn create_uploads(
         &self,
         repository: &RepositoryName,
@@ -76,7 +76,7 @@ impl Core {
         target: UploadTarget,
         route: Route,
     ) -> Result<Upload, Error> {
-        let address = namespace.upload_address(self.addresses.fresh(self.clock.now()));
+        let address = self.fresh_address(repository, namespace).await?;
         let signed = self.presign(namespace, &address, &target, route).await?;
         let place = Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() };
         let expires = self.clock.now().plus(self.settings.intent_ttl).whole_seconds();
@@ -91,6 +91,17 @@ impl Core {
             expires_at: Time::from_seconds(signed.expires_at),
             intent,
         })
+    }
+
+    /// The address of a new upload.
+    pub(crate) async fn fresh_address(
+        &self,
+        repository: &RepositoryRecord,
+        namespace: &Namespace,
+    ) -> Result<String, Error> {
+        let key = self.addresses.fresh(self.clock.now());
+        self.catalog.register_upload(repository, &key).await?;
+        Ok(namespace.upload_address(key))
     }
 
     async fn presign(

@@ -4,6 +4,7 @@
 
 mod stored;
 
+use braid_gc::Address;
 use braid_kv::KeyRange;
 use braid_types::{
     BranchName, CommitId, Error, ImportId, MetarangeId, ObjectPath, PathPrefix, RepositoryId, Result, Time,
@@ -88,6 +89,15 @@ pub struct ImportRecord {
 }
 
 impl ImportRecord {
+    /// The sources that may hold uploads of a repository, as beginnings of addresses.
+    pub(crate) fn collectable_sources(&self) -> Vec<&str> {
+        let sources = self.sources.iter().filter_map(|source| match source {
+            ImportSource::Prefix { uri, .. } => Some(uri.as_str()),
+            ImportSource::Object { uri, .. } => Address::parse(uri).map(|_| uri.as_str()),
+        });
+        sources.collect()
+    }
+
     /// Whether it is still to be done.
     pub fn is_running(&self) -> bool {
         self.state == ImportState::Running

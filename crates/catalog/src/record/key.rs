@@ -10,6 +10,7 @@ pub(super) enum Table {
     Commit = b'c',
     PendingCopy = b'd',
     RepositoryFence = b'f',
+    Gc = b'g',
     PendingDeletion = b'i',
     Import = b'j',
     Packs = b'k',
@@ -24,6 +25,7 @@ pub(super) enum Table {
     Tag = b't',
     Pull = b'u',
     RefChange = b'w',
+    GcRun = b'x',
 }
 
 /// The key `table | fields`, the fields one after another.

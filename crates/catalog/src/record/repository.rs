@@ -15,6 +15,8 @@ use super::value::{self, StoredTime};
 use crate::protection::Protection;
 
 const WHAT: &str = "repository record";
+/// The format of a repository that versions without garbage collection would damage. They refuse it by name.
+const EXTENDED: u8 = 2;
 
 /// What is known of a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,6 +39,10 @@ pub struct RepositoryRecord {
     pub fence_lanes: u16,
     /// Which of its branches take no direct changes.
     pub protection: Protection,
+    /// Grows whenever a garbage collection makes planned commits unsafe to publish; 0 before the first one.
+    pub gc_epoch: u64,
+    /// Whether a garbage collection is deleting files of trees.
+    pub is_deleting_files: bool,
 }
 
 /// Whether a repository takes writes.
@@ -70,6 +76,10 @@ struct StoredRepository {
     protected: Vec<String>,
     #[prost(bool, tag = "9")]
     deleting: bool,
+    #[prost(uint64, tag = "10")]
+    gc_epoch: u64,
+    #[prost(bool, tag = "11")]
+    is_deleting_files: bool,
 }
 
 impl RepositoryRecord {
@@ -79,7 +89,7 @@ impl RepositoryRecord {
     }
 
     pub(crate) fn encode(&self) -> Bytes {
-        value::encode(&StoredRepository {
+        let stored = StoredRepository {
             id: self.id.as_bytes().to_vec(),
             storage_namespace: self.storage_namespace.to_string(),
             default_branch: self.default_branch.to_string(),
@@ -90,11 +100,14 @@ impl RepositoryRecord {
             fence_lanes: u32::from(self.fence_lanes),
             protected: self.protection.patterns().to_vec(),
             deleting: self.state == RepositoryState::Deleting,
-        })
+            gc_epoch: self.gc_epoch,
+            is_deleting_files: self.is_deleting_files,
+        };
+        if self.gc_epoch > 0 { value::encode_as(EXTENDED, &stored) } else { value::encode(&stored) }
     }
 
     pub(crate) fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
-        let stored: StoredRepository = value::decode(bytes, WHAT)?;
+        let stored: StoredRepository = value::decode_up_to(EXTENDED, bytes, WHAT)?;
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
         Ok(Self {
             id: RepositoryId::from_slice(&stored.id)
@@ -111,6 +124,8 @@ impl RepositoryRecord {
             format_version: stored.format_version,
             fence_lanes: fence_lanes.ok_or_else(|| value::corrupt(WHAT, "its fence has no lanes"))?,
             protection: Protection::stored(stored.protected),
+            gc_epoch: stored.gc_epoch,
+            is_deleting_files: stored.is_deleting_files,
         })
     }
 }

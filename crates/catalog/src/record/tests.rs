@@ -67,6 +67,8 @@ proptest! {
             state: if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active },
             format_version: version,
             fence_lanes: lanes,
+            gc_epoch: u64::from(lanes % 3),
+            is_deleting_files: lanes % 3 == 2,
             protection: Protection::new(vec!["main".into(), "release-*".into()]).unwrap(),
         };
         let name = repository::parse_key(&repository::key(&record.name)).unwrap();

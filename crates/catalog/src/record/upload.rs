@@ -143,6 +143,11 @@ impl UploadPlace {
     }
 }
 
+/// The uploads of a repository.
+pub(crate) fn range_in(repository: &RepositoryId) -> KeyRange {
+    KeyRange::prefix(&key::key(Table::Upload, &[repository.as_bytes()]))
+}
+
 /// All uploads.
 pub(crate) fn range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::Upload, &[]))

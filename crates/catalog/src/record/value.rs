@@ -8,6 +8,20 @@ use prost::Message;
 
 const FORMAT: u8 = 1;
 
+/// A record that is stored as it is used.
+pub(crate) trait Row: Message + Default {
+    /// Its name in errors.
+    const WHAT: &str;
+
+    fn to_row(&self) -> Bytes {
+        encode(self)
+    }
+
+    fn from_row(row: &[u8]) -> Result<Self> {
+        decode(row, Self::WHAT)
+    }
+}
+
 /// The value of `message`.
 pub(super) fn encode(message: &impl Message) -> Bytes {
     encode_as(FORMAT, message)

@@ -236,6 +236,7 @@ impl World {
             import_beat: self.import_beat,
             pack_after: 8,
             pack_batch: 7,
+            gc_buffer_rows: 5,
             pack_sizes: PackSizes { group: 4 << 10, file: 4 << 10, buffer: 8 << 10 },
             short_walk: self.short_walk,
             ..Settings::default()

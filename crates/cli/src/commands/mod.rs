@@ -21,6 +21,7 @@ pub(crate) mod du;
 pub(crate) mod dump;
 mod filters;
 pub(crate) mod fsck;
+pub(crate) mod gc;
 pub(crate) mod get;
 pub(crate) mod import;
 pub(crate) mod info;

@@ -1,12 +1,7 @@
 //! Dumps of references, and restoring them.
-//!
-//! lakeFS does these in the background and lets clients ask how they go. Here the work is done before the first answer, and
-//! the id of the task holds what came of it: any gateway can say so, and none has to remember it.
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use braid_client::{DumpEvent, RefsManifest, RestoreEvent, RestoreRefs};
 use braid_types::{Error, MetarangeId, RepositoryName, Time};
 use futures::TryStreamExt;
@@ -23,6 +18,7 @@ use super::error::{ApiError, Message};
 use super::openapi::{Reading, Writing, again};
 use super::query::Query;
 use super::route::Segments;
+use super::tasks::{Task, TaskResult};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -77,23 +73,7 @@ struct Done {
     error: Option<String>,
 }
 
-impl Done {
-    fn id(&self) -> String {
-        URL_SAFE_NO_PAD.encode(serde_json::to_vec(self).expect("a struct of texts is JSON"))
-    }
-
-    fn parse(id: &str) -> Result<Self, ApiError> {
-        let not_found = || ApiError::new(StatusCode::NOT_FOUND, format!("task '{id}' not found"));
-        let bytes = URL_SAFE_NO_PAD.decode(id).map_err(|_| not_found())?;
-        serde_json::from_slice(&bytes).map_err(|_| not_found())
-    }
-}
-
-#[derive(Serialize, ToSchema)]
-#[schema(as = TaskCreation)]
-struct Task {
-    id: String,
-}
+impl TaskResult for Done {}
 
 #[derive(Serialize, ToSchema)]
 struct TaskStatus {

@@ -22,9 +22,6 @@ const PATHS: &[&str] = &[
     "/auth/users/{user}/external/principals/ls",
     "/auth/external/principals",
     "/repositories/{repository}/actions/{*rest}",
-    "/repositories/{repository}/gc/prepare_commits",
-    "/repositories/{repository}/gc/prepare_commits/{*rest}",
-    "/repositories/{repository}/gc/prepare_uncommited",
     "/repositories/{repository}/refs/{ref}/symlink",
     "/repositories/{repository}/commits",
 ];

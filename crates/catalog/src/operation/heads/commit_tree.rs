@@ -7,6 +7,7 @@ use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, MetarangeId
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::commit_text::CommitText;
+use crate::gc_guards::refuse_deleted_places;
 use crate::hooks::HookedChange;
 use crate::protection::DirectChange;
 
@@ -43,6 +44,9 @@ impl HeadUpdate for CommitTree {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.branch, DirectChange::Commit)?;
         let branch = plan.clean_branch(repository, &self.branch).await?;
+        // Nobody knows what the tree refers to: it may be garbage, or the data of any other repository.
+        refuse_deleted_places(&plan.draft, &[&format!("{}/", repository.storage_namespace)]).await?;
+        plan.context.note_borrowed(repository, &[""]).await?;
         let ranges = plan.ranges(repository).await?;
         // Caches may know it from another repository.
         let count = match ranges.file(self.tree.into()).await {

@@ -9,7 +9,6 @@ use super::head_update::HeadUpdate;
 use super::merge::{MergeRequest, Sides};
 use super::pick::{Direction, PickRequest, sides};
 use crate::choices::Choices;
-use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
 use crate::record::RepositoryRecord;
@@ -117,8 +116,8 @@ impl Context {
             commits.push(resolve(self, &snapshot, &repository, side).await?.committed(side)?.commit);
         }
         let base = self.base_tree(&snapshot, &repository, commits[0], commits[1]).await?;
-        let destination = self.load_commit(&snapshot, &repository, &commits[0]).await?.metarange;
-        let source = self.load_commit(&snapshot, &repository, &commits[1]).await?.metarange;
+        let destination = self.live_tree(&snapshot, &repository, &commits[0]).await?;
+        let source = self.live_tree(&snapshot, &repository, &commits[1]).await?;
         self.conflicts(repository, Sides { base, destination, source }, strategy, choices).await
     }
 
@@ -133,9 +132,8 @@ impl Context {
         let repository = load_repository(&snapshot, repository).await?;
         let branch = load_branch(&snapshot, &repository, &pick.branch).await?;
         let picked = resolve(self, &snapshot, &repository, &pick.commit).await?.committed(&pick.commit)?;
-        let destination = self.load_commit(&snapshot, &repository, &branch.head).await?.metarange;
-        let commits = RepositoryCommits::new(self, &snapshot, repository.id);
-        let sides = sides(&commits, pick, picked.commit, destination, direction).await?;
+        let destination = self.live_tree(&snapshot, &repository, &branch.head).await?;
+        let sides = sides(self, &snapshot, &repository, pick, picked.commit, destination, direction).await?;
         self.conflicts(repository, sides, pick.strategy, &pick.choices).await
     }
 

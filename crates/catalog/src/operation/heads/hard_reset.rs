@@ -5,7 +5,6 @@ use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, Repositor
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
-use crate::graph::Commits;
 use crate::protection::DirectChange;
 use crate::resolve::resolve;
 
@@ -34,7 +33,7 @@ impl HeadUpdate for HardReset {
         plan.clean_branch(repository, &self.branch).await?;
         let found = resolve(plan.context, &plan.draft, repository, &self.to).await?;
         let head = found.committed(&self.to)?.commit;
-        let tree = plan.commits_of(repository).commit(&head).await?.metarange;
+        let tree = plan.context.live_tree(&plan.draft, repository, &head).await?;
         plan.jump(step, &self.branch, head, tree);
         Ok(head)
     }

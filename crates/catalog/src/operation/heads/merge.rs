@@ -10,6 +10,7 @@ use super::plan::{Plan, ReaderView, StepContext};
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
+use crate::gc_guards::refuse_expired;
 use crate::graph::Commits;
 use crate::hooks::HookedChange;
 use crate::record::RepositoryRecord;
@@ -57,7 +58,7 @@ impl Context {
     ) -> Result<TreeId> {
         let base = self.find_merge_base(reads, repository, destination, source).await?;
         let base = base.ok_or_else(|| no_base(destination, source))?;
-        Ok(self.load_commit(reads, repository, &base).await?.metarange)
+        self.live_tree(reads, repository, &base).await
     }
 }
 
@@ -88,6 +89,7 @@ impl HeadUpdate for MergeRequest {
         let branch = plan.clean_branch(step.repository, &self.destination).await?;
         let source = resolve(plan.context, &plan.draft, step.repository, &self.source).await?;
         let source = source.committed(&self.source)?.commit;
+        refuse_expired(&plan.draft, step.repository, &source).await?;
         let (has, base) = plan.reach(step.repository, &self.destination, source).await?;
         if has && !self.allow_empty {
             return Err(nothing_to_merge(self));

@@ -13,9 +13,13 @@ use super::merge::{Sides, strategy_name};
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
+use crate::context::Context;
+use crate::gc_guards::refuse_expired;
 use crate::graph::Commits;
 use crate::hooks::HookedChange;
+use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
+use crate::view::Reads;
 
 /// Metadata keys by which lakeFS, and so Braid, says where a cherry-picked commit came from.
 const ORIGIN_KEY: &str = "cherry-pick-origin";
@@ -109,7 +113,8 @@ impl HeadUpdate for Pick {
         let commits = plan.commits_of(step.repository);
         let (head, commit) = (commits.commit(&branch.head).await?, commits.commit(&picked).await?);
         let destination = head.metarange;
-        let sides = sides(&commits, pick, picked, destination, direction).await?;
+        let sides =
+            sides(plan.context, &plan.draft, step.repository, pick, picked, destination, direction).await?;
         let tree = plan.merge_trees(step, &pick.branch, sides, pick.strategy, &pick.choices).await?;
         if tree == destination && !pick.allow_empty {
             let message = format!("'{}' changes nothing on branch '{}'", pick.commit, pick.branch);
@@ -138,22 +143,28 @@ impl HeadUpdate for Pick {
 
 /// The trees that are merged to undo or to do again what the commit `picked` changed.
 pub(crate) async fn sides(
-    commits: &dyn Commits,
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
     pick: &PickRequest,
     picked: CommitId,
     destination: TreeId,
     direction: Direction,
 ) -> Result<Sides> {
-    let commit = commits.commit(&picked).await?;
-    let parent = parent_tree(commits, picked, &commit, pick.parent_number).await?;
+    let commit = context.load_commit(reads, repository, &picked).await?;
+    refuse_expired(reads, repository, &picked).await?;
+    let parent = match parent_of(picked, &commit, pick.parent_number)? {
+        Some(parent) => context.live_tree(reads, repository, &parent).await?,
+        None => None,
+    };
     Ok(match direction {
         Direction::Revert => Sides { base: commit.metarange, destination, source: parent },
         Direction::CherryPick => Sides { base: parent, destination, source: commit.metarange },
     })
 }
 
-/// The tree of a commit's parent with this number.
-async fn parent_tree(commits: &dyn Commits, id: CommitId, commit: &Commit, number: u32) -> Result<TreeId> {
+/// A commit's parent with this number.
+fn parent_of(id: CommitId, commit: &Commit, number: u32) -> Result<Option<CommitId>> {
     let parent = match (number, &commit.parents[..]) {
         (0 | 1, []) => return Ok(None),
         (0, [only]) => only,
@@ -163,7 +174,7 @@ async fn parent_tree(commits: &dyn Commits, id: CommitId, commit: &Commit, numbe
             parents.get(index).ok_or_else(|| no_parent(id, number, parents.len()))?
         }
     };
-    Ok(commits.commit(parent).await?.metarange)
+    Ok(Some(*parent))
 }
 
 impl PickRequest {

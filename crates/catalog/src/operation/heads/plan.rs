@@ -31,6 +31,9 @@ use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::request_context::RequestContext;
 use crate::snapshot_overlay::SnapshotOverlay;
 
+/// A merge base is looked for in packs if it is at least so many short walks away.
+const FAR_WALKS: u32 = 16;
+
 /// What is to be published together.
 pub(crate) struct Plan<'a> {
     pub(crate) context: &'a Context,
@@ -62,6 +65,8 @@ pub(crate) struct BranchUpdate {
     /// How many of the sealed layers that were found are in the planned base.
     pub(crate) folded: usize,
     pub(crate) foreign: bool,
+    /// The commits that the steps made for it, with their trees.
+    pub(crate) made: Vec<(CommitId, TreeId)>,
     /// That it was seen to be clean but for the layers that a step has folded.
     clean: bool,
     reached: Option<KnownAncestors>,
@@ -170,6 +175,7 @@ impl<'a> Plan<'a> {
             found: found.clone(),
             folded: 0,
             foreign: false,
+            made: Vec::new(),
             clean: false,
             reached: None,
         };
@@ -229,7 +235,7 @@ impl<'a> Plan<'a> {
         let mut base = None;
         // A walk serves the next merges too, so packs pay only for one merge from far back.
         let distance = reached.distance_to(commits.commit(&commit).await?.generation);
-        if self.log.is_empty() && distance > 16 * self.context.settings.short_walk {
+        if self.log.is_empty() && distance > FAR_WALKS * self.context.settings.short_walk {
             base = self.context.packed_merge_base(&self.draft, repository, reached.head(), commit).await?;
         }
         if base.is_none() {
@@ -237,7 +243,7 @@ impl<'a> Plan<'a> {
         }
         let has = base == Some(commit);
         let base = match base {
-            Some(base) => Some(self.context.load_commit(&self.draft, repository, &base).await?.metarange),
+            Some(base) => Some(self.context.live_tree(&self.draft, repository, &base).await?),
             None => None,
         };
         Ok((has, base))
@@ -271,7 +277,9 @@ impl<'a> Plan<'a> {
         let row = record::commit::encode(&commit);
         self.draft.put(key.clone(), row.clone());
         let course = self.courses.get_mut(&record::branch::key(&step.repository.id, name));
-        if let Some(reached) = course.and_then(|course| course.reached.as_mut()) {
+        let course = course.expect("its course was begun");
+        course.made.push((id, commit.metarange));
+        if let Some(reached) = &mut course.reached {
             let commits = RepositoryCommits::new(self.context, &self.draft, step.repository.id);
             reached.advance(&commits, id).await?;
         }

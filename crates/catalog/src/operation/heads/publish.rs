@@ -10,10 +10,11 @@ use super::plan::{BranchUpdate, Plan, PlannedTag};
 use super::tags;
 use crate::attempt::{Attempt, finish, lost_race};
 use crate::branch_address::BranchAddress;
-use crate::branch_state::is_clean;
-use crate::branch_state::{drop_layers, is_continued_by};
+use crate::branch_state::{drop_layers, is_clean, is_continued_by};
 use crate::context::Context;
+use crate::gc_guards::Admission;
 use crate::load::{load_branch, load_writable};
+use crate::record::gc::GcKey;
 use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord};
@@ -44,7 +45,8 @@ impl Plan<'_> {
     pub(crate) async fn publish(&self, answers: &[(Request<'_>, Answer)]) -> Result<PublishOutcome> {
         self.finish_uploads().await?;
         let lanes = self.tag_lanes().await;
-        let keys: Vec<Bytes> = answers.iter().map(|(request, _)| request.key()).collect();
+        let mut keys: Vec<Bytes> = answers.iter().map(|(request, _)| request.key()).collect();
+        keys.extend(self.courses.values().map(|course| record::repository::key(&course.repository.name)));
         let mut txn = self.begin(&keys).await?;
         // Before the branches: what is read of them must not be moved away from.
         let mut rows = Vec::with_capacity(self.rows.len());
@@ -69,8 +71,19 @@ impl Plan<'_> {
             }
         }
         // Read last: locks have moved the state, and what was done before them must be seen.
-        if txn.get_many(&keys).await?.iter().any(Option::is_some) && self.is_answered(answers, &*txn).await? {
+        let read = txn.get_many(&keys).await?;
+        let (results, repositories) = read.split_at(answers.len());
+        if results.iter().any(Option::is_some) && self.is_answered(answers, &*txn).await? {
             return Ok(PublishOutcome::Outdated(lost_race("the request")));
+        }
+        for (course, repository) in self.courses.values().zip(repositories) {
+            if let Admission::Outdated(deleted) =
+                course.admit(self.context, &mut *txn, repository.as_ref()).await?
+            {
+                drop(txn);
+                self.context.release_deleted(&course.repository, deleted).await?;
+                return Ok(PublishOutcome::Outdated(lost_race(course.name.as_str())));
+            }
         }
         self.write(&mut *txn, &records);
         for (key, row) in rows {
@@ -183,6 +196,23 @@ impl BranchUpdate {
         Ok(BranchCheck::As(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }))
     }
 
+    /// Keeps garbage collection from the new commits.
+    async fn admit(
+        &self,
+        context: &Context,
+        txn: &mut dyn Transaction,
+        repository: Option<&Bytes>,
+    ) -> Result<Admission> {
+        if self.repository.gc_epoch > 0 {
+            // With a given date, a commit can be made again after it has expired.
+            self.made
+                .iter()
+                .for_each(|(id, _)| txn.delete(GcKey::Expiry.key(&self.repository.id, id.as_bytes())));
+        }
+        let trees: Vec<_> = self.made.iter().filter_map(|(_, tree)| *tree).collect();
+        context.admit_trees(txn, &self.repository, repository, self.found.base, &trees).await
+    }
+
     fn address(&self) -> BranchAddress {
         BranchAddress::new(&self.repository.name, &self.name)
     }
@@ -202,7 +232,11 @@ impl PlannedTag {
     /// Looks whether the tag can still be made, and makes sure that it can when the transaction commits.
     async fn enter(&self, lanes: &Lanes, txn: &mut Box<dyn Transaction>) -> Result<bool> {
         let repository = match load_writable(txn, &self.repository.name).await {
-            Ok(repository) if repository.id == self.repository.id => repository,
+            Ok(repository)
+                if (repository.id, repository.gc_epoch) == (self.repository.id, self.repository.gc_epoch) =>
+            {
+                repository
+            }
             // Why not is found out when the plan is made again.
             Err(error) if error.is_retryable() => return Err(error),
             _ => return Ok(false),

@@ -10,14 +10,13 @@ use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
 use crate::attempt::{Attempt, finish, lost_race, retry};
 use crate::context::Context;
+use crate::gc_guards::refuse_expired;
 use crate::load::{load_repository, load_writable};
-use crate::page::page_of;
-use crate::page::{Names, Page, PageRequest, PageStart};
+use crate::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
-use crate::ref_names::name_taken;
-use crate::ref_names::refuse_commit_id;
+use crate::ref_names::{name_taken, refuse_commit_id};
 use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
@@ -65,6 +64,7 @@ impl Context {
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
         let commit = resolve(self, &txn, &repository, target).await?.committed(target)?.commit;
+        refuse_expired(&txn, &repository, &commit).await?;
         refuse_taken_name(&txn, &repository, name).await?;
         keep_from_branches(&mut *txn, &repository, name);
         txn.insert(record::tag::key(&repository.id, name), record::tag::encode(&commit));
@@ -150,6 +150,7 @@ impl HeadUpdate for NewTag {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let found = resolve(plan.context, &plan.draft, step.repository, &self.reference).await?;
         let commit = found.committed(&self.reference)?.commit;
+        refuse_expired(&plan.draft, step.repository, &commit).await?;
         refuse_taken_name(&plan.draft, step.repository, &self.name).await?;
         plan.add_tag(step, &self.name, commit);
         Ok(commit)

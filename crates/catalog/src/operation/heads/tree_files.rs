@@ -38,7 +38,8 @@ const MOST_PENDING: usize = 4096;
 /// What an operation writes to the storage of repositories, over all its attempts.
 #[derive(Default)]
 pub(crate) struct Uploads {
-    stores: Mutex<HashMap<RepositoryId, Arc<UploadStore>>>,
+    /// By repository and epoch: what was written in an earlier epoch may have been collected since.
+    stores: Mutex<HashMap<(RepositoryId, u64), Arc<UploadStore>>>,
 }
 
 impl Uploads {
@@ -48,7 +49,9 @@ impl Uploads {
         context: &Context,
         repository: &RepositoryRecord,
     ) -> Result<Arc<dyn RangeStore>> {
-        if let Some(store) = self.stores.lock().get(&repository.id) {
+        let key = (repository.id, repository.gc_epoch);
+        self.stores.lock().retain(|other, _| other.0 != repository.id || *other == key);
+        if let Some(store) = self.stores.lock().get(&key) {
             return Ok(store.clone());
         }
         let namespace = &repository.storage_namespace;
@@ -57,7 +60,7 @@ impl Uploads {
             None => UploadStore::new(context.ranges(repository).await?),
         };
         let store = Arc::new(store);
-        Ok(self.stores.lock().entry(repository.id).or_insert(store).clone())
+        Ok(self.stores.lock().entry(key).or_insert(store).clone())
     }
 
     /// Waits until everything that was written is durable, or is in [`Self::pending`].
@@ -79,7 +82,7 @@ impl Uploads {
     /// What was written and is not durable yet: repositories, their storage namespaces and the files.
     pub(crate) fn pending(&self) -> Vec<(RepositoryId, Arc<str>, Vec<FileId>)> {
         let stores = self.stores.lock();
-        let pending = stores.iter().filter_map(|(repository, store)| {
+        let pending = stores.iter().filter_map(|((repository, _), store)| {
             let (namespace, files) = (store.namespace.clone()?, store.written());
             let is_durable = files.len() == store.durable.load(Ordering::Relaxed);
             (!is_durable).then_some((*repository, namespace, files))

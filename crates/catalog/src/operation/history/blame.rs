@@ -75,7 +75,7 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
         let start = resolve(self, &snapshot, &repository, reference).await?.committed(reference)?.commit;
-        let tree = self.load_commit(&snapshot, &repository, &start).await?.metarange;
+        let tree = self.live_tree(&snapshot, &repository, &start).await?;
         let mut cursor = TreeCursor::new(self.ranges(&repository).await?, tree);
         cursor.seek(prefix.as_bytes()).await?;
         Ok((repository, start, cursor))

@@ -30,12 +30,13 @@ impl Context {
     ) -> Result<CommitChanges> {
         let snapshot = self.snapshot().await?;
         let commit = self.load_commit(&snapshot, repository, &id).await?;
+        let tree = self.remaining_tree(&snapshot, repository, &id).await?;
         let mut parents = Vec::new();
         for parent in &commit.parents {
-            parents.push(self.load_commit(&snapshot, repository, parent).await?.metarange);
+            parents.push(self.remaining_tree(&snapshot, repository, parent).await?);
         }
         let (ranges, mut parents) = (self.ranges(repository).await?, parents.into_iter());
-        let diff = Diff::new(Arc::clone(&ranges), self.pool(), parents.next().flatten(), commit.metarange);
+        let diff = Diff::new(Arc::clone(&ranges), self.pool(), parents.next().flatten(), tree);
         let diff = diff.between(span.start, span.end);
         Ok(CommitChanges { commit, diff, ranges, other_parents: parents.collect() })
     }

@@ -10,6 +10,7 @@ use futures::Stream;
 
 use super::changes::unpacked_commits;
 use crate::context::Context;
+use crate::gc_guards::is_collected;
 use crate::load::load_repository;
 use crate::record::RepositoryRecord;
 
@@ -26,6 +27,9 @@ impl Context {
             let found = Box::pin(context.find_containing(&repository, &content)).await?;
             let snapshot = context.snapshot().await?;
             for (_, _, Reverse(id)) in found.into_iter().rev() {
+                if is_collected(&snapshot, &repository, &id).await? {
+                    continue;
+                }
                 yield (id, context.load_commit(&snapshot, &repository, &id).await?);
             }
         }

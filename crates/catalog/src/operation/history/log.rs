@@ -5,13 +5,13 @@ mod candidates;
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
-use braid_tree::{Diff, Pool, RangeStore, TreeId, lookup};
+use braid_tree::{Diff, RangeStore, TreeId, lookup};
 use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, Time};
 
 use self::candidates::{Candidates, Verdict};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
-use crate::graph::{Commits, Walk};
+use crate::graph::Walk;
 use crate::load::load_repository;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
@@ -104,8 +104,8 @@ impl History {
                 continue;
             }
             let recent = request.since.is_none_or(|since| commit.time >= since);
-            let touches = Touches { ranges, pool: context.pool(), request };
-            if recent && (verdict == Verdict::Changed || touches.any(&commits, &commit).await?) {
+            let touches = Touches { context, snapshot, repository, ranges, request };
+            if recent && (verdict == Verdict::Changed || touches.any(&id, &commit).await?) {
                 return Ok(Some((id, commit)));
             }
         }
@@ -114,22 +114,25 @@ impl History {
 
 struct Touches<'a> {
     ranges: &'a Arc<dyn RangeStore>,
-    pool: &'a Pool,
+    context: &'a Context,
+    snapshot: &'a Arc<dyn Snapshot>,
+    repository: &'a RepositoryRecord,
     request: &'a LogRequest,
 }
 
 impl Touches<'_> {
     /// Whether the commit changed any of the paths or prefixes asked for, compared with every parent.
-    async fn any(&self, commits: &RepositoryCommits<'_>, commit: &Commit) -> Result<bool> {
+    async fn any(&self, id: &CommitId, commit: &Commit) -> Result<bool> {
         if self.request.paths.is_empty() && self.request.prefixes.is_empty() {
             return Ok(true);
         }
+        let tree = self.context.remaining_tree(self.snapshot, self.repository, id).await?;
         if commit.parents.is_empty() {
-            return self.between(None, commit.metarange).await;
+            return self.between(None, tree).await;
         }
         for parent in &commit.parents {
-            let parent = commits.commit(parent).await?;
-            if !self.between(parent.metarange, commit.metarange).await? {
+            let parent = self.context.remaining_tree(self.snapshot, self.repository, parent).await?;
+            if !self.between(parent, tree).await? {
                 return Ok(false);
             }
         }
@@ -150,8 +153,8 @@ impl Touches<'_> {
             }
         }
         for prefix in &self.request.prefixes {
-            let mut diff =
-                Diff::new(Arc::clone(self.ranges), self.pool, before, after).under(prefix.as_bytes());
+            let mut diff = Diff::new(Arc::clone(self.ranges), self.context.pool(), before, after)
+                .under(prefix.as_bytes());
             if diff.next().await?.is_some() {
                 return Ok(true);
             }

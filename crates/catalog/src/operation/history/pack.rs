@@ -94,11 +94,7 @@ struct Packer {
 impl Packer {
     async fn run(&self, rebuild: bool) -> Result<()> {
         if rebuild {
-            retry(&self.context, || async {
-                let found = load_packs(&self.context.snapshot().await?, &self.repository).await?;
-                repeatable(self.context.drop_packs(&self.repository, &found.manifest).await)
-            })
-            .await?;
+            self.context.drop_all_packs(&self.repository).await?;
         }
         retry(&self.context, || async { repeatable(self.attempt().await) }).await
     }

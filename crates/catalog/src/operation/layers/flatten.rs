@@ -15,6 +15,7 @@ use crate::attempt::finish;
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, is_continued_by};
 use crate::context::Context;
+use crate::gc_guards::Admission;
 use crate::load::{load_branch, load_writable};
 use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord};
 use crate::view::Stack;
@@ -84,6 +85,12 @@ impl Context {
         let folded = folded_from.sealed.len();
         if !is_continued_by(folded_from, folded, &current) {
             return Ok(false);
+        }
+        let row = txn.get(&record::repository::key(&repository.name)).await?;
+        if let Admission::Outdated(deleted) =
+            self.admit_trees(&mut *txn, repository, row.as_ref(), current.base, tree.as_slice()).await?
+        {
+            return self.release_deleted(repository, deleted).await.map(|()| false);
         }
         let flat = (tree != current.base).then(|| self.new_layer(whole(tree)));
         let newer = &current.sealed[folded..];

@@ -160,6 +160,8 @@ impl Run<'_> {
         self.remove_rows(&record::commit::range(id), |_, _| Ok(())).await?;
         self.remove_rows(&record::repository::fence_range(id), |_, _| Ok(())).await?;
         self.remove_rows(&KeyRange::prefix(&record::packs::key(id)), |_, _| Ok(())).await?;
+        self.remove_rows(&KeyRange::prefix(&record::gc_run::key(id)), |_, _| Ok(())).await?;
+        self.remove_rows(&record::gc::range(id), |_, _| Ok(())).await?;
         self.remove_rows(&record::setting::range(id), |_, _| Ok(())).await?;
         self.remove_rows(&record::import::range(Some(id)), |_, _| Ok(())).await?;
         self.remove_rows(&record::pull::range(id, ""), |_, _| Ok(())).await?;

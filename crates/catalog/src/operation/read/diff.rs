@@ -88,7 +88,7 @@ impl Context {
         let repository = load_repository(&snapshot, repository).await?;
         let left = resolve(self, &snapshot, &repository, &request.left).await?.committed(&request.left)?;
         let right = resolve(self, &snapshot, &repository, &request.right).await?;
-        let left_tree = self.load_commit(&snapshot, &repository, &left.commit).await?.metarange;
+        let left_tree = self.live_tree(&snapshot, &repository, &left.commit).await?;
         let base = match request.mode {
             DiffMode::TwoDot => left_tree,
             DiffMode::ThreeDot => self.base_tree(&snapshot, &repository, left.commit, right.commit).await?,
@@ -128,7 +128,7 @@ impl Context {
         {
             return Ok(Stack::staged(branch));
         }
-        Ok(Stack::committed(self.load_commit(snapshot, repository, &right.commit).await?.metarange))
+        Ok(Stack::committed(self.live_tree(snapshot, repository, &right.commit).await?))
     }
 }
 

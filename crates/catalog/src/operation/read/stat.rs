@@ -113,8 +113,8 @@ impl Context {
         match resolved.staged_branch() {
             Some(branch) => Ok(View::staged(branch, ranges)),
             None => {
-                let commit = self.load_commit(snapshot, repository, &resolved.commit).await?;
-                Ok(View::committed(commit.metarange, ranges))
+                let tree = self.live_tree(snapshot, repository, &resolved.commit).await?;
+                Ok(View::committed(tree, ranges))
             }
         }
     }

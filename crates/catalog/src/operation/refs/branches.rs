@@ -93,7 +93,7 @@ impl Context {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
-        // The commit needs no lock: commits go only with their repository, and that takes the fence.
+        // The commit needs no lock: whoever deletes it, or its data, takes the fence.
         let head = resolve(self, &txn, &repository, source).await?.committed(source)?.commit;
         refuse_taken_name(&txn, &repository, name).await?;
         // Whoever makes a tag of this name meanwhile locks the branch's key, so one of the two conflicts.
@@ -111,11 +111,11 @@ impl Context {
         repository: &RepositoryRecord,
         head: CommitId,
     ) -> Result<BranchRecord> {
-        let commit = self.load_commit(reads, repository, &head).await?;
+        let base = self.live_tree(reads, repository, &head).await?;
         Ok(BranchRecord {
             incarnation: Incarnation::random(self.random()),
             head,
-            base: commit.metarange,
+            base,
             sealed: Vec::new(),
             open: self.fresh_layer(),
             hidden: false,

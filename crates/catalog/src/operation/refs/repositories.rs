@@ -75,6 +75,8 @@ impl Context {
             state: RepositoryState::Active,
             format_version: FORMAT_VERSION,
             fence_lanes: self.parts.kv.lanes(),
+            gc_epoch: 0,
+            is_deleting_files: false,
             protection: Protection::default(),
         };
         let first = Commit {

@@ -93,6 +93,10 @@ pub(in crate::tests) struct TestRanges {
 }
 
 impl TestRanges {
+    pub(in crate::tests) fn remove(&self, id: &[u8; 32]) {
+        self.files.lock().remove(id);
+    }
+
     pub(in crate::tests) fn folder(&self, folder: Folder) -> Arc<MemoryFiles> {
         Arc::clone(self.folders.lock().entry(folder).or_default())
     }

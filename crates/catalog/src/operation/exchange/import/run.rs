@@ -21,6 +21,7 @@ use super::publish::Gathered;
 use super::{ImportStore, no_import};
 use crate::attempt::{finish, retry};
 use crate::context::Context;
+use crate::gc_guards::refuse_deleted_places;
 use crate::lease;
 use crate::load::{load_repositories, load_repository, load_writable};
 use crate::operation::heads::queue::BranchQueues;
@@ -205,12 +206,27 @@ impl Context {
         store: &Arc<dyn ImportStore>,
         found: &Arc<AtomicU64>,
     ) -> Result<()> {
-        // Refused before anything is listed in vain.
-        load_writable(&self.snapshot().await?, &repository.name).await?;
+        self.wait_for_collections(repository, record).await?;
         let gathered = self.gather_import(repository, record, store, found).await?;
         let count = |record: &mut ImportRecord| record.updated = self.now();
         self.write_import(claim, found, count).await?;
         self.publish_import(queues, &repository.name, record, claim, gathered).await
+    }
+
+    /// Waits while a garbage collection deletes what the import may list or write. One that comes later sees the running import.
+    async fn wait_for_collections(&self, repository: &RepositoryRecord, record: &ImportRecord) -> Result<()> {
+        let prefixes = record.collectable_sources();
+        self.note_borrowed(repository, &prefixes).await?;
+        loop {
+            let snapshot = self.snapshot().await?;
+            // A read-only repository is refused before anything is listed in vain.
+            let is_deleting_files = load_writable(&snapshot, &repository.name).await?.is_deleting_files;
+            match refuse_deleted_places(&snapshot, &prefixes).await {
+                Ok(()) if !is_deleting_files => return Ok(()),
+                Err(error) if error.code() != Code::Busy => return Err(error),
+                _ => tokio::time::sleep(self.settings.import_beat).await,
+            }
+        }
     }
 
     async fn gather_import(

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::context::Context;
+use crate::gc_guards::is_collected;
 use crate::record::{
     self, BranchRecord, ImportRecord, ImportSource, ImportState, RepositoryRecord, RepositoryState, staged,
 };
@@ -121,7 +122,8 @@ impl Search {
 
     async fn read_rows(&mut self, repository: &mut Repository, rows: Rows) -> Result<()> {
         let Rows { kind, range } = rows;
-        let found = self.context.snapshot().await?.scan(&range, ScanOptions::first(ROWS)).await?;
+        let snapshot = self.context.snapshot().await?;
+        let found = snapshot.scan(&range, ScanOptions::first(ROWS)).await?;
         if let Some((last, _)) = found.last().filter(|_| found.len() == ROWS) {
             repository.rows.push(Rows { kind, range: range.after(last) });
         }
@@ -129,7 +131,9 @@ impl Search {
             match kind {
                 Kind::Commits => {
                     let id = record::commit::parse_key(&repository.record.id, key)?;
-                    self.meet(repository, record::commit::decode(&id, row)?.metarange);
+                    if !is_collected(&snapshot, &repository.record, &id).await? {
+                        self.meet(repository, record::commit::decode(&id, row)?.metarange);
+                    }
                 }
                 Kind::Branches => {
                     let branch = BranchRecord::decode(row)?;

@@ -8,6 +8,7 @@ use braid_types::{Commit, CommitId, Result};
 
 use super::records::Stored;
 use super::{COMMITS_A_WORD, FaultPlace, Fsck, FsckEvent};
+use crate::gc_guards::is_collected;
 
 /// Commits that are to be checked, each once.
 pub(super) struct Graph {
@@ -38,7 +39,9 @@ impl Fsck {
         let snapshot = self.records.context.snapshot().await?;
         match self.records.commit(&snapshot, &id).await? {
             Stored::Sound(commit) => {
-                self.trees.add(commit.metarange);
+                if !is_collected(&snapshot, &self.records.repository, &id).await? {
+                    self.trees.add(commit.metarange);
+                }
                 self.check_parents(&snapshot, id, &commit).await?;
             }
             Stored::Damaged(what) => self.tell_of(FaultPlace::Commit(id), what),

@@ -169,8 +169,8 @@ async fn commit_at(context: &Context, staging: &Staging, repository: &Repository
             return Err(lost_race(text));
         }
         refs = relied_on(repository, &reference, resolved.kind);
-        let commit = context.load_commit(&staging.txn, repository, &resolved.commit).await?;
-        Ok(View::committed(commit.metarange, context.ranges(repository).await?))
+        let tree = context.live_tree(&staging.txn, repository, &resolved.commit).await?;
+        Ok(View::committed(tree, context.ranges(repository).await?))
     };
     let view = view.await;
     At { view, refs }

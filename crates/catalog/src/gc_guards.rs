@@ -1,0 +1,244 @@
+//! What other operations do so that a garbage collection deletes nothing that they need.
+//!
+//! Garbage can come back to life in three ways: through an expired commit, which is refused; as a file that a new tree has again, which is
+//! taken back; and through an import or a link, which is announced first.
+
+use std::collections::HashSet;
+
+use braid_gc::Address;
+use braid_kv::Transaction;
+use braid_tree::{FileId, TreeError, TreeId, open_tree};
+use braid_types::{Code, CommitId, Error, MetarangeId, Result, Time};
+use bytes::Bytes;
+
+use crate::attempt::{finish, repeatable, retry};
+use crate::commits::RepositoryCommits;
+use crate::context::Context;
+use crate::graph::Commits;
+use crate::load::{load_row, reload_repository};
+use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
+use crate::record::gc_run::{self, GcRun, Phase};
+use crate::record::{self, RepositoryRecord, Row};
+use crate::view::{Reads, scan_all};
+
+/// How long a link may take from its look at the object to its transaction, in seconds.
+const LINK_SECONDS: i64 = 3600;
+
+pub(crate) async fn load_expiry(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    id: &CommitId,
+) -> Result<Option<Expiry>> {
+    if repository.gc_epoch == 0 {
+        return Ok(None);
+    }
+    load_row(reads, &GcKey::Expiry.key(&repository.id, id.as_bytes())).await
+}
+
+/// Whether a commit has expired for good.
+pub(crate) async fn is_collected(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    id: &CommitId,
+) -> Result<bool> {
+    Ok(load_expiry(reads, repository, id).await?.is_some_and(|expiry| expiry.is_final))
+}
+
+/// Refuses an expired commit with [`Code::DataNotFound`].
+pub(crate) async fn refuse_expired(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    id: &CommitId,
+) -> Result<()> {
+    let Some(expiry) = load_expiry(reads, repository, id).await? else { return Ok(()) };
+    let state = match expiry.is_final {
+        true => "garbage collection has deleted its data".to_owned(),
+        false => format!("`braid gc undo {}` restores it", repository.name),
+    };
+    let message = format!("commit '{id}' expired on {}: {state}", Time::from_seconds(expiry.since));
+    Err(Error::new(Code::DataNotFound, id.to_hex(), message))
+}
+
+/// Whether some address begins with both.
+pub(crate) fn overlap(left: &str, right: &str) -> bool {
+    left.starts_with(right) || right.starts_with(left)
+}
+
+pub(crate) fn deleting(repository: &str) -> Error {
+    let message = format!(
+        "garbage collection is deleting in repository '{repository}': wait for it, or run `braid gc pause {repository}`"
+    );
+    Error::new(Code::Busy, repository, message)
+}
+
+/// Whether trees that were written can be published.
+pub(crate) enum Admission {
+    Granted,
+    /// They have to be made and written again, after [`Context::release_deleted`] of these rows.
+    Outdated(Vec<Bytes>),
+}
+
+impl Context {
+    /// The tree of a commit that has not expired.
+    pub(crate) async fn live_tree(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        id: &CommitId,
+    ) -> Result<TreeId> {
+        refuse_expired(reads, repository, id).await?;
+        Ok(RepositoryCommits::new(self, reads, repository.id).commit(id).await?.metarange)
+    }
+
+    /// The tree of a commit for a search in history: empty if it was collected.
+    pub(crate) async fn remaining_tree(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        id: &CommitId,
+    ) -> Result<TreeId> {
+        if is_collected(reads, repository, id).await? {
+            return Ok(None);
+        }
+        Ok(RepositoryCommits::new(self, reads, repository.id).commit(id).await?.metarange)
+    }
+
+    /// Takes back the condemned files of trees in the transaction that publishes them. `planned` is the repository as it was before they were
+    /// written, `current` its row in the transaction.
+    pub(crate) async fn admit_trees(
+        &self,
+        txn: &mut dyn Transaction,
+        planned: &RepositoryRecord,
+        current: Option<&Bytes>,
+        base: TreeId,
+        trees: &[MetarangeId],
+    ) -> Result<Admission> {
+        let current = current.map(|row| RepositoryRecord::decode(planned.name.clone(), row)).transpose()?;
+        if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
+            return Ok(Admission::Outdated(Vec::new()));
+        }
+        if !planned.is_deleting_files {
+            return Ok(Admission::Granted);
+        }
+        // Metaranges first: one that is being deleted cannot be opened.
+        let deleted = take_back(txn, planned, trees.iter().map(|tree| (*tree).into()).collect()).await?;
+        if !deleted.is_empty() {
+            return Ok(Admission::Outdated(deleted));
+        }
+        let (store, mut ranges) = (self.ranges(planned).await?, HashSet::new());
+        for tree in trees {
+            match store.metarange(tree).await {
+                Err(TreeError::Missing { .. }) => return Ok(Admission::Outdated(Vec::new())),
+                read => ranges.extend(read?.ranges().iter().map(|range| FileId::from(range.id))),
+            }
+        }
+        for range in open_tree(&*store, base).await?.ranges() {
+            ranges.remove(&range.id.into());
+        }
+        let deleted = take_back(txn, planned, ranges).await?;
+        Ok(if deleted.is_empty() { Admission::Granted } else { Admission::Outdated(deleted) })
+    }
+
+    /// Lets files whose deletion is over be written again. The new epoch stops whoever wrote them before it.
+    pub(crate) async fn release_deleted(
+        &self,
+        repository: &RepositoryRecord,
+        condemnations: Vec<Bytes>,
+    ) -> Result<()> {
+        if condemnations.is_empty() {
+            return Ok(());
+        }
+        let mut txn = self.begin().await?;
+        for (row, key) in txn.get_many(&condemnations).await?.into_iter().zip(condemnations) {
+            let deleted_by =
+                row.map(|row| Condemnation::from_row(&row)).transpose()?.and_then(|row| row.deleted_by);
+            if deleted_by.is_none_or(|time| time > self.now().seconds) {
+                return Ok(());
+            }
+            txn.delete(key);
+        }
+        let mut current = reload_repository(&txn, repository).await?;
+        current.gc_epoch += 1;
+        txn.put(record::repository::key(&current.name), current.encode());
+        repeatable(finish(txn, current.name.as_str()).await).map(drop)
+    }
+
+    /// Notes the partition of a new upload, so that a collection finds the upload if it is never committed. Writes once for each partition.
+    pub async fn register_upload(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
+        let Some((_, address)) = Address::parse(address) else { return Ok(()) };
+        let (id, partition) = (repository.id, address.partition());
+        if !self.partitions.contains_key(&(id, partition)) {
+            let time = self.now().plus(self.settings.upload_grace).seconds;
+            self.extend_deadlines(&[GcKey::Partition.key(&id, &partition)], time).await?;
+            self.partitions.insert((id, partition), ());
+        }
+        Ok(())
+    }
+
+    /// Keeps collections from an object that a repository is about to link. Call it before looking at the object.
+    ///
+    /// # Errors
+    /// [`Code::Busy`] while a collection is deleting where the object is.
+    pub async fn announce_link(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
+        if Address::parse(address).is_none() {
+            return Ok(());
+        }
+        let key = GcKey::Borrowed.key(&repository.id, address.as_bytes());
+        self.extend_deadlines(&[key], self.now().seconds + LINK_SECONDS).await?;
+        refuse_deleted_places(&self.snapshot().await?, &[address]).await
+    }
+
+    /// Notes that a repository may refer to addresses with these beginnings.
+    pub(crate) async fn note_borrowed(&self, repository: &RepositoryRecord, prefixes: &[&str]) -> Result<()> {
+        let keys: Vec<_> =
+            prefixes.iter().map(|prefix| GcKey::Borrowed.key(&repository.id, prefix.as_bytes())).collect();
+        self.extend_deadlines(&keys, 0).await
+    }
+
+    /// Makes sure that there are these rows, with this time or a later one.
+    pub(crate) async fn extend_deadlines(&self, keys: &[Bytes], time: i64) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
+                if row.map(|row| Deadline::from_row(&row)).transpose()?.is_none_or(|found| found.time < time)
+                {
+                    txn.put(key.clone(), Deadline { time }.to_row());
+                }
+            }
+            repeatable(finish(txn, Deadline::WHAT).await)
+        })
+        .await
+    }
+}
+
+/// Refuses addresses where a collection is deleting. A collection announces that before it looks for links and imports, and those announce
+/// themselves before this: one of the two sees the other.
+pub(crate) async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) -> Result<()> {
+    for run in scan_all(reads, gc_run::range(), |_, row| GcRun::from_row(row)).await? {
+        if run.phase() == Phase::Deleting
+            && run.places.iter().any(|place| prefixes.iter().any(|prefix| overlap(place, prefix)))
+        {
+            return Err(deleting(&run.repository));
+        }
+    }
+    Ok(())
+}
+
+/// Removes the condemnations of files. Returns the keys of those for which it is too late.
+async fn take_back(
+    txn: &mut dyn Transaction,
+    repository: &RepositoryRecord,
+    files: HashSet<FileId>,
+) -> Result<Vec<Bytes>> {
+    let keys: Vec<_> =
+        files.iter().map(|file| GcKey::Condemnation.key(&repository.id, file.as_bytes())).collect();
+    let mut deleted = Vec::new();
+    for (row, key) in txn.get_many(&keys).await?.into_iter().zip(keys) {
+        match row.map(|row| Condemnation::from_row(&row)).transpose()? {
+            None => {}
+            Some(Condemnation { deleted_by: None }) => txn.delete(key),
+            Some(_) => deleted.push(key),
+        }
+    }
+    Ok(deleted)
+}

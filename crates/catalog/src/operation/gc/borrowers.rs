@@ -1,0 +1,120 @@
+//! The data of a repository that others have imported or linked.
+//!
+//! Each repository has a list of the places that it borrows from. Imports and links add to it; what came before the list, or by a restore,
+//! is found by reading the repository once. After that, only repositories that borrow from the collected one are read.
+
+use std::collections::{HashMap, HashSet};
+
+use braid_gc::{Address, Pins, Progress, TreeReader};
+use braid_tree::FileId;
+use braid_types::{Code, Error, RepositoryId, RepositoryName, Result};
+use futures::TryStreamExt;
+
+use super::roots::{Roots, load_imports};
+use crate::context::Context;
+use crate::gc_guards::{deleting, overlap};
+use crate::load::load_repositories;
+use crate::record::gc::{self, Deadline, GcKey};
+use crate::record::{RepositoryRecord, Row};
+use crate::view::scan_rows;
+
+/// What is borrowed. Grows with each search, which reads only new files.
+#[derive(Default)]
+pub(super) struct Borrowed {
+    pub(super) pins: Pins,
+    /// A repository with a running import that the sweep could damage.
+    pub(super) importer: Option<RepositoryName>,
+    seen: HashMap<RepositoryId, HashSet<FileId>>,
+}
+
+impl Borrowed {
+    pub(super) async fn search(
+        &mut self,
+        context: &Context,
+        owner: &RepositoryRecord,
+        places: &[String],
+        progress: &dyn Progress,
+    ) -> Result<()> {
+        let is_own = |prefix: &str| places.iter().any(|place| overlap(place, prefix));
+        let repositories = load_repositories(&context.snapshot().await?).await?;
+        self.importer = None;
+        for other in repositories {
+            progress.step(0).await?;
+            let (snapshot, is_owner) = (context.snapshot().await?, other.id == owner.id);
+            let imports = load_imports(&snapshot, &other.id).await?;
+            if imports.iter().any(|import| {
+                import.is_running() && (is_owner || import.collectable_sources().into_iter().any(is_own))
+            }) {
+                self.importer = Some(other.name.clone());
+            }
+            let mut must_read = snapshot.get(&GcKey::BorrowedComplete.key(&other.id, &[])).await?.is_none();
+            let mut rows = scan_rows(&snapshot, GcKey::Borrowed.range(&other.id));
+            while let Some((key, row)) = rows.try_next().await? {
+                let prefix = String::from_utf8_lossy(gc::subject(&key)?);
+                must_read |= is_own(&prefix);
+                if let Some((_, address)) = Address::parse(&prefix)
+                    && Deadline::from_row(&row)?.time > context.now().seconds
+                {
+                    self.pins.insert(address);
+                }
+            }
+            if must_read && !is_owner {
+                match self.read(context, &other, places, progress).await {
+                    Err(error) if error.code() == Code::RepositoryNotFound => {}
+                    read => read.map_err(|error| in_repository(&other, &error))?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn read(
+        &mut self,
+        context: &Context,
+        other: &RepositoryRecord,
+        places: &[String],
+        progress: &dyn Progress,
+    ) -> Result<()> {
+        let (roots, reader) =
+            (Roots::read(context.snapshot().await?, other).await?, tree_reader(context, other).await?);
+        let (mut lenders, mut is_whole) = (HashSet::new(), true);
+        let mut visit = |address: &str| {
+            let Some((place, address)) = Address::parse(address).filter(|(place, _)| !place.is_empty())
+            else {
+                return;
+            };
+            if places.iter().any(|own| own == place) {
+                self.pins.insert(address);
+            }
+            if !lenders.contains(place) {
+                lenders.insert(place.to_owned());
+            }
+        };
+        roots.visit_staged(progress, &mut visit).await?;
+        for tree in roots.trees().into_keys() {
+            is_whole &= reader
+                .visit_uploads(tree, self.seen.entry(other.id).or_default(), progress, &mut visit)
+                .await?;
+        }
+        // A tree that its own collection has just deleted has a successor that was not read.
+        if !is_whole
+            && (other.is_deleting_files || context.repository(&other.name).await?.gc_epoch != other.gc_epoch)
+        {
+            return Err(deleting(other.name.as_str()));
+        }
+        context.note_borrowed(other, &lenders.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        context.extend_deadlines(&[GcKey::BorrowedComplete.key(&other.id, &[])], 0).await
+    }
+}
+
+pub(super) async fn tree_reader(context: &Context, repository: &RepositoryRecord) -> Result<TreeReader> {
+    Ok(TreeReader { ranges: context.ranges(repository).await?, pool: context.pool().clone() })
+}
+
+fn in_repository(other: &RepositoryRecord, error: &Error) -> Error {
+    Error::new(
+        error.code(),
+        error.subject(),
+        format!("cannot tell whether repository '{}' uses the data: {error}", other.name),
+    )
+}

@@ -1,0 +1,160 @@
+//! Starting, watching, pausing and undoing collections.
+
+use braid_types::{
+    Code, Error, Garbage, GcOptions, GcState, GcStatus, IdentityHasher, RepositoryName, Result, Time,
+};
+use bytes::Bytes;
+
+use super::job::BATCH_ROWS;
+use super::mark::load_gc;
+use super::roots::load_expired;
+use crate::attempt::{Attempt, finish, retry};
+use crate::context::Context;
+use crate::load::{load_repository, load_row, load_writable};
+use crate::record::gc::{Expiry, GcKey};
+use crate::record::gc_run::{self, GcRun, Phase};
+use crate::record::request::Answer;
+use crate::record::{self, RepositoryRecord, Row};
+use crate::request::Request;
+use crate::request_context::RequestContext;
+use crate::view::scan_all;
+
+const DEFAULT_QUARANTINE_SECONDS: u64 = 24 * 3600;
+
+impl Context {
+    /// Asks for a collection. Nothing is done before a process [runs](Self::run_gc) it.
+    ///
+    /// # Errors
+    /// [`Code::PreconditionFailed`] if one is running.
+    pub async fn start_gc(
+        &self,
+        name: &RepositoryName,
+        options: &GcOptions,
+        by: &RequestContext,
+    ) -> Result<()> {
+        let asked = GcRun {
+            repository: name.to_string(),
+            quarantine_seconds: options
+                .quarantine_seconds
+                .unwrap_or(DEFAULT_QUARANTINE_SECONDS)
+                .try_into()
+                .unwrap_or(i64::MAX),
+            deletes_per_second: options.deletes_per_second.filter(|rate| *rate > 0),
+            full: options.full,
+            ..GcRun::default()
+        };
+        let request = by.with(IdentityHasher::new().string("start gc").bytes(&asked.to_row()));
+        self.change_run(name, &request, |found| match found {
+            None => Ok(GcRun { started: self.now().seconds, ..asked.clone() }),
+            Some(_) => Err(running(name)),
+        })
+        .await
+    }
+
+    /// Asks the running collection to stop after its current step.
+    pub async fn pause_gc(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
+        let message = format!("no garbage collection is running in repository '{name}'");
+        self.change_run(name, &by.of("pause gc", &[name.as_str()]), |found| match found {
+            Some(run) => Ok(GcRun { is_pause_requested: true, ..run }),
+            None => Err(Error::new(Code::PreconditionFailed, name.as_str(), &message)),
+        })
+        .await
+    }
+
+    async fn change_run(
+        &self,
+        name: &RepositoryName,
+        request: &Request<'_>,
+        change: impl Fn(Option<GcRun>) -> Result<GcRun>,
+    ) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            let key = gc_run::key(&load_writable(&txn, name).await?.id);
+            let run = change(load_row(&txn, &key).await?)?;
+            txn.put(key, run.to_row());
+            txn.lock(record::repository::key(name));
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// The state of the running collection, or of the last one.
+    pub async fn gc_status(&self, name: &RepositoryName) -> Result<GcStatus> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, name).await?;
+        let record = load_gc(&snapshot, &repository).await?;
+        let run = load_row(&snapshot, &gc_run::key(&repository.id)).await?.or(record.last_run);
+        let state = match run.as_ref().map(GcRun::phase) {
+            None => GcState::NeverRun,
+            Some(Phase::Marking) => GcState::Marking,
+            Some(Phase::Deleting) => GcState::Deleting,
+            Some(Phase::Paused) => GcState::Paused,
+            Some(Phase::Finished) => GcState::Finished,
+            Some(Phase::Failed) => GcState::Failed,
+        };
+        let started_at = run.as_ref().map(|run| Time::from_seconds(run.started));
+        let run = run.unwrap_or_default();
+        let deleted = Garbage {
+            commits: run.deleted_commits,
+            objects: run.deleted_objects,
+            files: run.deleted_files,
+            bytes: run.deleted_bytes,
+        };
+        let quarantined = Garbage { commits: record.quarantined, ..record.ledger.condemned() };
+        Ok(GcStatus { state, note: run.note, started_at, files_read: run.files_read, deleted, quarantined })
+    }
+
+    /// Restores the commits in quarantine, and returns their number. Unless the rules change, the next collection expires them again.
+    pub async fn undo_gc(&self, name: &RepositoryName) -> Result<u64> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_writable(&snapshot, name).await?;
+        let expired =
+            load_expired(&snapshot, &repository.id).await?.into_iter().filter(|(_, expiry)| !expiry.is_final);
+        let keys: Vec<_> = expired.map(|(id, _)| GcKey::Expiry.key(&repository.id, id.as_bytes())).collect();
+        let mut restored = 0;
+        for keys in keys.chunks(BATCH_ROWS) {
+            restored += retry(self, || self.try_undo(&repository, keys)).await?;
+        }
+        Ok(restored)
+    }
+
+    async fn try_undo(&self, repository: &RepositoryRecord, keys: &[Bytes]) -> Result<Attempt<u64>> {
+        let (mut txn, run, mut restored) = (self.begin().await?, gc_run::key(&repository.id), 0);
+        if txn.get(&run).await?.is_some() {
+            return Err(running(&repository.name));
+        }
+        txn.lock(run);
+        for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
+            if let Some(row) = row
+                && !Expiry::from_row(&row)?.is_final
+            {
+                txn.delete(key.clone());
+                restored += 1;
+            }
+        }
+        let mut record = load_gc(&txn, repository).await?;
+        record.quarantined = record.quarantined.saturating_sub(restored);
+        txn.put(GcKey::State.key(&repository.id, &[]), record.to_row());
+        Ok(finish(txn, repository.name.as_str()).await?.map(|()| restored))
+    }
+
+    /// The repositories with a collection that no process is running.
+    pub async fn collections_to_run(&self) -> Result<Vec<RepositoryName>> {
+        let runs = scan_all(&self.snapshot().await?, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
+        runs.into_iter()
+            .filter(|run| run.leased_until <= self.now().seconds)
+            .map(|run| RepositoryName::new(run.repository))
+            .collect()
+    }
+}
+
+fn running(name: &RepositoryName) -> Error {
+    let message = format!(
+        "a garbage collection is running in repository '{name}': see `braid gc status {name}`, or run `braid gc pause {name}`"
+    );
+    Error::new(Code::PreconditionFailed, name.as_str(), message)
+}

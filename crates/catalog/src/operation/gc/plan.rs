@@ -1,0 +1,92 @@
+//! Plans: marking without expiring or deleting anything.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use braid_files::is_damage;
+use braid_gc::{Ledger, Manifest, Progress};
+use braid_types::{GcPlan, RepositoryName, Result};
+use futures::Stream;
+
+use super::GcStore;
+use super::mark::Marker;
+use super::roots::Roots;
+use crate::context::Context;
+use crate::load::load_writable;
+use crate::record::RepositoryRecord;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Counts the files that are read.
+#[derive(Default)]
+pub(super) struct FilesRead(AtomicU64);
+
+#[async_trait]
+impl Progress for FilesRead {
+    async fn step(&self, files_read: u64) -> Result<()> {
+        self.0.fetch_add(files_read, Ordering::Relaxed);
+        Ok(())
+    }
+}
+
+impl Context {
+    /// Computes what collections would delete under the current rules. Reports progress; the last report is the result.
+    pub fn plan_gc(
+        &self,
+        name: RepositoryName,
+        full: bool,
+        store: Arc<dyn GcStore>,
+    ) -> impl Stream<Item = Result<GcPlan>> + Send + use<> {
+        let context = self.clone();
+        async_stream::try_stream! {
+            let read = FilesRead::default();
+            let mut work = Box::pin(context.compute_plan(&name, full, &*store, &read));
+            loop {
+                let plan = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await.ok().transpose()?;
+                let is_done = plan.is_some();
+                yield GcPlan { files_read: read.0.load(Ordering::Relaxed), ..plan.unwrap_or_default() };
+                if is_done {
+                    break;
+                }
+            }
+        }
+    }
+
+    async fn compute_plan(
+        &self,
+        name: &RepositoryName,
+        full: bool,
+        store: &dyn GcStore,
+        read: &FilesRead,
+    ) -> Result<GcPlan> {
+        let repository = load_writable(&self.snapshot().await?, name).await?;
+        let (mut marker, ledger) = Marker::open(self, &repository, store, read).await?;
+        let mut ledger = ledger.for_plan(marker.now);
+        let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full).await;
+        if plan.as_ref().is_err_and(is_damage) {
+            ledger.manifest = Manifest::default();
+            plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full).await;
+        }
+        ledger.discard().await?;
+        plan
+    }
+
+    async fn mark_for_plan(
+        &self,
+        repository: &RepositoryRecord,
+        marker: &mut Marker<'_>,
+        ledger: &mut Ledger,
+        full: bool,
+    ) -> Result<GcPlan> {
+        let mut roots = Roots::read(self.snapshot().await?, repository).await?;
+        let retained = roots.retained(self, repository, marker.now).await?;
+        roots.restore(&retained);
+        roots.expire(&retained, marker.now);
+        marker.mark(ledger, &roots, full).await?;
+        let mut plan = ledger.report().await?;
+        plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
+        Ok(plan)
+    }
+}

@@ -1,0 +1,193 @@
+//! What a repository refers to, in one state of the store.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
+
+use braid_gc::{Address, Graph, Node, Policy, Progress, TreeState};
+use braid_kv::Snapshot;
+use braid_tree::{LabelledReader, Record};
+use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
+use futures::TryStreamExt;
+
+use crate::context::Context;
+use crate::load::reload_repository;
+use crate::record::gc::{self, Expiry, GcKey};
+use crate::record::setting::{self, RetentionRules, Setting};
+use crate::record::upload::UploadRecord;
+use crate::record::{self, BranchRecord, ImportRecord, ImportState, RepositoryRecord, Row, staged};
+use crate::refs_dump::{BRANCHES, TAGS, read_branch, read_tag};
+use crate::view::{Reads, scan_all, scan_rows};
+
+const DAY_SECONDS: i64 = 24 * 3600;
+
+pub(super) struct Roots {
+    pub(super) snapshot: Arc<dyn Snapshot>,
+    pub(super) graph: Graph,
+    pub(super) expired: HashMap<CommitId, Expiry>,
+    pub(super) imports: Vec<ImportRecord>,
+    branches: Vec<(BranchName, BranchRecord)>,
+    id: RepositoryId,
+}
+
+pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result<Vec<ImportRecord>> {
+    scan_all(reads, record::import::range(Some(id)), |key, row| {
+        ImportRecord::decode(record::import::parse_key(key)?.1, row)
+    })
+    .await
+}
+
+pub(super) async fn load_expired(reads: &dyn Reads, id: &RepositoryId) -> Result<HashMap<CommitId, Expiry>> {
+    let rows = scan_all(reads, GcKey::Expiry.range(id), |key, row| {
+        Ok((CommitId::from_bytes(gc::subject(key)?), Expiry::from_row(row)?))
+    });
+    Ok(rows.await?.into_iter().collect())
+}
+
+impl Roots {
+    pub(super) async fn read(snapshot: Arc<dyn Snapshot>, repository: &RepositoryRecord) -> Result<Self> {
+        // The rows of a deleted repository disappear one by one.
+        let id = reload_repository(&snapshot, repository).await?.id;
+        let commits = scan_all(&snapshot, record::commit::range(&id), |key, row| {
+            let id = record::commit::parse_key(&id, key)?;
+            let Commit { parents, generation, time, metarange, .. } = record::commit::decode(&id, row)?;
+            Ok((id, Node { parents, generation, time: time.seconds, tree: metarange }))
+        });
+        let branches = scan_all(&snapshot, record::branch::range(&id, ""), |key, row| {
+            Ok((record::branch::parse_key(&id, key)?, BranchRecord::decode(row)?))
+        });
+        Ok(Self {
+            graph: commits.await?.into_iter().collect(),
+            branches: branches.await?,
+            expired: load_expired(&snapshot, &id).await?,
+            imports: load_imports(&snapshot, &id).await?,
+            snapshot,
+            id,
+        })
+    }
+
+    /// Returns the commits that the rules keep at `now`: all if there are no rules.
+    pub(super) async fn retained(
+        &self,
+        context: &Context,
+        repository: &RepositoryRecord,
+        now: i64,
+    ) -> Result<HashSet<CommitId>> {
+        let Some(rules) = self.snapshot.get(&setting::key(&self.id, Setting::Retention)).await? else {
+            return Ok(self.graph.keys().copied().collect());
+        };
+        let rules = RetentionRules::decode(&rules)?;
+        let since = |days: Option<&u32>| now - i64::from(*days.unwrap_or(&rules.default_days)) * DAY_SECONDS;
+        let branches = self
+            .branches
+            .iter()
+            .map(|(name, branch)| (since(rules.branches.get(name)), branch.head))
+            .collect();
+        let mut pinned =
+            scan_all(&self.snapshot, record::tag::range(&self.id, ""), |_, row| record::tag::decode(row))
+                .await?;
+        pinned.extend(dumped_refs(context, repository).await?);
+        Ok(Policy { branches, default_since: since(None), pinned }.retained(&self.graph))
+    }
+
+    /// Takes retained commits out of quarantine, and returns them.
+    pub(super) fn restore(&mut self, retained: &HashSet<CommitId>) -> Vec<CommitId> {
+        self.expired
+            .extract_if(|id, expiry| !expiry.is_final && retained.contains(id))
+            .map(|(id, _)| id)
+            .collect()
+    }
+
+    /// Puts all other commits into quarantine, and returns those that are new there.
+    pub(super) fn expire(&mut self, retained: &HashSet<CommitId>, now: i64) -> Vec<CommitId> {
+        let new: Vec<_> = self
+            .graph
+            .keys()
+            .filter(|id| !retained.contains(id) && !self.expired.contains_key(id))
+            .copied()
+            .collect();
+        self.expired.extend(new.iter().map(|id| (*id, Expiry { since: now, is_final: false })));
+        new
+    }
+
+    /// The commits that are in quarantine since `cutoff` or before.
+    pub(super) fn quarantined(&self, cutoff: i64) -> Vec<(CommitId, Expiry)> {
+        self.expired
+            .iter()
+            .filter(|(_, expiry)| !expiry.is_final && expiry.since <= cutoff)
+            .map(|(id, expiry)| (*id, *expiry))
+            .collect()
+    }
+
+    /// The trees of grafts and of recent imports.
+    pub(super) fn uncommitted_trees(&self) -> Vec<MetarangeId> {
+        let imported = self.imports.iter().filter_map(|import| match import.state {
+            ImportState::Finished { tree, .. } => tree,
+            _ => None,
+        });
+        self.branches.iter().flat_map(|(_, branch)| branch.grafts()).chain(imported).collect()
+    }
+
+    /// All trees but those of commits that have expired for good.
+    pub(super) fn trees(&self) -> HashMap<MetarangeId, TreeState> {
+        let bases = self.branches.iter().filter_map(|(_, branch)| branch.base);
+        let mut trees: HashMap<_, _> =
+            bases.chain(self.uncommitted_trees()).map(|tree| (tree, TreeState::Live)).collect();
+        for (id, node) in &self.graph {
+            let state = match self.expired.get(id) {
+                None => TreeState::Live,
+                Some(expiry) if expiry.is_final => continue,
+                Some(expiry) => TreeState::Expired { since: expiry.since, commit: (node.generation, *id) },
+            };
+            if let Some(tree) = node.tree {
+                trees.entry(tree).and_modify(|known| *known = state.max(*known)).or_insert(state);
+            }
+        }
+        trees
+    }
+
+    /// Calls `visit` with the address of each staged entry.
+    pub(super) async fn visit_staged(
+        &self,
+        progress: &dyn Progress,
+        visit: &mut (dyn FnMut(&str) + Send),
+    ) -> Result<()> {
+        for (_, branch) in &self.branches {
+            for token in branch.tokens() {
+                let mut rows = scan_rows(&self.snapshot, staged::range(&token));
+                while let Some((key, row)) = rows.try_next().await? {
+                    if let Some(value) = staged::decode(&row)? {
+                        visit(Record { key, value }.entry_view()?.address);
+                    }
+                }
+            }
+            progress.step(0).await?;
+        }
+        Ok(())
+    }
+
+    /// The addresses of uploads in parts, which can be linked for longer than others.
+    pub(super) async fn multipart_uploads(&self) -> Result<Vec<Address>> {
+        let uploads =
+            scan_all(&self.snapshot, record::upload::range_in(&self.id), |_, row| UploadRecord::decode(row))
+                .await?;
+        Ok(uploads.iter().filter_map(|upload| Some(Address::parse(&upload.address)?.1)).collect())
+    }
+}
+
+/// The commits that the branches and tags of the latest dump name.
+async fn dumped_refs(context: &Context, repository: &RepositoryRecord) -> Result<Vec<CommitId>> {
+    let Some(manifest) = context.parts.storage.refs_manifest(&repository.storage_namespace).await? else {
+        return Ok(Vec::new());
+    };
+    let (ranges, mut commits) = (context.ranges(repository).await?, Vec::new());
+    let open = |tree, entity| LabelledReader::open(Arc::clone(&ranges), context.pool().clone(), tree, entity);
+    let (mut branches, mut tags) =
+        (open(manifest.branches, BRANCHES.entity).await?, open(manifest.tags, TAGS.entity).await?);
+    while let Some(found) = branches.next().await? {
+        commits.push(read_branch(&found)?.1);
+    }
+    while let Some(found) = tags.next().await? {
+        commits.push(read_tag(&found)?.1);
+    }
+    Ok(commits)
+}

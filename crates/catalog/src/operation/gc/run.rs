@@ -1,0 +1,182 @@
+//! The steps of a collection, in their order.
+
+use std::collections::HashSet;
+
+use braid_files::is_damage;
+use braid_gc::{Ledger, Manifest, Progress};
+use braid_types::{Code, CommitId, RepositoryName, Result};
+use bytes::Bytes;
+use futures::StreamExt;
+
+use super::GcStore;
+use super::job::{BATCH_ROWS, Job};
+use super::mark::Marker;
+use super::roots::Roots;
+use super::sweep::Sweep;
+use crate::context::Context;
+use crate::record::gc::{Expiry, GcKey};
+use crate::record::gc_run::{GcRun, Phase};
+use crate::record::{ImportRecord, Row};
+
+impl Context {
+    /// Runs the collection that was started for a repository, unless another process does. Returns whether it ended here; how, is in the
+    /// [status](Self::gc_status).
+    ///
+    /// # Errors
+    /// Those that may pass. The collection is run again when its lease is over: by then no deletion of this attempt is under way.
+    pub async fn run_gc(&self, name: &RepositoryName, store: &dyn GcStore) -> Result<bool> {
+        let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
+        let mut ended = Box::pin(collect(&job, store)).await;
+        if let Err(error) = &ended
+            && is_damage(error)
+        {
+            tracing::warn!(repository = %name, %error, "garbage collection counts all references again");
+            job.change_record(|_, record| record.ledger = Manifest::default()).await?;
+            ended = Box::pin(collect(&job, store)).await;
+        }
+        let phase = match ended {
+            Ok(()) => Phase::Finished,
+            Err(error) if error.is_retryable() || error.may_have_happened() => {
+                job.run.lock().note = Some(format!("it will be tried again in a few minutes: {error}"));
+                job.save_progress().await?;
+                return Err(error);
+            }
+            Err(_) if job.is_paused() => Phase::Paused,
+            Err(error) => {
+                job.run.lock().note = Some(error.to_string());
+                Phase::Failed
+            }
+        };
+        job.end_deletion_of_files().await?;
+        job.end(phase).await.map(|()| true)
+    }
+}
+
+async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
+    job.run.lock().set_phase(Phase::Marking);
+    job.end_deletion_of_files().await?;
+    let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
+    let GcRun { quarantine_seconds, full, .. } = *job.run.lock();
+    let cutoff = marker.now.saturating_sub(quarantine_seconds);
+    let mut collection = Collection { job, marker, ledger, cutoff };
+    let roots = collection.expire().await?;
+    collection.mark(&roots, full).await?;
+    let has_due_commits = !roots.quarantined(cutoff).is_empty();
+    drop(roots);
+    if has_due_commits {
+        collection.pack().await?;
+    }
+    if has_due_commits || collection.ledger.manifest.has_due(cutoff) {
+        Box::pin(collection.sweep()).await?;
+    }
+    collection.ledger.delete_unused(collection.marker.now).await
+}
+
+struct Collection<'a> {
+    job: &'a Job<'a>,
+    marker: Marker<'a>,
+    ledger: Ledger,
+    /// What expired or was condemned by this time is deleted.
+    cutoff: i64,
+}
+
+impl Collection<'_> {
+    fn expiry_row(&self, id: &CommitId, expiry: Option<Expiry>) -> (Bytes, Option<Bytes>) {
+        (GcKey::Expiry.key(&self.job.repository.id, id.as_bytes()), expiry.as_ref().map(Row::to_row))
+    }
+
+    /// Reads the roots and the retained commits, and takes those out of quarantine.
+    async fn read_roots(&self) -> Result<(Roots, HashSet<CommitId>)> {
+        let Job { context, repository, .. } = self.job;
+        let mut roots = Roots::read(context.snapshot().await?, repository).await?;
+        let retained = roots.retained(context, repository, self.marker.now).await?;
+        self.job.write(roots.restore(&retained).iter().map(|id| self.expiry_row(id, None)).collect()).await?;
+        Ok((roots, retained))
+    }
+
+    async fn expire(&self) -> Result<Roots> {
+        let (mut roots, retained) = self.read_roots().await?;
+        let expired = roots.expire(&retained, self.marker.now);
+        if expired.is_empty() {
+            return Ok(roots);
+        }
+        if self.job.repository.gc_epoch == 0 {
+            self.job.next_epoch(false).await?;
+        }
+        self.job
+            .write(expired.iter().map(|id| self.expiry_row(id, Some(roots.expired[id]))).collect())
+            .await?;
+        // A ref to one of them may have been made meanwhile.
+        self.job.barrier(false).await?;
+        Ok(self.read_roots().await?.0)
+    }
+
+    async fn mark(&mut self, roots: &Roots, full: bool) -> Result<()> {
+        let listed = self.marker.mark(&mut self.ledger, roots, full).await?;
+        let quarantined = roots.quarantined(i64::MAX).len() as u64;
+        self.job
+            .change_record(|_, record| {
+                (record.ledger, record.quarantined) = (self.ledger.manifest.clone(), quarantined);
+            })
+            .await?;
+        self.job.write(listed.into_iter().map(|key| (key, None)).collect()).await
+    }
+
+    /// Packs what the expired commits changed while their trees are there, so that the log of a path and blame still know it.
+    async fn pack(&self) -> Result<()> {
+        let Job { context, repository, .. } = self.job;
+        let mut packing = Box::pin(context.pack(repository.name.clone(), false));
+        while let Some(progress) = packing.next().await {
+            match progress {
+                // A restored repository may lack trees. They count as empty from now on, which older packs would contradict.
+                Err(error) if error.code() == Code::Corrupt => {
+                    return context.drop_all_packs(repository).await;
+                }
+                progress => progress?,
+            };
+            self.job.step(0).await?;
+        }
+        Ok(())
+    }
+
+    async fn sweep(&mut self) -> Result<()> {
+        let job = self.job;
+        job.run.lock().places = self.marker.places.to_vec();
+        job.run.lock().set_phase(Phase::Deleting);
+        job.condemn(&self.ledger.due_files(self.cutoff).await?).await?;
+        job.barrier(true).await?;
+        let (roots, _) = self.read_roots().await?;
+        let is_importing = roots.imports.iter().any(ImportRecord::is_running);
+        self.mark(&roots, false).await?;
+        if let Some(importer) =
+            is_importing.then_some(&job.repository.name).or(self.marker.borrowed.importer.as_ref())
+        {
+            job.run.lock().note =
+                Some(format!("nothing was deleted, because an import is running in repository '{importer}'"));
+            return Ok(());
+        }
+        self.end_quarantine(roots).await?;
+        Sweep { job, store: self.marker.store, ledger: &mut self.ledger, cutoff: self.cutoff }
+            .run(&self.marker.places)
+            .await
+    }
+
+    /// Lets the commits that are due expire for good, but none that a publish has made again.
+    async fn end_quarantine(&self, roots: Roots) -> Result<()> {
+        let due = roots.quarantined(self.cutoff);
+        for due in due.chunks(BATCH_ROWS) {
+            let keys: Vec<_> = due.iter().map(|(id, _)| self.expiry_row(id, None).0).collect();
+            let change = self.job.change(&keys, |txn, rows| {
+                for ((key, (_, expiry)), _) in keys.iter().zip(due).zip(rows).filter(|(_, row)| row.is_some())
+                {
+                    txn.put(key.clone(), Expiry { is_final: true, ..*expiry }.to_row());
+                }
+                Ok(())
+            });
+            change.await?;
+        }
+        self.job.run.lock().deleted_commits += due.len() as u64;
+        let left = (roots.quarantined(i64::MAX).len() - due.len()) as u64;
+        self.job.change_record(|_, record| record.quarantined = left).await
+    }
+}

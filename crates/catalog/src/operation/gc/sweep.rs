@@ -1,0 +1,164 @@
+//! Deleting: metaranges, then ranges, then data, so that a tree that can be opened is whole.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use braid_gc::{Condemned, Ledger, Progress};
+use braid_tree::FileId;
+use braid_types::{Code, Error, Result, Time};
+use bytes::Bytes;
+
+use super::GcStore;
+use super::job::Job;
+use super::mark::TREES;
+use crate::load::reload_repository;
+use crate::record::gc::{Condemnation, GcKey};
+use crate::record::gc_run::GcRun;
+use crate::record::pending_copy::PendingCopy;
+use crate::record::{self, Row};
+use crate::view::scan_all;
+
+/// The most deletions between two checks of the lease.
+const BATCH: usize = 500;
+
+impl Job<'_> {
+    fn condemnation(&self, file: FileId) -> Bytes {
+        GcKey::Condemnation.key(&self.repository.id, file.as_bytes())
+    }
+
+    /// Shows publishers which files are about to be deleted.
+    pub(super) async fn condemn(&self, files: &[Condemned<FileId>]) -> Result<()> {
+        let row = Condemnation::default().to_row();
+        self.write(files.iter().map(|file| (self.condemnation(file.id), Some(row.clone()))).collect()).await
+    }
+
+    /// Sets by when the deletion of files is over. Returns those that no publisher has taken back.
+    async fn set_deadline(
+        &self,
+        files: &[Condemned<FileId>],
+        time: impl Fn() -> i64,
+    ) -> Result<Vec<Condemned<FileId>>> {
+        let keys: Vec<_> = files.iter().map(|file| self.condemnation(file.id)).collect();
+        self.change(&keys, |txn, rows| {
+            let left: Vec<_> =
+                files.iter().zip(rows).filter_map(|(file, row)| row.map(|_| file.clone())).collect();
+            let row = Condemnation { deleted_by: Some(time()) }.to_row();
+            left.iter().for_each(|file| txn.put(self.condemnation(file.id), row.clone()));
+            Ok(left)
+        })
+        .await
+    }
+
+    /// Removes all condemnations. The new epoch comes first: it stops whoever wrote a file before it was deleted.
+    pub(super) async fn end_deletion_of_files(&self) -> Result<()> {
+        let snapshot = self.context.snapshot().await?;
+        if reload_repository(&snapshot, &self.repository).await?.is_deleting_files {
+            self.next_epoch(false).await?;
+        }
+        self.write(
+            scan_all(&snapshot, GcKey::Condemnation.range(&self.repository.id), |key, _| {
+                Ok((key.clone(), None))
+            })
+            .await?,
+        )
+        .await
+    }
+}
+
+pub(super) struct Sweep<'a> {
+    pub(super) job: &'a Job<'a>,
+    pub(super) store: &'a dyn GcStore,
+    pub(super) ledger: &'a mut Ledger,
+    pub(super) cutoff: i64,
+}
+
+impl Sweep<'_> {
+    pub(super) async fn run(mut self, places: &[String]) -> Result<()> {
+        self.delete_files().await?;
+        self.job.end_deletion_of_files().await?;
+        for shard in self.ledger.manifest.due_shards(self.cutoff) {
+            self.delete_objects(shard, places).await?;
+        }
+        Ok(())
+    }
+
+    fn batch(&self) -> usize {
+        self.job.run.lock().deletes_per_second.map_or(BATCH, |rate| BATCH.min(rate as usize))
+    }
+
+    async fn delete_files(&mut self) -> Result<()> {
+        let (job, mut deleted) = (self.job, Vec::new());
+        // The copying of a file that is not durable yet would fail for ever.
+        let pending = record::pending_copy::range(Some(&job.repository.id));
+        let pending =
+            scan_all(&job.context.snapshot().await?, pending, |_, row| Ok(PendingCopy::decode(row)?.files))
+                .await?;
+        let pending: HashSet<FileId> = pending.into_iter().flatten().collect();
+        let mut due = self.ledger.due_files(self.cutoff).await?;
+        due.retain(|file| !pending.contains(&file.id));
+        let (metaranges, ranges): (Vec<_>, Vec<_>) =
+            due.into_iter().partition(|file| matches!(file.id, FileId::Metarange(_)));
+        for files in metaranges.chunks(self.batch()).chain(ranges.chunks(self.batch())) {
+            if job.is_paused() {
+                break;
+            }
+            let files = job.set_deadline(files, || job.run.lock().leased_until).await?;
+            self.delete(files.iter().flat_map(|file| keys_of(file.id)).collect(), &files).await?;
+            job.run.lock().deleted_files += files.len() as u64;
+            job.set_deadline(&files, || 0).await?;
+            deleted.extend(files.iter().map(|file| file.id));
+        }
+        self.ledger.forget_files(&deleted).await?;
+        self.save().await
+    }
+
+    async fn delete_objects(&mut self, shard: u32, places: &[String]) -> Result<()> {
+        let (due, mut deleted) = (self.ledger.due_objects(shard, self.cutoff, places).await?, 0);
+        for objects in due.chunks(self.batch()) {
+            self.job.save_progress().await?;
+            if self.job.is_paused() {
+                break;
+            }
+            self.delete(objects.iter().map(|object| object.id.clone()).collect(), objects).await?;
+            self.job.run.lock().deleted_objects += objects.len() as u64;
+            deleted += objects.len();
+        }
+        self.ledger.forget_objects(shard, &due[..deleted]).await?;
+        self.save().await
+    }
+
+    async fn save(&self) -> Result<()> {
+        self.job.change_record(|_, record| record.ledger = self.ledger.manifest.clone()).await?;
+        self.job.step(0).await
+    }
+
+    /// Deletes within the first half of the lease. The other half is for requests that are late, and clocks that differ.
+    async fn delete<T>(&self, keys: Vec<String>, garbage: &[Condemned<T>]) -> Result<()> {
+        let Job { context, repository, run } = self.job;
+        let GcRun { leased_until, deletes_per_second, .. } = *run.lock();
+        let left = Time::from_seconds(leased_until)
+            .since(context.now())
+            .saturating_sub(context.settings.lease_lifetime / 2);
+        let late = || {
+            Error::new(Code::DeadlineExceeded, repository.name.as_str(), "a batch of deletions took too long")
+        };
+        if left.is_zero() {
+            return Err(late());
+        }
+        let pace =
+            deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
+        tokio::time::timeout(left, self.store.delete(&repository.storage_namespace, keys))
+            .await
+            .map_err(|_| late())??;
+        run.lock().deleted_bytes += garbage.iter().map(|one| one.bytes).sum::<u64>();
+        if let Some(pace) = pace {
+            pace.await;
+        }
+        Ok(())
+    }
+}
+
+/// The objects that go with a file.
+fn keys_of(file: FileId) -> Vec<String> {
+    vec![format!("{TREES}{}", file.to_hex())]
+}

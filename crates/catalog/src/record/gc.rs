@@ -1,0 +1,101 @@
+//! What garbage collections know of a repository: `g | repository id | kind | subject`. Times are Unix seconds.
+
+use braid_gc::Manifest;
+use braid_kv::KeyRange;
+use braid_types::{RepositoryId, Result};
+use bytes::Bytes;
+use prost::Message;
+
+use super::gc_run::GcRun;
+use super::key::{self, Table};
+use super::value::{self, Row};
+
+/// A kind of row.
+#[derive(Debug, Clone, Copy)]
+#[repr(u8)]
+pub(crate) enum GcKey {
+    /// Commit id → [`Expiry`].
+    Expiry = b'e',
+    /// File id → [`Condemnation`], while files are being deleted.
+    Condemnation = b'f',
+    /// Beginning of addresses elsewhere that the repository may refer to → [`Deadline`] of the link that is under way.
+    Borrowed = b'h',
+    /// Present once the `Borrowed` rows cover the repository's whole history.
+    BorrowedComplete = b'i',
+    /// Partition with uploads → [`Deadline`] after which it gets no more.
+    Partition = b'p',
+    /// [`GcRecord`].
+    State = b's',
+}
+
+impl GcKey {
+    pub(crate) fn key(self, repository: &RepositoryId, subject: &[u8]) -> Bytes {
+        key::key(Table::Gc, &[repository.as_bytes(), &[self as u8], subject])
+    }
+
+    pub(crate) fn range(self, repository: &RepositoryId) -> KeyRange {
+        KeyRange::prefix(&self.key(repository, &[]))
+    }
+}
+
+/// The subject in a key.
+pub(crate) fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
+    let subject = key.get(size_of::<RepositoryId>() + 2..).and_then(|subject| subject.try_into().ok());
+    subject.ok_or_else(|| value::corrupt(GcRecord::WHAT, "its key is malformed"))
+}
+
+/// All rows of a repository.
+pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+    KeyRange::prefix(&key::key(Table::Gc, &[repository.as_bytes()]))
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct GcRecord {
+    #[prost(message, required, tag = "1")]
+    pub(crate) ledger: Manifest,
+    /// Commits in quarantine.
+    #[prost(uint64, tag = "2")]
+    pub(crate) quarantined: u64,
+    #[prost(message, optional, tag = "3")]
+    pub(crate) last_run: Option<GcRun>,
+}
+
+/// That a commit has expired.
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(crate) struct Expiry {
+    #[prost(int64, tag = "1")]
+    pub(crate) since: i64,
+    /// Whether its quarantine is over, so that its tree may be gone.
+    #[prost(bool, tag = "2")]
+    pub(crate) is_final: bool,
+}
+
+/// That a file is about to be deleted.
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(crate) struct Condemnation {
+    /// Set once the deletion has begun: the time by which it is over.
+    #[prost(int64, optional, tag = "1")]
+    pub(crate) deleted_by: Option<i64>,
+}
+
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(crate) struct Deadline {
+    #[prost(int64, tag = "1")]
+    pub(crate) time: i64,
+}
+
+impl Row for GcRecord {
+    const WHAT: &str = "record of garbage collections";
+}
+
+impl Row for Expiry {
+    const WHAT: &str = "expiry of a commit";
+}
+
+impl Row for Condemnation {
+    const WHAT: &str = "condemnation of a file";
+}
+
+impl Row for Deadline {
+    const WHAT: &str = "deadline";
+}

@@ -1,0 +1,166 @@
+//! A repository whose objects have data, and collections over it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use braid_types::{GcOptions, GcState, GcStatus, RangeId, Result, Time, xid};
+use parking_lot::Mutex;
+
+use crate::tests::lake::{Lake, repo};
+use crate::{DataStore, ImportSource, ImportStore, Importable, RetentionRules, StoredObject};
+
+pub(super) const DAY: Duration = Duration::from_secs(24 * 3600);
+const NAMESPACE: &str = "mem://lake/";
+
+pub(super) struct Bucket {
+    pub(super) lake: Lake,
+    /// When each object was written, by its whole address.
+    pub(super) objects: Mutex<BTreeMap<String, Time>>,
+    pub(super) listed: Mutex<Vec<String>>,
+    created: Time,
+}
+
+impl Bucket {
+    /// With rules that keep no old commits.
+    pub(super) async fn new() -> Arc<Self> {
+        let lake = Lake::new().await;
+        lake.catalog.set_retention(&repo(), Some(&RetentionRules::default()), &lake.by()).await.unwrap();
+        Arc::new(Self {
+            created: lake.catalog.now(),
+            lake,
+            objects: Mutex::default(),
+            listed: Mutex::default(),
+        })
+    }
+
+    /// Two commits of two days ago: `old` has only `a`, and the head has `a` and `b`.
+    pub(super) async fn with_history() -> (Arc<Self>, String) {
+        let bucket = Self::new().await;
+        bucket.put("main", "a").await;
+        let old = bucket.lake.commit("main").await.to_hex();
+        bucket.put("main", "b").await;
+        bucket.lake.commit("main").await;
+        bucket.lake.world.clock.advance(2 * DAY);
+        (bucket, old)
+    }
+
+    /// The same with a third commit, which deletes `a`.
+    pub(super) async fn with_garbage() -> (Arc<Self>, String) {
+        let (bucket, old) = Self::with_history().await;
+        bucket.lake.delete("main", "a").await;
+        bucket.lake.commit("main").await;
+        (bucket, old)
+    }
+
+    /// Writes data, and returns its relative address.
+    pub(super) async fn upload(&self) -> String {
+        let catalog = &self.lake.catalog;
+        let (mut id, now): ([u8; 12], _) = (catalog.random().bytes(), catalog.now());
+        id[..4].copy_from_slice(&(now.seconds as u32).to_be_bytes());
+        let address = format!("data/{0}/{0}", xid::encode(id));
+        catalog.register_upload(&catalog.repository(&repo()).await.unwrap(), &address).await.unwrap();
+        self.objects.lock().insert(format!("{NAMESPACE}{address}"), now);
+        address
+    }
+
+    pub(super) async fn put(&self, on: &str, at: &str) {
+        self.lake.put(on, at, &self.upload().await["data/".len()..]).await;
+    }
+
+    pub(super) async fn start(&self, quarantine: Duration) {
+        let options = GcOptions { quarantine_seconds: Some(quarantine.as_secs()), ..GcOptions::default() };
+        self.lake.catalog.start_gc(&repo(), &options, &self.lake.by()).await.unwrap();
+    }
+
+    pub(super) async fn run(&self) -> Result<GcStatus> {
+        Box::pin(self.lake.catalog.run_gc(&repo(), self)).await?;
+        self.lake.catalog.gc_status(&repo()).await
+    }
+
+    pub(super) async fn collect(&self, quarantine: Duration) -> GcStatus {
+        self.start(quarantine).await;
+        let status = self.run().await.unwrap();
+        assert_eq!(status.state, GcState::Finished, "{status:?}");
+        status
+    }
+
+    pub(super) fn stored(&self) -> BTreeSet<String> {
+        self.objects.lock().keys().cloned().collect()
+    }
+
+    /// Returns the addresses at a ref, and checks that their data is there.
+    pub(super) async fn read(&self, at: &str) -> Result<BTreeSet<String>> {
+        let addresses: BTreeSet<_> =
+            self.lake.try_content(at).await?.values().map(|id| format!("{NAMESPACE}data/{id}")).collect();
+        assert!(addresses.is_subset(&self.stored()), "data of '{at}' is lost");
+        Ok(addresses)
+    }
+}
+
+#[async_trait]
+impl DataStore for Bucket {
+    async fn check_holder(&self, _: &str) -> Result<()> {
+        self.lake.world.fuse.step()
+    }
+
+    fn own_places(&self, _: &str) -> Result<Vec<String>> {
+        Ok(vec![format!("{NAMESPACE}data/")])
+    }
+
+    async fn own_objects(&self, _: &str, _: Option<&str>) -> Result<Vec<StoredObject>> {
+        unreachable!("a collection lists by prefix")
+    }
+
+    async fn delete(&self, _: &str, keys: Vec<String>) -> Result<()> {
+        for key in keys {
+            self.lake.world.fuse.step()?;
+            self.objects.lock().remove(&key);
+            if let Some(id) = key.strip_prefix("_lakefs/") {
+                self.lake.world.ranges.remove(id.parse::<RangeId>()?.as_bytes());
+            }
+        }
+        Ok(())
+    }
+
+    async fn release(&self, _: &str) -> Result<()> {
+        unreachable!("a collection keeps the namespace")
+    }
+}
+
+#[async_trait]
+impl ImportStore for Bucket {
+    fn check(&self, _: &str, _: &ImportSource) -> Result<()> {
+        Ok(())
+    }
+
+    async fn list(&self, uri: &str, after: Option<&str>) -> Result<Vec<Importable>> {
+        self.lake.world.fuse.step()?;
+        self.listed.lock().push(uri.to_owned());
+        let mut all = self.objects.lock().clone();
+        all.extend(
+            self.lake
+                .world
+                .ranges
+                .ids()
+                .iter()
+                .map(|id| (format!("{NAMESPACE}_lakefs/{}", hex::encode(id)), self.created)),
+        );
+        all.retain(|address, _| address.starts_with(uri) && Some(address.as_str()) > after);
+        Ok(all
+            .into_iter()
+            .map(|(address, mtime)| Importable {
+                address,
+                mtime,
+                size: 1,
+                etag: "1".into(),
+                content_type: String::new(),
+            })
+            .collect())
+    }
+
+    async fn find(&self, uri: &str) -> Result<Importable> {
+        Ok(self.list(uri, None).await?.remove(0))
+    }
+}

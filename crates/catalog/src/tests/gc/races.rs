@@ -1,0 +1,106 @@
+//! Collections that crash, and collections beside writers.
+
+use std::panic;
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_types::{Code, CommitId, GcState, TagName};
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
+
+use super::bucket::{Bucket, DAY};
+use super::copy_from;
+use crate::tests::backend::Backend;
+use crate::tests::lake::{branch, expr, repo};
+
+/// Every step in memory; some of them on the slower stores.
+fn steps(stride: usize) -> impl Iterator<Item = i64> {
+    (1..10_000).step_by(if matches!(Backend::chosen(), Backend::Memory) { 1 } else { stride })
+}
+
+async fn collect_now(bucket: Arc<Bucket>) {
+    assert!(bucket.collect(Duration::ZERO).await.deleted.files > 0);
+}
+
+#[tokio::test]
+async fn a_crash_at_any_step_loses_nothing_and_leaves_nothing() {
+    for step in steps(41) {
+        let (bucket, _) = Bucket::with_garbage().await;
+        let world = &bucket.lake.world;
+        bucket.start(Duration::ZERO).await;
+        world.fuse.set(step);
+        if bucket.run().await.is_ok() {
+            return assert!(step > 50);
+        }
+        world.fuse.off();
+        world.clock.advance(DAY);
+        assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
+        assert_eq!(bucket.stored(), bucket.read("main").await.unwrap(), "step {step}");
+        assert_eq!(world.ranges.ids().len(), 2, "step {step}");
+    }
+    panic!("the collection never ended");
+}
+
+#[tokio::test]
+async fn a_writer_that_a_collection_overtakes_cannot_use_the_expired_commit() {
+    for writer in ["branch", "tag", "copy", "reset", "revert"] {
+        let (bucket, old) = Bucket::with_garbage().await;
+        let (lake, by, collector) = (&bucket.lake, bucket.lake.by(), bucket.clone());
+        match writer {
+            "reset" | "revert" => lake.world.interrupt_begin(|| collect_now(collector)),
+            _ => lake.world.interrupt(|| collect_now(collector)),
+        }
+        let refused = match writer {
+            "branch" => lake.catalog.create_branch(&repo(), &branch("late"), &expr(&old), &by).await.err(),
+            "tag" => {
+                lake.catalog.create_tag(&repo(), &TagName::new("late").unwrap(), &expr(&old), &by).await.err()
+            }
+            "copy" => lake.stage("main", &[copy_from(&old, "a", "c")]).await.err(),
+            "reset" => lake.catalog.hard_reset(&repo(), &branch("main"), &expr(&old), &by).await.err(),
+            _ => lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &by).await.err(),
+        };
+        assert_eq!(refused.map(|error| error.code()), Some(Code::DataNotFound), "{writer}");
+    }
+}
+
+#[tokio::test]
+async fn a_commit_whose_files_are_deleted_before_it_is_published_writes_them_again() {
+    let (bucket, _) = Bucket::with_history().await;
+    let collector = bucket.clone();
+    bucket.lake.delete("main", "b").await;
+    bucket.lake.seal("main").await;
+    bucket.lake.world.interrupt(|| collect_now(collector));
+    bucket.lake.commit("main").await;
+    assert_eq!(bucket.read("main").await.unwrap().len(), 1);
+}
+
+/// Commits before the transaction with this number. The commit may have to wait for the collection.
+fn commit_before(transaction: i64, bucket: Arc<Bucket>, begun: oneshot::Sender<JoinHandle<CommitId>>) {
+    bucket.lake.world.clone().interrupt_begin(move || async move {
+        if transaction > 1 {
+            return commit_before(transaction - 1, bucket, begun);
+        }
+        let (running, ended) = oneshot::channel::<()>();
+        let commit = async move {
+            let _running = running;
+            bucket.lake.commit("main").await
+        };
+        begun.send(tokio::spawn(commit)).unwrap();
+        let _ = tokio::time::timeout(Duration::from_millis(200), ended).await;
+    });
+}
+
+#[tokio::test]
+async fn a_commit_at_any_step_keeps_the_dead_tree_that_it_makes_again() {
+    for step in steps(7) {
+        let ((bucket, _), (begun, mut commit)) = (Bucket::with_history().await, oneshot::channel());
+        bucket.lake.delete("main", "b").await;
+        bucket.start(Duration::ZERO).await;
+        commit_before(step, bucket.clone(), begun);
+        assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
+        let Ok(commit) = commit.try_recv() else { return assert!(step > 10) };
+        commit.await.unwrap();
+        assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(1), "step {step}");
+    }
+    panic!("the collection never ended");
+}

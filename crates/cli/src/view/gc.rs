@@ -1,0 +1,174 @@
+//! Garbage collection.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use braid_client::Retention;
+use braid_types::{Garbage, GcPlan, GcShare, GcState, GcStatus};
+use serde::Serialize;
+
+use crate::text::{Count, Plain, Size};
+
+/// Shares of a plan that are shown as text.
+const SHOWN_SHARES: usize = 10;
+
+#[derive(Serialize)]
+struct Amount {
+    commits: u64,
+    objects: u64,
+    files: u64,
+    bytes: u64,
+}
+
+impl From<Garbage> for Amount {
+    fn from(Garbage { commits, objects, files, bytes }: Garbage) -> Self {
+        Self { commits, objects, files, bytes }
+    }
+}
+
+impl fmt::Display for Amount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (objects, files) = (Count(self.objects, "object"), Count(self.files, "tree file"));
+        write!(f, "{}: {objects}, {files}, {}", Size(self.bytes), Count(self.commits, "commit"))
+    }
+}
+
+#[derive(Serialize)]
+pub(crate) struct GcStatusView {
+    state: &'static str,
+    note: Option<String>,
+    started_at: Option<String>,
+    files_read: u64,
+    deleted: Amount,
+    quarantined: Amount,
+}
+
+impl From<GcStatus> for GcStatusView {
+    fn from(status: GcStatus) -> Self {
+        let state = match status.state {
+            GcState::NeverRun => "never run",
+            GcState::Marking => "marking",
+            GcState::Deleting => "deleting",
+            GcState::Paused => "paused",
+            GcState::Finished => "finished",
+            GcState::Failed => "failed",
+        };
+        Self {
+            state,
+            note: status.note,
+            started_at: status.started_at.map(|time| time.to_string()),
+            files_read: status.files_read,
+            deleted: status.deleted.into(),
+            quarantined: status.quarantined.into(),
+        }
+    }
+}
+
+impl GcStatusView {
+    pub(crate) fn progress(&self) -> String {
+        let state = Plain(self.note.as_deref().unwrap_or(self.state));
+        format!("{state}; {} read; deleted {}", Count(self.files_read, "file"), self.deleted)
+    }
+}
+
+impl fmt::Display for GcStatusView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "state:         {}", self.state)?;
+        let Some(started) = &self.started_at else { return Ok(()) };
+        write!(f, "\nstarted:       {started}\nread:          {}", Count(self.files_read, "tree file"))?;
+        write!(f, "\ndeleted:       {}\nin quarantine: {}", self.deleted, self.quarantined)?;
+        self.note.iter().try_for_each(|note| write!(f, "\nnote:          {}", Plain(note)))
+    }
+}
+
+#[derive(Serialize)]
+struct Share {
+    name: String,
+    objects: u64,
+    bytes: u64,
+}
+
+#[derive(Serialize)]
+pub(crate) struct GcPlanView {
+    total: Amount,
+    uncommitted: Amount,
+    by_commit: Vec<Share>,
+    by_prefix: Vec<Share>,
+}
+
+impl From<GcPlan> for GcPlanView {
+    fn from(plan: GcPlan) -> Self {
+        let shares = |shares: Vec<GcShare>| {
+            shares
+                .into_iter()
+                .map(|GcShare { name, objects, bytes }| Share { name, objects, bytes })
+                .collect()
+        };
+        Self {
+            total: plan.total.into(),
+            uncommitted: plan.uncommitted.into(),
+            by_commit: shares(plan.by_commit),
+            by_prefix: shares(plan.by_prefix),
+        }
+    }
+}
+
+impl fmt::Display for GcPlanView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "would free:      {}", self.total)?;
+        write!(
+            f,
+            "never committed: {}: {}",
+            Size(self.uncommitted.bytes),
+            Count(self.uncommitted.objects, "object")
+        )?;
+        for (title, shares) in [("last commit", &self.by_commit), ("prefix", &self.by_prefix)] {
+            if !shares.is_empty() {
+                write!(f, "\n\n{:>10}  {:>10}  {title}", "size", "objects")?;
+            }
+            for share in shares.iter().take(SHOWN_SHARES) {
+                let name = if share.name.is_empty() { "(top level)" } else { &share.name };
+                write!(f, "\n{:>10}  {:>10}  {}", Size(share.bytes), share.objects, Plain(name))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[derive(Serialize)]
+pub(crate) struct RulesView {
+    default_days: Option<u32>,
+    branches: BTreeMap<String, u32>,
+}
+
+impl From<Option<Retention>> for RulesView {
+    fn from(rules: Option<Retention>) -> Self {
+        let branches = rules
+            .iter()
+            .flat_map(|rules| &rules.branches)
+            .map(|rule| (rule.branch.to_string(), rule.days))
+            .collect();
+        Self { default_days: rules.map(|rules| rules.default_days), branches }
+    }
+}
+
+impl fmt::Display for RulesView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(days) = self.default_days else { return f.write_str("no rules: all commits are kept") };
+        write!(f, "commits are kept for {}", Count(days.into(), "day"))?;
+        self.branches.iter().try_for_each(|(branch, days)| {
+            write!(f, "\non branch {branch}: {}", Count((*days).into(), "day"))
+        })
+    }
+}
+
+#[derive(Serialize)]
+pub(crate) struct UndoView {
+    pub(crate) commits: u64,
+}
+
+impl fmt::Display for UndoView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "restored {}", Count(self.commits, "commit"))
+    }
+}

@@ -1,0 +1,55 @@
+//! What is condemned, by commit and by prefix.
+
+use std::collections::HashMap;
+
+use braid_types::{Garbage, GcPlan, GcShare, Result};
+
+use crate::ledger::Ledger;
+
+/// The most shares of one kind in a plan.
+const SHARES: usize = 100;
+
+#[derive(Default)]
+struct Shares(HashMap<String, (u64, u64)>);
+
+impl Shares {
+    fn add(&mut self, name: String, size: u64) {
+        let (objects, bytes) = self.0.entry(name).or_default();
+        *objects += 1;
+        *bytes += size;
+    }
+
+    fn largest(self) -> Vec<GcShare> {
+        let mut shares: Vec<_> =
+            self.0.into_iter().map(|(name, (objects, bytes))| GcShare { name, objects, bytes }).collect();
+        shares.sort_unstable_by(|left, right| (right.bytes, &left.name).cmp(&(left.bytes, &right.name)));
+        shares.truncate(SHARES);
+        shares
+    }
+}
+
+impl Ledger {
+    /// Sums up all that is condemned.
+    pub async fn report(&self) -> Result<GcPlan> {
+        let (mut by_commit, mut by_prefix, mut uncommitted) =
+            (Shares::default(), Shares::default(), Garbage::default());
+        for shard in self.manifest.due_shards(i64::MAX) {
+            for row in self.objects(shard).await?.rows.iter().filter(|row| row.condemned.is_some()) {
+                if let Some((commit, prefix)) = row.origin() {
+                    by_commit.add(commit.to_hex(), row.bytes);
+                    by_prefix.add(String::from_utf8_lossy(prefix).into_owned(), row.bytes);
+                } else {
+                    uncommitted.objects += 1;
+                    uncommitted.bytes += row.bytes;
+                }
+            }
+        }
+        Ok(GcPlan {
+            files_read: 0,
+            total: self.manifest.condemned(),
+            uncommitted,
+            by_commit: by_commit.largest(),
+            by_prefix: by_prefix.largest(),
+        })
+    }
+}

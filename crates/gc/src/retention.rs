@@ -1,0 +1,175 @@
+//! Which commits are retained.
+
+use std::cmp::Reverse;
+use std::collections::{HashMap, HashSet};
+
+use braid_tree::TreeId;
+use braid_types::CommitId;
+
+/// All commits of a repository.
+pub type Graph = HashMap<CommitId, Node>;
+
+/// What the collection needs of a commit.
+#[derive(Debug, Clone)]
+pub struct Node {
+    /// Its parents.
+    pub parents: Vec<CommitId>,
+    /// Greater than that of each parent.
+    pub generation: u32,
+    /// Its time, in Unix seconds.
+    pub time: i64,
+    /// Its tree.
+    pub tree: TreeId,
+}
+
+/// What is to be kept. Times are Unix seconds.
+#[derive(Debug, Clone)]
+pub struct Policy {
+    /// Heads of branches, each with the time from which all states of the branch are kept.
+    pub branches: Vec<(i64, CommitId)>,
+    /// That time for commits that are on no branch's line of first parents.
+    pub default_since: i64,
+    /// Commits that are kept however old they are.
+    pub pinned: Vec<CommitId>,
+}
+
+impl Policy {
+    /// Returns the commits that are kept. The merge bases of any two of them are kept too, so that they can still be merged.
+    pub fn retained(mut self, graph: &Graph) -> HashSet<CommitId> {
+        let (mut kept, mut on_branches) = (HashSet::new(), HashSet::new());
+        // The longest retention first: a later walk can stop where it meets an earlier one.
+        self.branches.sort_unstable();
+        for (since, head) in self.branches {
+            for (id, node) in first_parents(graph, head) {
+                if !kept.insert(id) || node.time <= since {
+                    break;
+                }
+            }
+            let new: Vec<_> = first_parents(graph, head)
+                .map(|(id, _)| id)
+                .take_while(|id| !on_branches.contains(id))
+                .collect();
+            on_branches.extend(new);
+        }
+        for (id, node) in graph {
+            let is_initial = node.parents.is_empty() && node.tree.is_none();
+            if is_initial || (node.time > self.default_since && !on_branches.contains(id)) {
+                kept.insert(*id);
+                kept.extend(node.parents.first());
+            }
+        }
+        kept.extend(self.pinned);
+        add_merge_bases(graph, &mut kept);
+        kept
+    }
+}
+
+fn first_parents(graph: &Graph, head: CommitId) -> impl Iterator<Item = (CommitId, &Node)> {
+    let find = |id: &CommitId| Some((*id, graph.get(id)?));
+    std::iter::successors(find(&head), move |(_, node)| find(node.parents.first()?))
+}
+
+/// A commit can be a merge base only if more kept commits descend from it than from any one of its children.
+fn add_merge_bases(graph: &Graph, kept: &mut HashSet<CommitId>) {
+    let mut order: Vec<_> = graph.iter().collect();
+    order.sort_unstable_by_key(|(_, node)| Reverse(node.generation));
+    let (mut reached, mut bits) = (HashMap::<CommitId, Descendants>::new(), 0);
+    for (id, node) in order {
+        let mut descendants = reached.remove(id).unwrap_or_default();
+        if descendants.count() > descendants.most_of_a_child {
+            kept.insert(*id);
+        }
+        // A commit whose parents are all kept has no merge base that they do not have.
+        if kept.contains(id) && node.parents.iter().any(|parent| !kept.contains(parent)) {
+            descendants.insert(bits);
+            bits += 1;
+        }
+        for parent in &node.parents {
+            reached.entry(*parent).or_default().add_child(&descendants);
+        }
+    }
+}
+
+/// The kept commits that descend from a commit, as a bit set.
+#[derive(Default)]
+struct Descendants {
+    words: Vec<u64>,
+    most_of_a_child: u32,
+}
+
+impl Descendants {
+    fn count(&self) -> u32 {
+        self.words.iter().map(|word| word.count_ones()).sum()
+    }
+
+    /// Adds a bit that is greater than all before.
+    fn insert(&mut self, bit: usize) {
+        self.words.resize(bit / 64 + 1, 0);
+        self.words[bit / 64] |= 1 << (bit % 64);
+    }
+
+    fn add_child(&mut self, child: &Self) {
+        self.words.resize(self.words.len().max(child.words.len()), 0);
+        self.words.iter_mut().zip(&child.words).for_each(|(word, more)| *word |= more);
+        self.most_of_a_child = self.most_of_a_child.max(child.count());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_types::MetarangeId;
+    use proptest::collection::vec;
+
+    use super::*;
+
+    fn id(number: u8) -> CommitId {
+        CommitId::from_bytes([number; 32])
+    }
+
+    /// Commit `n` has the time `n`.
+    fn retained(parents: &[Vec<u8>], policy: Policy) -> Vec<u8> {
+        let node = |(number, parents): (u8, &Vec<u8>)| {
+            let (parents, tree) =
+                (parents.iter().copied().map(id).collect(), Some(MetarangeId::from_bytes([0; 32])));
+            (id(number), Node { parents, generation: number.into(), time: number.into(), tree })
+        };
+        let kept = policy.retained(&(0..).zip(parents).map(node).collect());
+        (0..parents.len() as u8).filter(|number| kept.contains(&id(*number))).collect()
+    }
+
+    /// ```text
+    /// 0 - 1 - 2 - 4 - 6 - 8  main
+    ///      \
+    ///       3 - 5 - 7
+    /// ```
+    #[test]
+    fn branches_keep_their_states_since_a_time_and_their_merge_base() {
+        let parents = [vec![], vec![0], vec![1], vec![1], vec![2], vec![3], vec![4], vec![5], vec![6]];
+        let kept =
+            |branches, default_since, pinned| retained(&parents, Policy { branches, default_since, pinned });
+        assert_eq!(kept(vec![(5, id(8))], 9, vec![]), [4, 6, 8]);
+        assert_eq!(kept(vec![(9, id(8)), (6, id(8))], 9, vec![id(2)]), [2, 6, 8]);
+        assert_eq!(kept(vec![(9, id(8)), (9, id(7))], 0, vec![]), [1, 7, 8]);
+        assert_eq!(kept(vec![(9, id(8))], 6, vec![]), [1, 5, 7, 8]);
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn all_merge_bases_of_kept_commits_are_kept(drawn in vec(vec(0..255_u8, 1..3), 24), pinned in vec(0..25_u8, 1..6)) {
+            let (mut parents, mut ancestors) = (vec![vec![]], vec![1_u32]);
+            for (number, drawn) in (1..).zip(drawn) {
+                let own: Vec<u8> = drawn.iter().map(|parent| parent % number).collect();
+                ancestors.push(own.iter().fold(1 << number, |all, parent| all | ancestors[usize::from(*parent)]));
+                parents.push(own);
+            }
+            let pinned = pinned.into_iter().map(id).collect();
+            let kept = retained(&parents, Policy { branches: vec![], default_since: 99, pinned });
+            for (left, right) in kept.iter().flat_map(|left| kept.iter().map(move |right| (*left, *right))) {
+                let common = ancestors[usize::from(left)] & ancestors[usize::from(right)];
+                let members = |set: u32| (0..25_u8).filter(move |number| set >> number & 1 == 1);
+                let older = members(common).fold(0, |all, one| all | (ancestors[usize::from(one)] ^ (1 << one)));
+                assert!(members(common & !older).all(|base| kept.contains(&base)), "{left}, {right}");
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Reading the files of trees past the caches, which a collection would flood.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use braid_tree::{EntryView, FileId, Metarange, Pool, RangeStore, TreeError, open_range, visit_entries};
+use braid_types::{MetarangeId, RangeId, Result};
+use futures::{StreamExt, TryStreamExt, stream};
+
+use crate::address::Address;
+
+/// Files that are read at the same time.
+pub(crate) const READ_AHEAD: usize = 8;
+
+/// Is told of long work as it goes on.
+#[async_trait]
+pub trait Progress: Send + Sync {
+    /// Called after each step, with the number of files that it read. An error stops the work.
+    async fn step(&self, files_read: u64) -> Result<()>;
+}
+
+/// Reads the trees of one repository.
+#[derive(Clone)]
+pub struct TreeReader {
+    /// Where the files are.
+    pub ranges: Arc<dyn RangeStore>,
+    /// Where they are decoded.
+    pub pool: Pool,
+}
+
+/// Takes a missing file for none.
+pub(crate) fn if_present<T>(read: Result<T, TreeError>) -> Result<Option<T>> {
+    match read {
+        Err(TreeError::Missing { .. }) => Ok(None),
+        read => Ok(Some(read?)),
+    }
+}
+
+impl TreeReader {
+    /// Returns a metarange and the size of its file; `None` if it is missing.
+    pub(crate) async fn metarange(&self, id: MetarangeId) -> Result<Option<(Arc<Metarange>, u64)>> {
+        let Some(file) = if_present(self.ranges.file(id.into()).await)? else {
+            // It may not be durable yet.
+            return Ok(if_present(self.ranges.metarange(&id).await)?.map(|metarange| (metarange, 0)));
+        };
+        let bytes = file.len() as u64;
+        Ok(Some((Arc::new(self.pool.run(move || Metarange::decode(&id, file)).await?), bytes)))
+    }
+
+    /// Returns what `pick` makes of the entries of a range, and the size of its file; `None` if it is missing.
+    pub(crate) async fn entries<T: Send + 'static>(
+        &self,
+        id: RangeId,
+        mut pick: impl FnMut(&[u8], &EntryView<'_>) -> Option<T> + Send + 'static,
+    ) -> Result<Option<(Vec<T>, u64)>> {
+        let table = match if_present(self.ranges.file(id.into()).await)? {
+            Some(file) => Some(open_range(&id, file)?),
+            None => if_present(self.ranges.range(&id).await)?,
+        };
+        let Some(table) = table else { return Ok(None) };
+        let read = move || {
+            let mut picked = Vec::new();
+            visit_entries(&id, &table, |path, entry| picked.extend(pick(path, entry)))?;
+            Ok(Some((picked, table.file().len() as u64)))
+        };
+        self.pool.run(read).await
+    }
+
+    /// Calls `visit` with each address of an upload in a tree. Skips the files in `seen`, and adds the others to it. Returns whether all files
+    /// were there.
+    pub async fn visit_uploads(
+        &self,
+        tree: MetarangeId,
+        seen: &mut HashSet<FileId>,
+        progress: &dyn Progress,
+        visit: &mut (dyn FnMut(&str) + Send),
+    ) -> Result<bool> {
+        if !seen.insert(tree.into()) {
+            return Ok(true);
+        }
+        let Some((metarange, _)) = self.metarange(tree).await? else { return Ok(false) };
+        progress.step(1).await?;
+        let new: Vec<RangeId> =
+            metarange.ranges().iter().map(|range| range.id).filter(|id| seen.insert((*id).into())).collect();
+        let read =
+            |id| self.entries(id, |_, entry| Address::parse(entry.address).map(|_| entry.address.to_owned()));
+        let (mut reads, mut is_whole) = (stream::iter(new).map(read).buffered(READ_AHEAD), true);
+        while let Some(read) = reads.try_next().await? {
+            is_whole &= read.is_some();
+            read.unwrap_or_default().0.iter().for_each(|address| visit(address));
+            progress.step(1).await?;
+        }
+        Ok(is_whole)
+    }
+}

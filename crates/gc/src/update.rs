@@ -1,0 +1,281 @@
+//! Bringing a ledger up to date: changes of trees become changes of ranges, and those become changes of objects.
+//!
+//! Whatever an expired commit holds is condemned no earlier than the commit expired, so a commit in quarantine is whole.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use braid_files::Part;
+use braid_tree::{EntryView, FileId, identify_unlabelled};
+use braid_types::{Code, CommitId, Error, MetarangeId, RangeId, Result};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+
+use crate::address::Pins;
+use crate::ledger::{FileRow, Ledger};
+use crate::object_rows::{ObjectRow, ObjectRows, Origins, Sums};
+use crate::tree_reader::{Progress, READ_AHEAD, TreeReader, if_present};
+
+/// What a tree is needed for. Of several states of one tree, the greatest counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TreeState {
+    /// Only expired commits have it.
+    Expired {
+        /// When the commit expired, in Unix seconds.
+        since: i64,
+        /// Its generation and id.
+        commit: (u32, CommitId),
+    },
+    /// A root has it.
+    Live,
+}
+
+/// What an update works with.
+pub struct Scope<'a> {
+    /// Reads the repository's trees.
+    pub reader: &'a TreeReader,
+    /// Is told of each step.
+    pub progress: &'a dyn Progress,
+    /// Where the repository's own uploads are, each ending in `/`; the storage namespace first.
+    pub places: Arc<[String]>,
+    /// The time, in Unix seconds.
+    pub now: i64,
+    /// For how many seconds an upload can be linked. It is not condemned before.
+    pub grace: i64,
+    /// Changes of more objects are written to a file.
+    pub buffer_rows: usize,
+}
+
+/// A change of a file's references. One by 0 condemns a dead file anew.
+#[derive(Clone, Copy, Default)]
+struct Change {
+    references: i64,
+    commit: Option<(u32, CommitId)>,
+}
+
+/// An update under way.
+pub struct Update<'a> {
+    ledger: &'a mut Ledger,
+    scope: Scope<'a>,
+    files: HashMap<FileId, FileRow>,
+    has_changed_files: bool,
+    buffer: BTreeMap<u32, Sums>,
+    buffered_rows: usize,
+    spilled: BTreeMap<u32, Vec<Part>>,
+}
+
+impl<'a> Update<'a> {
+    /// Begins an update by counting the references of these trees. Any other tree is dead.
+    ///
+    /// # Errors
+    /// [`Code::Corrupt`] if a live tree cannot be read: then nobody knows what is garbage.
+    pub async fn begin(
+        ledger: &'a mut Ledger,
+        scope: Scope<'a>,
+        trees: &HashMap<MetarangeId, TreeState>,
+    ) -> Result<Self> {
+        let files = ledger.files().await?;
+        let changes = tree_changes(&files, trees);
+        let has_changed_files = ledger.manifest.is_new();
+        let mut update = Self {
+            ledger,
+            scope,
+            files,
+            has_changed_files,
+            buffer: BTreeMap::new(),
+            buffered_rows: 0,
+            spilled: BTreeMap::new(),
+        };
+        update.change_trees(changes).await?;
+        Ok(update)
+    }
+
+    /// Notes an object that a listing found.
+    pub async fn found_object(&mut self, address: &str, bytes: u64) -> Result<()> {
+        self.change_objects(ObjectRow::new(address, bytes, &self.scope.places)).await
+    }
+
+    /// Notes a file that a listing found among the trees. One that no tree has is condemned, unless it belongs to a dump.
+    pub async fn found_file(&mut self, id: RangeId) -> Result<()> {
+        if [id.into(), MetarangeId::from_bytes(*id.as_bytes()).into()]
+            .iter()
+            .any(|file| self.files.contains_key(file))
+        {
+            return Ok(());
+        }
+        let content = if_present(self.scope.reader.ranges.file(id.into()).await)?;
+        match content.and_then(|content| identify_unlabelled(*id.as_bytes(), content)) {
+            Some(FileId::Metarange(id)) => self.change_trees(vec![(id, Change::default())]).await,
+            Some(FileId::Range(id)) => self.change_ranges(vec![(id, Change::default())]).await,
+            None => self.scope.progress.step(1).await,
+        }
+    }
+
+    async fn change_trees(&mut self, trees: Vec<(MetarangeId, Change)>) -> Result<()> {
+        let reader = self.scope.reader;
+        let read = |(id, change)| async move { reader.metarange(id).await.map(|read| (id, change, read)) };
+        let mut reads = stream::iter(trees).map(read).buffered(READ_AHEAD);
+        let mut ranges: HashMap<RangeId, (Vec<u8>, Change)> = HashMap::new();
+        while let Some((id, change, read)) = reads.try_next().await? {
+            self.count(id.into(), change.references);
+            let Some(metarange) = self.accept(id.into(), read).await? else { continue };
+            for range in metarange.ranges() {
+                let (_, sum) =
+                    ranges.entry(range.id).or_insert_with(|| (range.min_key.to_vec(), Change::default()));
+                sum.references += change.references;
+                sum.commit = sum.commit.max(change.commit);
+            }
+        }
+        // Versions of a range have mostly the same objects: in order of paths, their changes meet in the buffer.
+        let mut ranges: Vec<_> = ranges.into_iter().collect();
+        ranges.sort_unstable_by(|(_, (left, _)), (_, (right, _))| left.cmp(right));
+        self.change_ranges(ranges.into_iter().map(|(id, (_, change))| (id, change)).collect()).await
+    }
+
+    async fn change_ranges(&mut self, mut ranges: Vec<(RangeId, Change)>) -> Result<()> {
+        ranges.retain_mut(|(id, change)| {
+            let (was_live, is_live) = self.count((*id).into(), change.references);
+            change.references = i64::from(is_live) - i64::from(was_live);
+            !(was_live && is_live)
+        });
+        let (reader, places, now) = (self.scope.reader, Arc::clone(&self.scope.places), self.scope.now);
+        let read = |(id, change)| {
+            let rows = reader.entries(id, object_change(change, Arc::clone(&places), now));
+            async move { rows.await.map(|read| (id, read)) }
+        };
+        let mut reads = stream::iter(ranges).map(read).buffered(READ_AHEAD);
+        while let Some((id, read)) = reads.try_next().await? {
+            let rows = self.accept(id.into(), read).await?;
+            self.change_objects(rows.unwrap_or_default()).await?;
+        }
+        Ok(())
+    }
+
+    /// Adds to a file's references. Returns whether it had any before, and whether it has any now.
+    fn count(&mut self, file: FileId, references: i64) -> (bool, bool) {
+        self.has_changed_files = true;
+        let row = self.files.entry(file).or_default();
+        let was_live = row.references > 0;
+        row.references += references;
+        row.condemned = (row.references == 0).then_some(self.scope.now);
+        (was_live, row.references > 0)
+    }
+
+    /// Notes the size of a file that was read. Only a dead one may be missing.
+    async fn accept<T>(&mut self, file: FileId, read: Option<(T, u64)>) -> Result<Option<T>> {
+        self.scope.progress.step(1).await?;
+        let row = self.files.get_mut(&file).expect("it was counted");
+        if read.is_none() && row.references > 0 {
+            let message = format!(
+                "{file} of a retained commit is missing: check the repository with `braid fsck --history`, or set rules under which the commit expires"
+            );
+            return Err(Error::new(Code::Corrupt, file.to_hex(), message));
+        }
+        row.bytes = read.as_ref().map_or(0, |(_, bytes)| *bytes);
+        Ok(read.map(|(content, _)| content))
+    }
+
+    async fn change_objects(&mut self, rows: impl IntoIterator<Item = ObjectRow>) -> Result<()> {
+        for row in rows {
+            self.buffered_rows += usize::from(self.buffer.entry(row.address().shard()).or_default().add(row));
+        }
+        if self.buffered_rows < self.scope.buffer_rows {
+            return Ok(());
+        }
+        let mut file = self.ledger.new_file();
+        for (shard, sums) in std::mem::take(&mut self.buffer) {
+            self.spilled.entry(shard).or_default().push(file.add(&sums.into_rows()));
+        }
+        self.buffered_rows = 0;
+        file.finish(&*self.ledger.store).await
+    }
+
+    /// Writes the shards that have changed. Pinned objects are not condemned.
+    pub async fn finish(mut self, pins: &Pins) -> Result<()> {
+        let mut shards: BTreeSet<u32> = self.buffer.keys().chain(self.spilled.keys()).copied().collect();
+        for (number, shard) in &self.ledger.manifest.objects {
+            if shard.pins.is_some_and(|before| before != pins.fingerprint(*number)) {
+                shards.insert(*number);
+            }
+        }
+        for shard in shards {
+            let mut objects = self.sum(shard).await?;
+            objects.rows.retain(|row| row.references != 0 || row.place.is_some());
+            objects.rows.iter_mut().for_each(|row| self.scope.judge(row, pins));
+            self.ledger.set_objects(shard, &objects, Some(pins.fingerprint(shard))).await?;
+            self.scope.progress.step(0).await?;
+        }
+        if self.has_changed_files {
+            self.ledger.set_files(self.files).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the rows of a shard with all their changes.
+    async fn sum(&mut self, shard: u32) -> Result<ObjectRows> {
+        let (mut sums, mut parts) =
+            (self.buffer.remove(&shard).unwrap_or_default(), self.spilled.remove(&shard).unwrap_or_default());
+        parts.extend(self.ledger.manifest.objects.get(&shard).map(|shard| shard.part.clone()));
+        let reads: Vec<_> =
+            parts.iter().map(|part| part.message::<ObjectRows>(&*self.ledger.store)).collect();
+        let mut reads = stream::iter(reads).buffered(READ_AHEAD);
+        while let Some(read) = reads.try_next().await? {
+            for row in read.rows {
+                sums.add(row);
+            }
+        }
+        Ok(sums.into_rows())
+    }
+}
+
+impl Scope<'_> {
+    /// Decides whether an object is condemned, and from when.
+    fn judge(&self, row: &mut ObjectRow, pins: &Pins) {
+        if row.references != 0 || pins.contains(row.address()) {
+            (row.condemned, row.origin) = (None, Bytes::new());
+        } else if row.condemned.is_none_or(|time| time == self.now) {
+            row.condemned = Some(self.now.max(row.address().time().min(self.now) + self.grace));
+        }
+    }
+}
+
+/// Returns the trees whose states are not yet in the ledger.
+fn tree_changes(
+    files: &HashMap<FileId, FileRow>,
+    trees: &HashMap<MetarangeId, TreeState>,
+) -> Vec<(MetarangeId, Change)> {
+    let changed = trees.iter().filter_map(|(id, state)| {
+        let (references, condemned) =
+            files.get(&(*id).into()).map_or((0, None), |row| (row.references, row.condemned));
+        match *state {
+            TreeState::Live => (references == 0).then_some((*id, Change { references: 1, commit: None })),
+            TreeState::Expired { since, commit } => (condemned < Some(since))
+                .then_some((*id, Change { references: -references, commit: Some(commit) })),
+        }
+    });
+    let dropped = files.iter().filter_map(|(file, row)| match file {
+        FileId::Metarange(id) if row.references > 0 && !trees.contains_key(id) => {
+            Some((*id, Change { references: -1, commit: None }))
+        }
+        _ => None,
+    });
+    changed.chain(dropped).collect()
+}
+
+/// Returns what the change of a range means for each of its entries.
+fn object_change(
+    change: Change,
+    places: Arc<[String]>,
+    now: i64,
+) -> impl FnMut(&[u8], &EntryView<'_>) -> Option<ObjectRow> {
+    let mut origins = change.commit.map(Origins::new);
+    move |path, entry| {
+        let mut row = ObjectRow::new(entry.address, entry.size, &places)?;
+        row.references = change.references;
+        if change.references <= 0 {
+            row.condemned = Some(now);
+            row.origin = origins.as_mut().map(|origins| origins.of(path)).unwrap_or_default();
+        }
+        Some(row)
+    }
+}

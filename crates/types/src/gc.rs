@@ -1,0 +1,87 @@
+//! Garbage collection: deletion of the data and trees that no ref and no retained commit needs.
+
+use crate::Time;
+
+/// The options of a collection.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct GcOptions {
+    /// How long garbage stays before it is deleted; a day if not given.
+    pub quarantine_seconds: Option<u64>,
+    /// The most deletions in a second; no limit if not given.
+    pub deletes_per_second: Option<u32>,
+    /// List the whole storage namespace. The first collection always does.
+    pub full: bool,
+}
+
+/// The state of a collection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum GcState {
+    /// The repository has not been collected.
+    NeverRun,
+    /// It is looking for garbage.
+    Marking,
+    /// It is deleting.
+    Deleting,
+    /// It was paused.
+    Paused,
+    /// It has ended.
+    Finished,
+    /// It has ended with an error.
+    Failed,
+}
+
+/// An amount of garbage.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Garbage {
+    /// Expired commits.
+    pub commits: u64,
+    /// Objects with data.
+    pub objects: u64,
+    /// Ranges and metaranges.
+    pub files: u64,
+    /// The size of the objects and files.
+    pub bytes: u64,
+}
+
+/// The current or the last collection of a repository.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GcStatus {
+    /// Its state.
+    pub state: GcState,
+    /// Why it failed, waits, or left something for later.
+    pub note: Option<String>,
+    /// When it started.
+    pub started_at: Option<Time>,
+    /// Ranges and metaranges that it has read.
+    pub files_read: u64,
+    /// What it has deleted.
+    pub deleted: Garbage,
+    /// What is left for a later collection.
+    pub quarantined: Garbage,
+}
+
+/// The data that goes with one commit, or from under one prefix.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GcShare {
+    /// The commit's id, or the prefix.
+    pub name: String,
+    /// The number of objects.
+    pub objects: u64,
+    /// Their size.
+    pub bytes: u64,
+}
+
+/// What collections will delete, including what is in quarantine already.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct GcPlan {
+    /// Ranges and metaranges that were read.
+    pub files_read: u64,
+    /// All of it.
+    pub total: Garbage,
+    /// The part that no commit had.
+    pub uncommitted: Garbage,
+    /// The 100 largest shares, by the last commit that had the data.
+    pub by_commit: Vec<GcShare>,
+    /// The 100 largest shares, by the first two directories of the path.
+    pub by_prefix: Vec<GcShare>,
+}
