@@ -10,8 +10,13 @@ use tokio::task::JoinHandle;
 
 use super::bucket::{Bucket, DAY};
 use super::copy_from;
+use crate::attempt::finish;
+use crate::gc_guards::Admission;
+use crate::record::gc::{Condemnation, GcKey};
+use crate::record::{self, Row};
 use crate::tests::backend::Backend;
-use crate::tests::lake::{branch, expr, repo};
+use crate::tests::lake::{Lake, branch, expr, repo};
+use crate::tests::world::World;
 
 /// Every step in memory; some of them on the slower stores.
 fn steps(stride: usize) -> impl Iterator<Item = i64> {
@@ -103,4 +108,75 @@ async fn a_commit_at_any_step_keeps_the_dead_tree_that_it_makes_again() {
         assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(1), "step {step}");
     }
     panic!("the collection never ended");
+}
+
+/// Runs `action` once the collection has announced that it deletes, before its next transaction.
+fn while_deleting(bucket: Arc<Bucket>, action: impl Future<Output = ()> + Send + 'static) {
+    bucket.lake.world.clone().interrupt_begin(move || async move {
+        match bucket.lake.catalog.gc_status(&repo()).await.unwrap().state {
+            GcState::Deleting => action.await,
+            _ => while_deleting(bucket, action),
+        }
+    });
+}
+
+#[tokio::test]
+async fn a_link_is_refused_while_its_data_may_be_deleted() {
+    let ((bucket, _), (answer, mut answered)) = (Bucket::with_garbage().await, oneshot::channel());
+    let (catalog, address) = (bucket.lake.catalog.clone(), bucket.stored().pop_first().unwrap());
+    while_deleting(bucket.clone(), async move {
+        answer
+            .send(catalog.announce_link(&catalog.repository(&repo()).await.unwrap(), &address).await)
+            .unwrap();
+    });
+    collect_now(bucket).await;
+    assert_eq!(answered.try_recv().unwrap().unwrap_err().code(), Code::Busy);
+}
+
+#[tokio::test]
+async fn a_process_that_has_lost_its_lease_deletes_nothing() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let other = bucket.clone();
+    bucket.start(Duration::ZERO).await;
+    while_deleting(bucket.clone(), async move {
+        other.lake.world.clock.advance(DAY);
+        other.lake.catalog.pause_gc(&repo(), &other.lake.by()).await.unwrap();
+        assert_eq!(other.run().await.unwrap().state, GcState::Paused);
+        other.start(7 * DAY).await;
+    });
+    assert_eq!(bucket.run().await.unwrap_err().code(), Code::Conflict);
+    assert_eq!(bucket.stored().len(), 2);
+}
+
+/// Lets each commit take more than half of a lease.
+fn slow_commits(world: World) {
+    world.clone().interrupt(move || async move {
+        world.clock.advance(Duration::from_secs(200));
+        slow_commits(world);
+    });
+}
+
+#[tokio::test]
+async fn no_deletion_begins_in_the_second_half_of_a_lease() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let files = bucket.lake.world.ranges.ids().len();
+    bucket.start(Duration::ZERO).await;
+    slow_commits(bucket.lake.world.clone());
+    assert_eq!(bucket.run().await.unwrap_err().code(), Code::DeadlineExceeded);
+    assert_eq!((bucket.stored().len(), bucket.lake.world.ranges.ids().len()), (2, files));
+}
+
+#[tokio::test]
+async fn the_release_of_a_deleted_file_stops_publishers_that_wrote_it_before() {
+    let catalog = Lake::new().await.catalog;
+    let planned = catalog.repository(&repo()).await.unwrap();
+    let (mut txn, key) = (catalog.begin().await.unwrap(), GcKey::Condemnation.key(&planned.id, &[1; 32]));
+    txn.put(key.clone(), Condemnation { deleted_by: Some(0) }.to_row());
+    assert!(finish(txn, "test").await.unwrap().is_done());
+    catalog.release_deleted(&planned, vec![key]).await.unwrap();
+
+    let mut txn = catalog.begin().await.unwrap();
+    let current = txn.get(&record::repository::key(&repo())).await.unwrap();
+    let admission = catalog.admit_trees(&mut *txn, &planned, current.as_ref(), None, &[]).await.unwrap();
+    assert!(matches!(admission, Admission::Outdated(_)));
 }
