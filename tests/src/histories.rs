@@ -47,8 +47,10 @@ async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
     if flaw.is_some() {
         world.slow_writes();
     }
+    // With many commit sets at once, the search rarely gets through all orders. A torn set shows with few clients too.
+    let clients = if matches!(mix, Mix::Sets) { 3 } else { CLIENTS };
     let working: Vec<_> =
-        (0..CLIENTS).map(|number| tokio::spawn(client(number).work(OPERATIONS, mix))).collect();
+        (0..clients).map(|number| tokio::spawn(client(number).work(OPERATIONS, mix))).collect();
     for client in working {
         client.await.expect("a client's failure is the run's");
     }
