@@ -6,12 +6,14 @@ use std::{env, fs};
 
 use prost::Message;
 
-const CONTRACTS: [&str; 16] = [
+const CONTRACTS: [&str; 19] = [
+    "braid/v1/attributes.proto",
     "braid/v1/auth.proto",
     "braid/v1/cluster.proto",
     "braid/v1/commit.proto",
     "braid/v1/coordinator.proto",
     "braid/v1/errors.proto",
+    "braid/v1/feed.proto",
     "braid/v1/gc.proto",
     "braid/v1/history.proto",
     "braid/v1/import.proto",
@@ -20,6 +22,7 @@ const CONTRACTS: [&str; 16] = [
     "braid/v1/pull.proto",
     "braid/v1/ref.proto",
     "braid/v1/repository.proto",
+    "braid/v1/search.proto",
     "braid/v1/server.proto",
     "braid/v1/settings.proto",
     "braid/v1/worker.proto",

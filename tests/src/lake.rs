@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use braid_client::{
     Body, Client, ClientConfig, CommitBranch, CommitInfo, CreateBranch, CreateRepository, Credentials,
-    ListItem, Log, Merge, MergeStrategy, RetryPolicy, StreamObjects, UploadOptions,
+    ListItem, Log, Merge, MergeStrategy, RetryPolicy, StreamObjects, UpdateOptions, UploadOptions,
 };
 use braid_types::{
-    BranchName, CommitId, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, SystemClock,
-    SystemRandom,
+    BranchName, CommitId, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName,
+    RepositoryOptions, SystemClock, SystemRandom,
 };
 use futures::TryStreamExt;
 
@@ -134,4 +134,9 @@ pub(crate) async fn history(client: &Client, at: &str) -> Vec<CommitId> {
     };
     let commits: Vec<CommitInfo> = client.log(request).try_collect().await.unwrap();
     commits.into_iter().map(|commit| commit.id).collect()
+}
+
+pub(crate) async fn set_inline_limit(client: &Client, bytes: u64) {
+    let options = RepositoryOptions { inline_limit: Some(bytes), event_retention_days: None };
+    client.update_options(UpdateOptions { repository: lake(), options }).await.unwrap();
 }

@@ -69,6 +69,13 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         ("UPLOAD_PARTS", "parts of an upload", count(limits::UPLOAD_PARTS)),
         ("IMPORT_SOURCES", "sources of an import", count(limits::IMPORT_SOURCES)),
         ("IMPORT_PREFIXES", "sources of an import", count(limits::IMPORT_PREFIXES)),
+        ("ATTRIBUTE_NAME_BYTES", "attributes", size(limits::ATTRIBUTE_NAME_BYTES)),
+        ("QUERY_BYTES", "query", size(limits::QUERY_BYTES)),
+        ("QUERY_DEPTH", "query", count(limits::QUERY_DEPTH)),
+        ("INLINE_BYTES", "inline object", size(limits::INLINE_BYTES)),
+        ("WATCHED_REFS", "refs of one watch", count(limits::WATCHED_REFS)),
+        ("WEBHOOKS", "webhooks", count(limits::WEBHOOKS)),
+        ("DEAD_LETTERS", "webhooks", count(limits::DEAD_LETTERS)),
         ("PULL_TITLE_BYTES", "title and description", size(limits::PULL_TITLE_BYTES)),
         ("PULL_DESCRIPTION_BYTES", "title and description", size(limits::PULL_DESCRIPTION_BYTES)),
     ];

@@ -1,6 +1,7 @@
 //! The binary as users run it: processes that are started, killed and told to stop, and the command line against them.
 
 mod administration;
+mod attributes;
 mod binary;
 mod cluster;
 mod command_line;
@@ -10,6 +11,7 @@ mod demo_on_nodes;
 mod documentation;
 mod examples;
 mod express;
+mod feed;
 mod gc;
 mod ground;
 mod history;
@@ -27,5 +29,6 @@ mod storage_check;
 mod tls;
 mod traces;
 mod upload_costs;
+mod webhooks;
 mod whole_cluster;
 mod workers;

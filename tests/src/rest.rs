@@ -2,6 +2,7 @@
 
 mod answers;
 mod diffs;
+mod extensions;
 
 use std::path::Path;
 

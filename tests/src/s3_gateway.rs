@@ -6,12 +6,14 @@ mod copying;
 mod deleting;
 mod hosts;
 mod imported;
+mod inline;
 mod listing;
 mod names;
 mod reading;
 mod refusing;
 mod signed;
 mod signed_by_url;
+mod tags;
 mod uploads;
 mod writing;
 

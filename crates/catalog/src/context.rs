@@ -7,9 +7,11 @@ use braid_files::FileStore;
 use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
 use braid_packs::{PackCache, Sizes};
+use braid_search::Index;
 use braid_tree::{Pool, RangeStore, TreeFormat};
 use braid_types::{
-    Clock, Code, Commit, CommitId, Error, Random, RepositoryId, RepositoryName, Result, StagingToken, Time,
+    Clock, Code, Commit, CommitId, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
+    StagingToken, Time,
 };
 use moka::sync::Cache;
 
@@ -18,10 +20,14 @@ use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
 use crate::storage::{Folder, Storage};
+use crate::tails::Tails;
 
 /// Lanes of a branch's fence. Whoever changes the structure of a branch, or seals it, writes every one of them, and those who
 /// write to a branch on one node go together in one transaction: few are enough.
 const BRANCH_LANES: u16 = 8;
+
+/// Memory for search indexes.
+const INDEX_BYTES: u64 = 512 << 20;
 /// The format version of repositories that are created now.
 pub(crate) const FORMAT_VERSION: u32 = 1;
 
@@ -80,6 +86,12 @@ pub struct Settings {
     pub upload_grace: Duration,
     /// A garbage collection keeps changes of so many objects in memory, at about 200 bytes each.
     pub gc_buffer_rows: usize,
+    /// About so many changes go into the feed in one transaction.
+    pub feed_batch: usize,
+    /// Events are sealed into a segment when the oldest is so old.
+    pub segment_age: Duration,
+    /// Or when they have so many bytes.
+    pub segment_bytes: usize,
     /// Overrides the rules of trees, for tests with small ranges; `None` takes those of the repository's format version.
     pub tree_format: Option<TreeFormat>,
     /// How many threads compute folds, merges and diffs; with 0 they are computed where they are awaited.
@@ -110,6 +122,9 @@ impl Default for Settings {
             short_walk: 64,
             upload_grace: Duration::from_secs(25 * 3600),
             gc_buffer_rows: 500_000,
+            feed_batch: 2_000,
+            segment_age: Duration::from_secs(600),
+            segment_bytes: 32 << 20,
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -124,6 +139,8 @@ pub struct Context {
     lanes: Cache<[u8; 16], LanePool>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
     pub(crate) packs: PackCache,
+    pub(crate) tails: Tails,
+    pub(crate) indexes: moka::future::Cache<RangeId, Arc<Index>>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     hints: Hints,
@@ -139,6 +156,11 @@ impl Context {
             lanes: Cache::builder().max_capacity(10_000).time_to_idle(idle).build(),
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
+            tails: Tails::default(),
+            indexes: moka::future::Cache::builder()
+                .max_capacity(INDEX_BYTES)
+                .weigher(|_, index: &Arc<Index>| index.bytes() as u32)
+                .build(),
             partitions: Cache::new(10_000),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),

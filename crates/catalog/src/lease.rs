@@ -23,22 +23,25 @@ pub(crate) enum Task {
     /// Destroying what was dropped.
     CleanUp,
     /// Letting the key-value store forget old states.
-    Garbage,
+    OldVersions,
     /// Making committed data durable.
     Copies,
     /// Packing history.
     Packs,
+    /// Sealing change feeds.
+    Events,
 }
 
 impl Task {
-    const ALL: [Self; 4] = [Self::CleanUp, Self::Garbage, Self::Copies, Self::Packs];
+    const ALL: [Self; 5] = [Self::CleanUp, Self::OldVersions, Self::Copies, Self::Packs, Self::Events];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::CleanUp => "clean-up",
-            Self::Garbage => "garbage",
+            Self::OldVersions => "garbage",
             Self::Copies => "copies",
             Self::Packs => "packs",
+            Self::Events => "events",
         }
     }
 }

@@ -1,8 +1,10 @@
 //! Reading the records of repositories and branches.
 
-use braid_types::{BranchName, Code, Error, RepositoryName, Result};
+use braid_kv::{KeyRange, ScanOptions};
+use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 
+use crate::record::feed::{FeedHead, FeedKey};
 use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::view::{Reads, scan_all};
 
@@ -95,4 +97,24 @@ pub(crate) async fn reload_repository(
 ) -> Result<RepositoryRecord> {
     let current = load_repository(reads, &repository.name).await?;
     if current.id == repository.id { Ok(current) } else { Err(no_repository(&repository.name)) }
+}
+
+/// The first record in a range, if there is one.
+pub(crate) async fn load_first<R: Row>(reads: &dyn Reads, range: &KeyRange) -> Result<Option<R>> {
+    reads.scan(range, ScanOptions::first(1)).await?.first().map(|(_, row)| R::from_row(row)).transpose()
+}
+
+pub(crate) async fn load_feed_head(reads: &dyn Reads, repository: &RepositoryId) -> Result<FeedHead> {
+    Ok(load_row(reads, &FeedKey::Head.key(repository, "", 0)).await?.unwrap_or_default())
+}
+
+/// All branches of a repository, by name.
+pub(crate) async fn load_all_branches(
+    reads: &dyn Reads,
+    id: &RepositoryId,
+) -> Result<Vec<(BranchName, BranchRecord)>> {
+    scan_all(reads, record::branch::range(id, ""), |key, row| {
+        Ok((record::branch::parse_key(id, key)?, BranchRecord::decode(row)?))
+    })
+    .await
 }

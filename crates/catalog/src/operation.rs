@@ -1,6 +1,7 @@
 //! The operations of the catalog, in folders of which none uses one that uses it.
 
 pub(crate) mod exchange;
+pub(crate) mod feed;
 pub(crate) mod gc;
 pub(crate) mod heads;
 pub(crate) mod history;

@@ -55,7 +55,11 @@ impl Context {
         repository: &RepositoryRecord,
         manifest: &Manifest,
     ) -> Result<Attempt<()>> {
-        self.publish_packs(repository, &PacksRecord { manifest: manifest.emptied(), complete_at: None }).await
+        self.publish_packs(
+            repository,
+            &PacksRecord { manifest: manifest.emptied(), ..PacksRecord::default() },
+        )
+        .await
     }
 
     /// Drops whatever packs a repository has.

@@ -114,8 +114,7 @@ fn hash_scope(scope: &[&str]) -> [u8; 8] {
 }
 
 fn parse(token: &str, scope: [u8; 8]) -> Result<(Timestamp, Vec<u8>)> {
-    let invalid =
-        || Error::new(Code::InvalidPageToken, token, "the page token belongs to another list or is damaged");
+    let invalid = || invalid_token(token);
     let bytes = hex::decode(token).map_err(|_| invalid())?;
     let (timestamp, rest) = bytes.split_first_chunk::<8>().ok_or_else(invalid)?;
     let (found, after) = rest.split_first_chunk::<8>().ok_or_else(invalid)?;
@@ -123,6 +122,10 @@ fn parse(token: &str, scope: [u8; 8]) -> Result<(Timestamp, Vec<u8>)> {
         return Err(invalid());
     }
     Ok((Timestamp::from(u64::from_be_bytes(*timestamp)), after.to_vec()))
+}
+
+pub(crate) fn invalid_token(token: &str) -> Error {
+    Error::new(Code::InvalidPageToken, token, "the page token belongs to another list or is damaged")
 }
 
 #[cfg(test)]

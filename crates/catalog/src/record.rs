@@ -8,8 +8,10 @@
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
 //! | `c` | commit | [`commit`] |
 //! | `d` | committed files that are not durable yet | [`pending_copy`] |
+//! | `e` | the change feed of a repository, and its consumers | [`feed`] |
 //! | `f` | the fence of a repository's state | [`repository`] |
 //! | `g` | what garbage collections know of a repository | [`gc`] |
+//! | `h` | webhook | [`webhook`] |
 //! | `i` | staging token, or whole repository, to clean up; a restore under way | [`pending_deletion`] |
 //! | `j` | import of objects | [`import`] |
 //! | `k` | the packs of a repository | [`packs`] |
@@ -26,9 +28,13 @@
 //! | `u` | pull request | [`pull`] |
 //! | `w` | change log of a repository's refs | [`ref_change`] |
 //! | `x` | a running garbage collection | [`gc_run`] |
+//! | `y` | staged changes that are not in the feed yet | [`pending_changes`] |
+//! | `z` | attributes of a branch or a commit | [`attributes`] |
 
+pub(crate) mod attributes;
 pub(crate) mod branch;
 pub(crate) mod commit;
+pub(crate) mod feed;
 pub(crate) mod gc;
 pub(crate) mod gc_run;
 pub(crate) mod import;
@@ -38,6 +44,7 @@ pub(crate) mod lease;
 pub(crate) mod moved_change;
 pub(crate) mod packs;
 pub(crate) mod path_change;
+pub(crate) mod pending_changes;
 pub(crate) mod pending_copy;
 pub(crate) mod pending_deletion;
 pub(crate) mod pull;
@@ -51,6 +58,7 @@ pub(crate) mod tag;
 mod tests;
 pub(crate) mod upload;
 mod value;
+pub(crate) mod webhook;
 mod who;
 
 pub use branch::{BranchRecord, OpenLayer};

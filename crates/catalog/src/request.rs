@@ -110,4 +110,5 @@ pub(crate) fn log_ref(
 ) {
     let key = ref_change::key(repository, txn.timestamp(), place, context.random().bytes());
     txn.put(key, change.encode());
+    context.tails.wake(repository);
 }

@@ -18,6 +18,12 @@ pub enum Folder {
     Gc,
     /// Lists of roots for lakeFS's Spark job.
     GcExports,
+    /// Sealed segments of the change feed.
+    Events,
+    /// Search indexes of ranges.
+    Search,
+    /// Copies of inline objects, for presigned URLs.
+    Inline,
 }
 
 impl Folder {
@@ -26,6 +32,9 @@ impl Folder {
         match self {
             Self::Packs => "_braid/packs/",
             Self::Gc => "_braid/gc/",
+            Self::Events => "_braid/events/",
+            Self::Search => "_braid/search/",
+            Self::Inline => "_braid/inline/",
             Self::GcExports => "_lakefs/retention/gc/",
         }
     }

@@ -2,6 +2,11 @@
 
 use clap::{Parser, Subcommand};
 
+use crate::commands::attr::{self};
+use crate::commands::consumer::{self};
+use crate::commands::find::{self};
+use crate::commands::watch::{self};
+use crate::commands::webhook::{self};
 use crate::commands::{
     admin, apply, blame, branch, cat, checkout, cherry_pick, clone, commit, commit_set, completion, contains,
     cp, diff, du, dump, fsck, gc, get, import, info, log, ls, merge, merge_base, mv, pack, pr, pull, put,
@@ -41,8 +46,12 @@ pub enum Command {
     Cat(cat::Cat),
     /// Show size, checksum and metadata of an object
     Stat(stat::Stat),
+    /// Get, set, remove and list attributes
+    Attr(attr::Attr),
     /// List objects
     Ls(ls::Ls),
+    /// Search objects by path, attributes, size, time and content type
+    Find(find::Find),
     /// Show the size and number of objects under a prefix
     Du(du::Du),
     /// Load the metadata of objects into the cache before a job reads them
@@ -81,6 +90,12 @@ pub enum Command {
     Contains(contains::Contains),
     /// Index the history of a repository now
     Pack(pack::Pack),
+    /// Print changes as they happen
+    Watch(watch::Watch),
+    /// List, move and delete named consumers of changes
+    Consumer(consumer::Consumer),
+    /// Send changes to HTTP endpoints
+    Webhook(webhook::Webhook),
     /// Merge a ref into a branch
     Merge(merge::Merge),
     /// Show the common ancestor of two refs
@@ -126,6 +141,11 @@ impl Command {
             Self::Blame(command) => command.run(session).await,
             Self::Contains(command) => command.run(session).await,
             Self::Pack(command) => command.run(session).await,
+            Self::Find(command) => Box::pin(command.run(session)).await,
+            Self::Attr(command) => Box::pin(command.run(session)).await,
+            Self::Webhook(command) => Box::pin(command.run(session)).await,
+            Self::Consumer(command) => Box::pin(command.run(session)).await,
+            Self::Watch(command) => Box::pin(command.run(session)).await,
             Self::Warm(command) => command.run(session).await,
             Self::Rm(command) => command.run(session).await,
             Self::Mv(command) => command.run(session).await,

@@ -54,7 +54,7 @@ pub async fn run(command: Command, options: GlobalOptions, io: Io) -> Exit {
             let interrupted_work = on_interrupt.clone();
             let cache = cache_folder(&environment);
             let session = Session {
-                client,
+                client: client.accepting_inline(),
                 console: &mut console,
                 stdin,
                 may_ask,

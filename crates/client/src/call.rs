@@ -132,6 +132,9 @@ impl Client {
         if let Some(value) = self.authorization() {
             request.metadata_mut().insert("authorization", value.clone());
         }
+        if self.accepts_inline {
+            request.metadata_mut().insert(braid_wire::proto::ACCEPT_INLINE, 1.into());
+        }
         braid_trace_context::inject(request.metadata_mut().as_mut());
         request
     }

@@ -5,9 +5,11 @@ use std::sync::atomic::AtomicBool;
 
 use braid_types::{Clock, Error, Random, RequestId, SystemClock, SystemRandom};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
+use braid_wire::proto::attribute_service_client::AttributeServiceClient;
 use braid_wire::proto::auth_service_client::AuthServiceClient;
 use braid_wire::proto::cluster_service_client::ClusterServiceClient;
 use braid_wire::proto::commit_service_client::CommitServiceClient;
+use braid_wire::proto::feed_service_client::FeedServiceClient;
 use braid_wire::proto::gc_service_client::GcServiceClient;
 use braid_wire::proto::history_service_client::HistoryServiceClient;
 use braid_wire::proto::import_service_client::ImportServiceClient;
@@ -17,6 +19,7 @@ use braid_wire::proto::object_service_server::ObjectService;
 use braid_wire::proto::pull_request_service_client::PullRequestServiceClient;
 use braid_wire::proto::ref_service_client::RefServiceClient;
 use braid_wire::proto::repository_service_client::RepositoryServiceClient;
+use braid_wire::proto::search_service_client::SearchServiceClient;
 use braid_wire::proto::server_service_client::ServerServiceClient;
 use braid_wire::proto::settings_service_client::SettingsServiceClient;
 use http::{Extensions, Request, Response};
@@ -25,7 +28,6 @@ use tonic::codegen::StdError;
 use tonic::metadata::{Ascii, MetadataValue};
 use tower::Service;
 
-use crate::channel;
 use crate::config::{ClientConfig, Timeouts};
 use crate::credentials::Credentials;
 use crate::direct::DirectReads;
@@ -33,8 +35,8 @@ use crate::gather::Gather;
 use crate::nodes::Nodes;
 use crate::request_ids::RequestIds;
 use crate::retry::{Retries, RetryPolicy};
-use crate::transfer;
 use crate::transport::{Transport, transport};
+use crate::{channel, transfer};
 
 /// A client of one service, on one node or many. Cheap to clone; clones share their connections.
 ///
@@ -46,6 +48,7 @@ pub struct Client {
     shared: Arc<Shared>,
     extensions: Arc<Extensions>,
     direct: Option<Arc<dyn DirectReads>>,
+    pub(crate) accepts_inline: bool,
 }
 
 #[derive(Debug)]
@@ -112,11 +115,7 @@ impl Client {
     pub fn with_extension<T: Clone + Send + Sync + 'static>(&self, extension: T) -> Self {
         let mut extensions = Extensions::clone(&self.extensions);
         extensions.insert(extension);
-        Self {
-            shared: Arc::clone(&self.shared),
-            extensions: Arc::new(extensions),
-            direct: self.direct.clone(),
-        }
+        Self { extensions: Arc::new(extensions), ..self.clone() }
     }
 
     /// The same client, whose most frequent reads are answered by `objects` itself. It must be the object service that
@@ -124,6 +123,13 @@ impl Client {
     #[must_use]
     pub fn reading_from(self, objects: Arc<impl ObjectService>) -> Self {
         Self { direct: Some(objects), ..self }
+    }
+
+    /// The same client, for a caller that moves data only by [`put`](Self::put) and [`get`](Self::get). Its uploads and downloads of
+    /// [inline objects](braid_types::inline) have no URL, and need no request to the object store.
+    #[must_use]
+    pub fn accepting_inline(&self) -> Self {
+        Self { accepts_inline: true, ..self.clone() }
     }
 
     fn of(
@@ -145,7 +151,7 @@ impl Client {
             request_ids: RequestIds::default(),
             sends_md5: AtomicBool::new(false),
         };
-        Ok(Self { shared: Arc::new(shared), extensions: Arc::default(), direct: None })
+        Ok(Self { shared: Arc::new(shared), extensions: Arc::default(), direct: None, accepts_inline: false })
     }
 
     pub(crate) fn direct(&self) -> Option<&dyn DirectReads> {
@@ -214,6 +220,9 @@ service_clients! {
     pull_request_service: PullRequestServiceClient,
     commit_service: CommitServiceClient,
     history_service: HistoryServiceClient,
+    search_service: SearchServiceClient,
+    attribute_service: AttributeServiceClient,
+    feed_service: FeedServiceClient,
     auth_service: AuthServiceClient,
     settings_service: SettingsServiceClient,
     cluster_service: ClusterServiceClient,

@@ -1,5 +1,6 @@
 //! Braid's Rust client: typed calls over gRPC, and data straight to and from the object store.
 
+mod attributes;
 mod auth;
 mod call;
 mod channel;
@@ -10,6 +11,7 @@ mod config;
 mod connecting;
 mod credentials;
 mod direct;
+mod feed;
 mod gather;
 mod gc;
 mod history;
@@ -24,6 +26,7 @@ mod request_ids;
 mod resume;
 mod retry;
 mod rotation;
+mod search;
 mod server;
 mod settings;
 mod stat_objects;
@@ -36,26 +39,30 @@ mod tests;
 pub use braid_types as types;
 pub use braid_types::PackProgress;
 pub use braid_wire::{
-    AccessKey, AccessKeys, Apply, ApplyOperation, ApplyResult, Blame, BlameLine, Branch, BranchProtection,
-    BranchRetention, CherryPick, CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators,
-    ClusterWorker, ClusterWorkers, CommitBranch, CommitInfo, CommitSet, CommitTree, CompleteMultipartUpload,
-    CompletedPart, ConflictChoice, CoordinatorRole, Copy, CopyObject, CreateBranch, CreateMultipartUpload,
-    CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, Diff, DiffBranch, DiffEntry, DiffItem,
-    DiffKind, DiffMode, DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, ExportGcRoots, FaultSubject,
-    Fsck, FsckEvent, FsckFault, FsckProgress, GcExport, GetGcStatus, GetUsage, HardResetBranch, Identity,
-    Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, Limits, Link, LinkObject,
-    ListAccessKeys, ListBranches, ListCommitsContaining, ListConflicts, ListDiff, ListImports, ListItem,
-    ListMergeConflicts, ListMultipartUploads, ListObjects, ListParts, ListPullRequests, ListRepositories,
-    ListTags, ListUsers, Log, Merge, MergeBase, MergeConflict, MergePullRequest, MergePullRequestWithChoices,
-    MergeSide, MergeStrategy, MergeWithChoices, MoveDirectory, MoveObject, MultipartUpload, MultipartUploads,
-    NewAccessKey, Object, ObjectMetadata, ObjectSummary, Operation, Pack, Page, Part, PartTarget, PartUpload,
-    Parts, PauseGc, PickOptions, PlanGc, Precondition, PrefixChanges, PrefixUsage, PullRequest,
-    PullRequestFilter, PullRequestStatus, RefKind, RefsManifest, RefsProgress, Removal, Repository,
-    RepositoryDataProgress, ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits,
-    RestoredRefs, Retention, Revert, RevertWithOptions, Rule, ServerInfo, SetBranchProtection, SetMember,
-    StartGc, StartImport, StartImportWithOptions, StreamDownloads, StreamObjects, StreamUsage, Tag, UndoGc,
-    UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users,
-    Warm, Warmed, WorkerFigures, WorkerState,
+    AccessKey, AccessKeys, Apply, ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes, Blame,
+    BlameLine, Branch, BranchProtection, BranchRetention, CherryPick, CherryPickWithOptions,
+    ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers, CommitBranch, CommitInfo,
+    CommitSet, CommitTree, CompleteMultipartUpload, CompletedPart, ConflictChoice, CoordinatorRole, Copy,
+    CopyObject, CreateBranch, CreateMultipartUpload, CreatePullRequest, CreateRepository, CreateTag,
+    CreateWebhook, DeleteConsumer, DeletePrefix, DeleteWebhook, Diff, DiffBranch, DiffEntry, DiffItem,
+    DiffKind, DiffMode, DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, EditAttributes,
+    EditRefAttributes, Event, ExportGcRoots, FaultSubject, Fsck, FsckEvent, FsckFault, FsckProgress,
+    GcExport, GetGcStatus, GetOptions, GetRefAttributes, GetUsage, GetWebhookSecret, HardResetBranch,
+    Identity, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, Limits, Link, LinkObject,
+    ListAccessKeys, ListBranches, ListCommitsContaining, ListConflicts, ListConsumers, ListDiff, ListImports,
+    ListItem, ListMergeConflicts, ListMultipartUploads, ListObjects, ListParts, ListPullRequests,
+    ListRepositories, ListTags, ListUsers, ListWebhooks, Log, Merge, MergeBase, MergeConflict,
+    MergePullRequest, MergePullRequestWithChoices, MergeSide, MergeStrategy, MergeWithChoices, MoveDirectory,
+    MoveObject, MultipartUpload, MultipartUploads, NewAccessKey, Object, ObjectMetadata, ObjectSummary,
+    Operation, Pack, Page, Part, PartTarget, PartUpload, Parts, PauseGc, PickOptions, PlanGc, Precondition,
+    PrefixChanges, PrefixUsage, PullRequest, PullRequestFilter, PullRequestStatus, QueryCondition,
+    ReadDeadLetters, RefKind, RefsManifest, RefsProgress, Removal, Repository, RepositoryDataProgress,
+    ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits, RestoredRefs, Retention, Revert,
+    RevertWithOptions, Rule, Search, SearchHit, SearchResults, ServerInfo, SetBranchProtection, SetConsumer,
+    SetMember, StartGc, StartImport, StartImportWithOptions, StreamDownloads, StreamObjects, StreamUsage,
+    Tag, UndoGc, UpdateOptions, UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress,
+    UploadTarget, Usage, User, Users, Warm, Warmed, Watch, WebhookSecret, WorkerFigures, WorkerState,
+    cloud_event,
 };
 pub use call::Entries;
 pub use client::Client;

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{BranchName, Error, RepositoryName};
+use braid_types::{BranchName, Error, RepositoryName, RepositoryOptions};
 use braid_wire::{
-    BranchProtection, DeleteRetention, GetBranchProtection, GetRepositoryMetadata, GetRetention, Repository,
-    RepositoryMetadata, Retention, SetBranchProtection, SetDefaultBranch, SetReadOnly, SetRetention,
-    UpdateRepositoryMetadata, proto,
+    BranchProtection, DeleteRetention, GetBranchProtection, GetOptions, GetRepositoryMetadata, GetRetention,
+    Repository, RepositoryMetadata, Retention, SetBranchProtection, SetDefaultBranch, SetReadOnly,
+    SetRetention, UpdateOptions, UpdateRepositoryMetadata, proto,
 };
 
+use crate::Client;
 use crate::call::{answer, done};
-use crate::client::Client;
 
 impl Client {
     /// Says whether anything in a repository can be changed.
@@ -114,5 +114,17 @@ impl Client {
         let call = |request| async { self.settings_service().delete_retention(request).await };
         self.mutate(proto::DeleteRetentionRequest::from(request), call).await?;
         Ok(())
+    }
+
+    /// Returns a repository's options.
+    pub async fn get_options(&self, request: GetOptions) -> Result<RepositoryOptions, Error> {
+        let call = |request| async { self.settings_service().get_options(request).await };
+        answer(self.read(proto::GetOptionsRequest::from(request), call).await?)
+    }
+
+    /// Sets the options that are given, and returns all.
+    pub async fn update_options(&self, request: UpdateOptions) -> Result<RepositoryOptions, Error> {
+        let call = |request| async { self.settings_service().update_options(request).await };
+        done(self.mutate(proto::UpdateOptionsRequest::from(request), call).await?)
     }
 }

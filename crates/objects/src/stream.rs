@@ -63,7 +63,7 @@ impl Source {
     }
 
     /// The chunks, which fail if they do not come to the length that was said.
-    pub(crate) fn into_checked(self) -> ByteStream<io::Error> {
+    pub fn into_checked(self) -> ByteStream<io::Error> {
         let Some(length) = self.length else { return self.body };
         let state = (self.body, 0, length);
         ByteStream::new(futures::stream::try_unfold(state, async |(mut body, before, length)| {

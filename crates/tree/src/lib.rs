@@ -20,6 +20,7 @@ mod limits;
 mod list;
 mod lookup;
 mod merge;
+mod merge_entries;
 mod merge_lookup;
 mod metarange;
 mod open_range;

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use crate::merge_entries::merge_entries;
 use crate::record::same_content;
+
 use crate::{Difference, RangeStore, Record, TreeCursor, TreeError, TreeId};
 
 /// Compares what the source of a merge has at single paths with the base and the destination.
@@ -33,6 +35,14 @@ impl MergeLookup {
         let base = self.base.find(key).await?;
         let is = |side: &Option<Record>| same_content(base.as_ref(), side.as_ref());
         let (source_changed, dest_changed) = (!is(&difference.right), !is(&difference.left));
-        Ok(source_changed.then_some(Difference { conflict: dest_changed, ..difference }))
+        let merged = || {
+            merge_entries(
+                base.as_ref().map(|base| &base.value),
+                &difference.left.as_ref()?.value,
+                &difference.right.as_ref()?.value,
+            )
+        };
+        Ok(source_changed
+            .then_some(Difference { conflict: dest_changed && merged().is_none(), ..difference }))
     }
 }

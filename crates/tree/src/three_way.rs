@@ -3,8 +3,9 @@
 use std::cmp::Ordering;
 
 use crate::intervals::{ChangedIntervals, Interval};
+use crate::merge_entries::merge_entries;
 use crate::run::{Run, skip_equal};
-use crate::{DifferenceKind, TreeError};
+use crate::{DifferenceKind, TreeError, Value};
 
 /// Of three trees that are gone through together, the one that is merged into. It is the first, so that intervals end
 /// where its ranges begin.
@@ -24,6 +25,8 @@ pub(crate) fn in_order<T>(base: T, dest: T, source: T) -> [T; 3] {
 pub(crate) enum Outcome {
     /// The destination did not change it: it becomes what the source has.
     TakeSource,
+    /// Both changed only attributes, and different ones: it becomes [`Sides::merged`].
+    Combine,
     /// The destination changed it to something else.
     Conflict,
 }
@@ -51,6 +54,12 @@ impl Sides<'_> {
         DifferenceKind::of(self.has[DEST], self.has[SOURCE])
     }
 
+    /// The entry with the attributes of both sides, if there is one.
+    pub(crate) fn merged(&self) -> Option<Value> {
+        let value = |side| Value::from_bytes(self.get(side)?.value()).ok();
+        merge_entries(value(BASE).as_ref(), &value(DEST)?, &value(SOURCE)?)
+    }
+
     fn same(&self, one: usize, other: usize) -> bool {
         self.get(one).map(Run::identity) == self.get(other).map(Run::identity)
     }
@@ -61,6 +70,7 @@ impl Sides<'_> {
         }
         match self.same(DEST, BASE) {
             true => Some(Outcome::TakeSource),
+            false if self.merged().is_some() => Some(Outcome::Combine),
             false => Some(Outcome::Conflict),
         }
     }

@@ -57,6 +57,11 @@ impl Entry {
         }
     }
 
+    /// Returns whether the entries have the same content, apart from their metadata.
+    pub fn has_data_of(&self, other: &Self) -> bool {
+        (self.size, &self.checksum, &self.content_type) == (other.size, &other.checksum, &other.content_type)
+    }
+
     /// Names exactly this version of an object: the first 8 bytes, big endian, of a hash of all that an entry holds. An
     /// upload has an address of its own, so the same content written again is another version. It needs no storage, and is
     /// the same wherever the entry is found: staged or committed, on any branch. Never 0, which stands for no object.
@@ -78,7 +83,10 @@ impl Entry {
     /// Checks every limit of an entry that is about to be staged under `path`.
     pub fn check(&self, path: &str) -> Result<(), Error> {
         check_metadata(path, &self.metadata)?;
-        check_limit(path, "physical address", self.address.len(), limits::ADDRESS_BYTES)?;
+        match crate::inline::data(&self.address) {
+            Some(data) => check_limit(path, "inline data", data.len(), limits::INLINE_BYTES)?,
+            None => check_limit(path, "physical address", self.address.len(), limits::ADDRESS_BYTES)?,
+        }
         check_limit(path, "checksum", self.checksum.len(), limits::CHECKSUM_BYTES)?;
         check_limit(path, "content type", self.content_type.len(), limits::CONTENT_TYPE_BYTES)?;
         if self.size > limits::OBJECT_BYTES {

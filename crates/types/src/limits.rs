@@ -66,3 +66,17 @@ pub const IMPORT_PREFIXES: usize = 64;
 pub const PULL_TITLE_BYTES: usize = 1024;
 /// Longest description of a pull request, in bytes.
 pub const PULL_DESCRIPTION_BYTES: usize = 64 * 1024;
+/// Longest name of an attribute, in bytes.
+pub const ATTRIBUTE_NAME_BYTES: usize = 1024;
+/// Longest query, in bytes.
+pub const QUERY_BYTES: usize = 16 * 1024;
+/// Deepest nesting of parentheses and negations in a query.
+pub const QUERY_DEPTH: usize = 32;
+/// Largest object that a repository can keep in its entry, in bytes.
+pub const INLINE_BYTES: usize = 16 * 1024;
+/// Most refs that one watch or webhook names.
+pub const WATCHED_REFS: usize = 1000;
+/// Most webhooks of a repository.
+pub const WEBHOOKS: usize = 100;
+/// Most dead letters of a webhook; then it waits for its endpoint.
+pub const DEAD_LETTERS: usize = 10_000;

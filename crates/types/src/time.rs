@@ -54,6 +54,14 @@ impl Time {
             Err(_) => Some(Self { seconds: seconds - 1, nanos: u32::try_from(nanos + 1_000_000_000).ok()? }),
         }
     }
+
+    /// Parses an RFC 3339 time, or a date such as `2026-01-31` as midnight UTC.
+    pub fn parse_time_or_date(text: &str) -> Option<Self> {
+        match text.len() == "2026-01-31".len() {
+            true => Self::parse_rfc3339(&format!("{text}T00:00:00Z")),
+            false => Self::parse_rfc3339(text),
+        }
+    }
 }
 
 impl fmt::Display for Time {

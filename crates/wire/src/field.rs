@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use braid_types::{
-    BranchName, Code, CommitId, Error, ImportId, MetarangeId, ObjectPath, PathPattern, PathPrefix, PullId,
-    RefExpression, RepositoryId, RepositoryName, TagName, Time,
+    BranchName, Code, CommitId, ConsumerName, Error, EventKind, ImportId, MetarangeId, ObjectPath,
+    PathPattern, PathPrefix, Position, PullId, RefExpression, RepositoryId, RepositoryName, TagName, Time,
+    WatchFrom,
 };
 
 /// A value with one representation in a message.
@@ -84,6 +85,10 @@ text! {
     ImportId, |text: String| text.parse(), |id: Self| id.to_hex();
     MetarangeId, |text: String| text.parse(), |id: Self| id.to_hex();
     PullId, |text: String| text.parse(), |value: Self| value.to_string();
+    Position, |text: String| text.parse(), |value: Self| value.to_string();
+    WatchFrom, |text: String| text.parse(), |value: Self| value.to_string();
+    ConsumerName, |text: String| text.parse(), |value: Self| value.to_string();
+    EventKind, |text: String| Ok(Self::from_name(&text)), |kind: Self| kind.name().to_owned();
     String, Ok, String::from;
 }
 

@@ -1,12 +1,15 @@
 //! Braid's gRPC contract: the generated code, the typed requests and answers, and the only conversions between them.
 
 mod apply;
+mod attributes;
 mod auth;
+mod cloud_event;
 mod cluster;
 mod commit;
 mod commit_set;
 mod conflicts;
 mod diff;
+mod feed;
 mod field;
 mod fsck;
 mod gc;
@@ -25,6 +28,7 @@ mod pull;
 mod reference;
 mod refs_dump;
 mod repository;
+mod search;
 mod server;
 mod settings;
 mod status;
@@ -37,11 +41,15 @@ mod warm;
 mod tests;
 
 pub use apply::{Apply, ApplyOperation, ApplyResult, Copy, Operation, Precondition, Removal, Rule};
+pub use attributes::{
+    ApplyStep, ApplyWithAttributes, EditAttributes, EditRefAttributes, GetRefAttributes, QueryCondition,
+};
 pub use auth::{
     AccessKey, AccessKeys, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
     ListAccessKeys, ListUsers, NewAccessKey, User, Users,
 };
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
+pub use cloud_event::{cloud_event, event_id};
 pub use cluster::{
     AddCoordinator, ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers, CoordinatorRole,
     RemoveCoordinator, SetWorkerDraining, TransferLeadership, WorkerFigures, WorkerState,
@@ -53,6 +61,10 @@ pub use conflicts::{
     MergeWithChoices, PickOptions, RevertWithOptions,
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
+pub use feed::{
+    CreateWebhook, DeleteConsumer, DeleteWebhook, Event, GetWebhookSecret, ListConsumers, ListWebhooks,
+    ReadDeadLetters, SetConsumer, Watch, WebhookSecret,
+};
 pub use fsck::{FaultSubject, Fsck, FsckEvent, FsckFault};
 pub use gc::{ExportGcRoots, GcExport, GetGcStatus, PauseGc, PlanGc, RestoredCommits, StartGc, UndoGc};
 pub use history::{Blame, BlameLine, ListCommitsContaining, Pack};
@@ -88,11 +100,12 @@ pub use repository::{
     CreateRepository, DeleteRepository, DeleteRepositoryData, GetRepository, ListRepositories,
     MeasureRepositoryData, Repository, RepositoryDataProgress,
 };
+pub use search::{Search, SearchHit, SearchResults};
 pub use server::{Identity, Limits, ServerInfo};
 pub use settings::{
-    BranchProtection, BranchRetention, DeleteRetention, GetBranchProtection, GetRepositoryMetadata,
-    GetRetention, RepositoryMetadata, Retention, SetBranchProtection, SetDefaultBranch, SetReadOnly,
-    SetRetention, UpdateRepositoryMetadata,
+    BranchProtection, BranchRetention, DeleteRetention, GetBranchProtection, GetOptions,
+    GetRepositoryMetadata, GetRetention, RepositoryMetadata, Retention, SetBranchProtection,
+    SetDefaultBranch, SetReadOnly, SetRetention, UpdateOptions, UpdateRepositoryMetadata,
 };
 pub use status::{Call, error_from_status, status_from_error};
 pub use structure::{DeletePrefix, MoveDirectory, MoveObject};

@@ -26,3 +26,6 @@ pub const MAX_MESSAGE_BYTES: usize = 64 << 20;
 /// Room for the headers and trailers of a failure that names a path of the greatest length, in bytes: it is in there
 /// several times, and encoded. HTTP/2's usual default is 16 KiB.
 pub const MAX_HEADER_BYTES: u32 = 64 << 10;
+
+/// The header of a caller that reads and writes [inline objects](braid_types::inline) itself, and needs no URLs for them.
+pub const ACCEPT_INLINE: &str = "braid-accept-inline";

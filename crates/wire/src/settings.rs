@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{BranchName, RepositoryName};
+use braid_types::{BranchName, RepositoryName, RepositoryOptions};
 
 use crate::field::message;
 
@@ -130,3 +130,23 @@ message!(BranchRetention = BranchRetention { branch, days });
 message!(Retention = Retention { default_days, branches });
 message!(SetRetention = SetRetentionRequest { repository, retention: required } mutation);
 message!(DeleteRetention = DeleteRetentionRequest { repository } mutation);
+
+/// Returns a repository's options.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GetOptions {
+    /// The repository.
+    pub repository: RepositoryName,
+}
+
+/// Sets the options that are given, and returns all.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UpdateOptions {
+    /// The repository.
+    pub repository: RepositoryName,
+    /// The options to set.
+    pub options: RepositoryOptions,
+}
+
+message!(GetOptions = GetOptionsRequest { repository });
+message!(UpdateOptions = UpdateOptionsRequest { repository, options: required } mutation);
+message!(RepositoryOptions = RepositoryOptions { inline_limit, event_retention_days });

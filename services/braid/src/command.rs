@@ -185,7 +185,7 @@ mod tests {
     }
 
     /// Values that never begin with a dash: for them, a forgotten value is better noticed.
-    const NO_TEXT: [&str; 16] = [
+    const NO_TEXT: [&str; 17] = [
         "http",
         "endpoint",
         "access-key-id",
@@ -201,6 +201,7 @@ mod tests {
         "coordinators",
         "peers",
         "advertise",
+        "webhook-hosts",
         "zone",
     ];
 

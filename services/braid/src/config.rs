@@ -33,6 +33,8 @@ pub struct ServerConfig {
     pub gateway: bool,
     /// The domain by which the gateway's S3 API is reached; a host right below it names a bucket.
     pub s3_domain: Option<String>,
+    /// Hosts that webhooks may be sent to.
+    pub webhook_hosts: Vec<String>,
     /// What gRPC proves itself with; without it, its connections are not encrypted.
     pub tls: Option<TlsIdentity>,
     /// What presigned URLs of the local store begin with; `None` is the HTTP address.
@@ -76,6 +78,7 @@ impl ServerConfig {
             http: any_port,
             gateway: true,
             s3_domain: None,
+            webhook_hosts: Vec::new(),
             tls: None,
             public_url: None,
             storage: StorageConfig::Local,

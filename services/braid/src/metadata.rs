@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::config::ServerConfig;
 use crate::options::{
-    ClusterOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WorkerOptions, listed,
+    ClusterOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions, WorkerOptions, listed,
 };
 use crate::server::reachable;
 use crate::{logging, serve};
@@ -33,6 +33,9 @@ pub struct MetadataNode {
 
     #[command(flatten)]
     cluster: ClusterOptions,
+
+    #[command(flatten)]
+    webhooks: WebhookOptions,
 
     #[command(flatten)]
     master_key: MasterKeyOptions,
@@ -70,6 +73,7 @@ impl MetadataNode {
         let (master_key, storage) = (self.master_key.required()?, self.s3.storage(&self.storage).await?);
         Ok(ServerConfig {
             mvcc_retention: self.cluster.retention(),
+            webhook_hosts: listed(&self.webhooks.webhook_hosts),
             grpc: Some(self.listen.grpc),
             http: self.listen.http,
             tls: self.listen.tls()?,

@@ -125,6 +125,14 @@ pub(crate) struct ClusterOptions {
     mvcc_retention: Retention,
 }
 
+/// Where a node may send webhooks.
+#[derive(Debug, Args)]
+pub(crate) struct WebhookOptions {
+    /// Hosts that webhooks may be sent to, as in their URLs; none by default
+    #[arg(long, value_name = "HOST[:PORT],…", env = "BRAID_WEBHOOK_HOSTS", value_delimiter = ',')]
+    pub(crate) webhook_hosts: Vec<String>,
+}
+
 /// Who keeps committed trees for the nodes.
 #[derive(Debug, Args)]
 pub(crate) struct WorkerOptions {

@@ -237,6 +237,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         default_storage_prefix: config.storage.default_prefix().to_string(),
         storage_kind: config.storage.kind().to_owned(),
         tls: config.tls.clone(),
+        webhook_hosts: config.webhook_hosts.clone(),
         copy_interval: match config.storage.answers_from_express() {
             true => COPY_INTERVAL,
             false => Settings::default().copy_interval,

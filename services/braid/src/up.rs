@@ -8,7 +8,10 @@ use clap::Args;
 
 use crate::cache_options::CacheOptions;
 use crate::config::{KvConfig, ServerConfig};
-use crate::options::{ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, MetricOptions, S3Options};
+use crate::options::{
+    ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions,
+    listed,
+};
 use crate::server::{Server, reachable};
 use crate::storage::StorageConfig;
 use crate::{logging, serve};
@@ -35,6 +38,9 @@ pub struct Up {
 
     #[command(flatten)]
     cluster: ClusterOptions,
+
+    #[command(flatten)]
+    webhooks: WebhookOptions,
 
     #[command(flatten)]
     master_key: MasterKeyOptions,
@@ -96,6 +102,7 @@ impl Up {
         Ok(ServerConfig {
             local_worker: self.all_roles.then_some(cache),
             mvcc_retention: self.cluster.retention(),
+            webhook_hosts: listed(&self.webhooks.webhook_hosts),
             kv: self.kv.map_or(KvConfig::Embedded, KvConfig::Cluster),
             master_key: self.master_key.given()?,
             grpc: Some(self.listen.grpc),

@@ -4,6 +4,7 @@
 //! for a user whom it has authenticated; data it moves between its callers and the object store, piece by piece.
 
 mod data;
+mod fresh;
 mod gateway;
 mod recorded;
 mod rest;

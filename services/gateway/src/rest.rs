@@ -13,6 +13,7 @@ mod counting;
 mod diffs;
 mod dumps;
 mod error;
+mod events;
 mod gather;
 mod gc;
 mod headers;
@@ -26,6 +27,7 @@ mod query;
 mod repositories;
 mod route;
 mod samples;
+mod search;
 mod settings;
 mod setup;
 mod statistics;
@@ -121,6 +123,8 @@ const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     merges::routes,
     pulls::routes,
     objects::routes,
+    search::routes,
+    events::routes,
 ];
 
 async fn no_endpoint() -> ApiError {

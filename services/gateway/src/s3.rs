@@ -21,6 +21,7 @@ mod metadata;
 mod multipart;
 mod parts;
 mod read;
+mod tags;
 mod uploads;
 mod write;
 
@@ -43,7 +44,10 @@ struct LakeS3 {
     shared: Arc<Shared>,
 }
 
-braid_objects::s3_operations!(LakeS3);
+braid_objects::s3_operations! { LakeS3:
+    put_object_tagging => put_tags(PutObjectTaggingInput) -> PutObjectTaggingOutput;
+    delete_object_tagging => delete_tags(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
+}
 
 /// The gateway's S3 API.
 pub(crate) fn service(shared: &Arc<Shared>) -> S3Gateway {
@@ -56,7 +60,7 @@ pub(crate) fn service(shared: &Arc<Shared>) -> S3Gateway {
     }
     let encryption = if shared.settings.encrypts { Encryption::Always } else { Encryption::None };
     let (keys, random) = (auth::UserKeys::new(Arc::clone(shared)), Arc::clone(&shared.parts.random));
-    let front = Front::new(builder.build(), keys, encryption, random);
+    let front = Front::new(builder.build(), keys, encryption, random).with_tags();
     S3Gateway::new(front, domain)
 }
 

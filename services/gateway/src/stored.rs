@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use braid_client::{Client, Object};
 use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, PartPlace, PutResult, Source, Stores};
-use braid_types::{Code, Error, RepositoryName};
+use braid_types::{Code, Error, RepositoryName, inline};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{FutureExt, TryStreamExt};
@@ -18,9 +18,14 @@ type FindNamespace = Box<dyn Fn() -> BoxFuture<'static, Result<String, Error>> +
 
 /// Data that an object has.
 pub(crate) struct Stored {
-    place: Place,
+    data: Data,
     object: Object,
     namespace: FindNamespace,
+}
+
+enum Data {
+    At(Place),
+    Inline(Bytes),
 }
 
 /// Why data cannot be had.
@@ -61,8 +66,12 @@ impl Stored {
             let (client, repository) = (client.clone(), repository.clone());
             async move { Ok(client.get_repository(&repository).await?.storage_namespace) }.boxed()
         };
-        let place = Place::at(stores, &object.entry.address)?;
-        Ok(Self { place, object: object.clone(), namespace: Box::new(namespace) })
+        let data =
+            match inline::data(&object.entry.address).filter(|data| data.len() as u64 == object.entry.size) {
+                Some(data) => Data::Inline(data.into()),
+                None => Data::At(Place::at(stores, &object.entry.address)?),
+            };
+        Ok(Self { data, object: object.clone(), namespace: Box::new(namespace) })
     }
 
     fn size(&self) -> u64 {
@@ -79,7 +88,14 @@ impl Stored {
         if self.size() == 0 {
             return Ok(ByteStream::from(Bytes::new()));
         }
-        let reading = self.place.store.read(&self.place.key, range.map(ByteRange::from)).await?;
+        let place = match (&self.data, &range) {
+            (Data::At(place), _) => place,
+            (Data::Inline(data), None) => return Ok(data.clone().into()),
+            (Data::Inline(data), Some(range)) => {
+                return Ok(data.slice(range.start as usize..range.end as usize).into());
+            }
+        };
+        let reading = place.store.read(&place.key, range.map(ByteRange::from)).await?;
         self.check(&reading.meta).await?;
         Ok(reading.body)
     }
@@ -97,7 +113,7 @@ impl Stored {
             return Ok(());
         }
         let reason = format!("it holds {} bytes, and {} were stored", found.size, self.size());
-        Err(ObjectError::Damaged { key: self.place.key.clone(), offset: None, reason }.into())
+        Err(ObjectError::Damaged { key: found.key.clone(), offset: None, reason }.into())
     }
 
     /// Whether the data was uploaded to the repository's own storage, where nothing is replaced.
@@ -123,9 +139,11 @@ impl Stored {
         to: &Place,
         content_type: Option<String>,
     ) -> Result<PutResult, DataError> {
-        if self.place.is_beside(to) {
-            self.check_source().await?;
-            return Ok(to.store.copy(&self.place.key, &to.key).await?);
+        if let Data::At(place) = &self.data
+            && place.is_beside(to)
+        {
+            self.check_source(place).await?;
+            return Ok(to.store.copy(&place.key, &to.key).await?);
         }
         Ok(to.store.write(&to.key, self.source(None).await?, content_type).await?)
     }
@@ -138,22 +156,25 @@ impl Stored {
         to: &Place,
         part: PartPlace<'_>,
     ) -> Result<PutResult, DataError> {
-        if self.place.is_beside(to) && self.size() > 0 {
-            self.check_source().await?;
-            return Ok(to.store.copy_part(part, &self.place.key, range.map(ByteRange::from)).await?);
+        if let Data::At(place) = &self.data
+            && place.is_beside(to)
+            && self.size() > 0
+        {
+            self.check_source(place).await?;
+            return Ok(to.store.copy_part(part, &place.key, range.map(ByteRange::from)).await?);
         }
         Ok(to.store.put_part(part, self.source(range).await?).await?)
     }
 
     /// Looks at data that the store copies by itself, unless nobody can have replaced it.
-    async fn check_source(&self) -> Result<(), DataError> {
+    async fn check_source(&self, place: &Place) -> Result<(), DataError> {
         if self.is_own().await? {
             return Ok(());
         }
-        self.check(&self.place.store.head(&self.place.key).await?).await
+        self.check(&place.store.head(&place.key).await?).await
     }
 
-    async fn source(&self, range: Option<Range<u64>>) -> Result<Source, DataError> {
+    pub(crate) async fn source(&self, range: Option<Range<u64>>) -> Result<Source, DataError> {
         let length = range.as_ref().map_or(self.size(), |range| range.end - range.start);
         let body = self.read(range).await?;
         Ok(Source::new(body.map_err(|error| io::Error::other(error.to_string())), Some(length)))
@@ -171,6 +192,11 @@ mod tests {
     use super::*;
 
     const SECOND: i64 = 1_790_000_000;
+
+    fn place(stored: &Stored) -> Place {
+        let Data::At(place) = &stored.data else { panic!("it is inline") };
+        place.clone()
+    }
 
     /// An object of a repository in `namespace`, made of `data` in the bucket `one`, and a place in another bucket.
     async fn stored(data: &str, namespace: &'static str) -> (Stored, Place) {
@@ -190,11 +216,11 @@ mod tests {
         };
         let object = Object { path: ObjectPath::new("a").unwrap(), entry, generation: 1 };
         let namespace: FindNamespace = Box::new(move || async move { Ok(namespace.to_owned()) }.boxed());
-        (Stored { place, object, namespace }, other)
+        (Stored { data: Data::At(place), object, namespace }, other)
     }
 
     async fn replace(stored: &Stored, data: &'static str) {
-        stored.place.store.put(&stored.place.key, data.into(), PutOptions::default()).await.unwrap();
+        place(stored).store.put(&place(stored).key, data.into(), PutOptions::default()).await.unwrap();
     }
 
     #[tokio::test]
@@ -230,7 +256,7 @@ mod tests {
                 assert_eq!(refused.code(), Code::PreconditionFailed, "{refused}");
             }
             assert!(stored.copy(&to, None).await.is_err());
-            let mut beside = stored.place.clone();
+            let mut beside = place(&stored);
             beside.key = "beside".to_owned();
             assert!(stored.copy(&beside, None).await.is_err());
         }
@@ -247,7 +273,9 @@ mod tests {
     #[tokio::test]
     async fn nothing_is_asked_for_the_data_of_an_empty_object() {
         let (mut stored, _) = stored("", "s3://one").await;
-        stored.place.key = "none".to_owned();
+        let mut absent = place(&stored);
+        absent.key = "none".to_owned();
+        stored.data = Data::At(absent);
         assert_eq!(stored.read(None).await.unwrap().next().await.unwrap().unwrap(), "");
     }
 }

@@ -6,12 +6,18 @@ use braid_catalog::{
     Applied, ApplyOperation, ApplyRequest, BranchAddress, Condition, Precondition, RepositoryRecord,
     RequestContext, StagedOperation,
 };
-use braid_types::{Error, RepositoryId, RepositoryName, limits};
-use braid_wire::{self as wire, ApplyResult, Operation, Rule};
+use braid_objects::PutOptions;
+use braid_types::{Entry, Error, RepositoryId, RepositoryName, limits};
+use braid_wire as wire;
+use braid_wire::{ApplyResult, ApplyStep, Operation, Rule};
+use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
+use md5::{Digest, Md5};
 
 use crate::copies::{answered, copying};
+use crate::namespaces::{Location, upload_address_type};
 use crate::service::Core;
+use crate::store_error::store_error;
 use crate::uploads::{Checked, PARALLEL_HEADS, check_count, uploaded, write_condition};
 
 /// The repositories that objects are put in, by name.
@@ -28,21 +34,31 @@ impl Core {
     /// Carries out all of it or nothing; answers in the order of the operations.
     pub(crate) async fn apply_all(
         &self,
-        asked: wire::Apply,
+        asked: wire::ApplyWithAttributes,
         by: &RequestContext,
     ) -> Result<Vec<ApplyResult>, Error> {
-        check_count("operations", asked.operations.len(), limits::TRANSACTION_OPERATIONS)?;
-        let opened = self.open_repositories(&asked.operations).await?;
-        let mut known = Vec::with_capacity(asked.operations.len());
-        for operation in asked.operations {
-            known.push(self.check_operation(operation, &opened)?);
+        check_count("operations", asked.steps.len(), limits::TRANSACTION_OPERATIONS)?;
+        let opened = self.open_repositories(&asked.steps).await?;
+        let mut known = Vec::with_capacity(asked.steps.len());
+        let mut markers = BTreeMap::new();
+        for step in asked.steps {
+            known.push(match step {
+                ApplyStep::Object(operation) => self.check_operation(operation, &opened)?,
+                ApplyStep::Attributes(edit) => self.check_edit(edit, &opened, &mut markers).await?,
+            });
         }
         let operations: Vec<ApplyOperation> = stream::iter(known)
             .map(|(at, known)| look(at, known))
             .buffered(PARALLEL_HEADS)
             .try_collect()
             .await?;
-        let preconditions = asked.preconditions.into_iter().map(precondition).collect();
+        let preconditions = asked
+            .preconditions
+            .into_iter()
+            .map(precondition)
+            .map(Ok)
+            .chain(asked.conditions.into_iter().map(query_condition))
+            .collect::<Result<_, _>>()?;
         let request = ApplyRequest { preconditions, operations };
         let applied = self.catalog.apply(&request, by).await?;
         let results = request.operations.into_iter().zip(applied);
@@ -50,12 +66,16 @@ impl Core {
     }
 
     /// The repositories that objects are put in, each looked up once.
-    async fn open_repositories(&self, operations: &[wire::ApplyOperation]) -> Result<Repositories, Error> {
+    async fn open_repositories(&self, steps: &[ApplyStep]) -> Result<Repositories, Error> {
         let mut opened = BTreeMap::new();
-        for asked in operations {
-            if !matches!(asked.operation, Operation::Delete(_)) && !opened.contains_key(&asked.repository) {
-                let record = self.writable(&asked.repository).await?;
-                opened.insert(asked.repository.clone(), record);
+        for step in steps {
+            let name = match step {
+                ApplyStep::Object(asked) if matches!(asked.operation, Operation::Delete(_)) => continue,
+                ApplyStep::Object(asked) => &asked.repository,
+                ApplyStep::Attributes(asked) => &asked.repository,
+            };
+            if !opened.contains_key(name) {
+                opened.insert(name.clone(), self.writable(name).await?);
             }
         }
         Ok(opened)
@@ -78,6 +98,51 @@ impl Core {
             Operation::Copy(copy) => Known::Ready(copying(copy)?, Some(opened[&asked.repository].id)),
         };
         Ok((BranchAddress { repository: asked.repository, branch: asked.branch }, known))
+    }
+
+    /// The directories of one transaction and repository share one empty object as their marker.
+    async fn check_edit(
+        &self,
+        asked: wire::EditAttributes,
+        opened: &Repositories,
+        markers: &mut BTreeMap<RepositoryId, Entry>,
+    ) -> Result<(BranchAddress, Known), Error> {
+        let wire::EditAttributes { repository, branch, path, edit, if_matches } = asked;
+        let condition = match if_matches {
+            Some(query) => Condition::IfMatches(path.clone(), query.parse()?),
+            None => Condition::Always,
+        };
+        let (record, needs_marker) =
+            (&opened[&repository], path.as_str().ends_with('/') && !edit.set.is_empty());
+        if needs_marker && !markers.contains_key(&record.id) {
+            markers.insert(record.id, self.empty_object(record).await?);
+        }
+        let marker = needs_marker.then(|| markers[&record.id].clone());
+        Ok((
+            BranchAddress { repository, branch },
+            Known::Ready(StagedOperation::Edit { path, edit, marker, condition }, Some(record.id)),
+        ))
+    }
+
+    async fn empty_object(&self, repository: &RepositoryRecord) -> Result<Entry, Error> {
+        let namespace = self.namespaces.open(&repository.storage_namespace)?;
+        let address = self.fresh_address(repository, &namespace).await?;
+        let Location { store, key } = self.namespaces.locate_upload(&namespace, &address)?;
+        store
+            .put(&key, Bytes::new(), PutOptions::default())
+            .await
+            .map_err(|error| store_error(&error, &key))?;
+        // Not the store's entity tag, which may differ each time: the markers of two branches must be the same data.
+        let checksum = hex::encode(Md5::digest([]));
+        Ok(Entry {
+            address_type: upload_address_type(&address),
+            address,
+            size: 0,
+            checksum,
+            content_type: String::new(),
+            metadata: BTreeMap::new(),
+            mtime: self.clock.now().whole_seconds(),
+        })
     }
 }
 
@@ -107,4 +172,14 @@ fn result(done: ApplyOperation, applied: &Applied, opened: &Repositories) -> App
         Some(object) => ApplyResult::Put(object),
         None => ApplyResult::Deleted(*applied != Applied::Missing),
     }
+}
+
+fn query_condition(
+    wire::QueryCondition { repository, branch, path, query }: wire::QueryCondition,
+) -> Result<Precondition, Error> {
+    Ok(Precondition {
+        at: BranchAddress { repository, branch },
+        condition: Condition::IfMatches(path.clone(), query.parse()?),
+        path,
+    })
 }

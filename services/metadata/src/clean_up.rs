@@ -17,39 +17,59 @@ const RELEASE: Duration = Duration::from_secs(2);
 #[derive(Clone, Copy)]
 enum Task {
     CleanUp,
-    Garbage,
+    OldVersions,
     Imports,
     Copies,
     Packs,
+    Events,
+    Webhooks,
 }
 
 impl Task {
     fn interval(self, core: &Core) -> Duration {
         match self {
             Self::CleanUp => core.settings.clean_up_interval,
-            Self::Garbage => core.settings.garbage_interval,
+            Self::OldVersions => core.settings.garbage_interval,
             Self::Imports => core.settings.import_interval,
             Self::Copies => core.settings.copy_interval,
             Self::Packs => core.settings.pack_interval,
+            Self::Events => core.settings.event_interval,
+            Self::Webhooks => core.settings.webhook_interval,
         }
     }
 
     async fn run(self, core: &Core) {
         match self {
             Self::CleanUp => clean_up(core).await,
-            Self::Garbage => collect_garbage(core).await,
+            Self::OldVersions => collect_garbage(core).await,
             Self::Imports => imports::take_over(core).await,
             Self::Copies => copy_committed(core).await,
             Self::Packs => pack_history(core).await,
+            Self::Events => seal_feeds(core).await,
+            Self::Webhooks => {
+                if let Err(error) = core.resume_webhooks().await {
+                    tracing::warn!(%error, "webhooks were not looked for; the next run tries again");
+                }
+            }
         }
     }
 }
 
 /// Does what is due every so often until `stop`, then leaves it to the other nodes.
 pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
-    let each = [Task::CleanUp, Task::Garbage, Task::Imports, Task::Copies, Task::Packs];
+    let each = [
+        Task::CleanUp,
+        Task::OldVersions,
+        Task::Imports,
+        Task::Copies,
+        Task::Packs,
+        Task::Events,
+        Task::Webhooks,
+    ];
     futures::future::join_all(each.map(|task| every(&core, task, &stop))).await;
-    match tokio::time::timeout(RELEASE, core.catalog.release_leases()).await {
+    core.webhooks.deliveries.close();
+    let release = async { tokio::join!(core.catalog.release_leases(), core.webhooks.deliveries.wait()).0 };
+    match tokio::time::timeout(RELEASE, release).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => tracing::debug!(%error, "leases are left to end by themselves"),
         Err(_) => tracing::debug!("leases are left to end by themselves"),
@@ -110,6 +130,14 @@ async fn pack_history(core: &Core) {
     count("packs", packed.as_ref().copied());
     if let Err(error) = packed {
         tracing::warn!(%error, "history was not packed; the next run goes on where this one stopped");
+    }
+}
+
+async fn seal_feeds(core: &Core) {
+    let sealed = Box::pin(core.catalog.seal_feeds()).await;
+    count("events", sealed.as_ref().copied());
+    if let Err(error) = sealed {
+        tracing::warn!(%error, "events were not sealed; the next run goes on where this one stopped");
     }
 }
 

@@ -72,7 +72,7 @@ pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
 /// The object that an operation put, in a repository with this storage namespace.
 pub(crate) fn answered(operation: StagedOperation, applied: &Applied, namespace: &str) -> Option<Object> {
     match (operation, applied) {
-        (StagedOperation::Copy { path, .. }, Applied::Copied(entry)) => {
+        (StagedOperation::Copy { path, .. } | StagedOperation::Edit { path, .. }, Applied::Copied(entry)) => {
             Some(Object::resolved(path, entry.clone(), namespace))
         }
         (operation, _) => staged(operation, namespace),

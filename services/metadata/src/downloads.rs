@@ -5,37 +5,45 @@ use std::time::Duration;
 
 use braid_catalog::{ListRequest, Listing};
 use braid_objects::PresignGetOptions;
-use braid_types::{Error, ObjectPath, Time};
+use braid_types::{Error, ObjectPath, Time, inline};
 use braid_wire::{Download, GetDownloadUrl, StreamDownloads};
 use futures::{Stream, TryStreamExt};
 
 use crate::convert;
+use crate::inline_copies::InlineCopies;
 use crate::namespaces::Namespaces;
 use crate::service::Core;
 use crate::store_error::store_error;
 
 /// How many URLs are made before the first of them is sent. Each costs a little work and no request.
-const READ_AHEAD: usize = 16;
+pub(crate) const READ_AHEAD: usize = 16;
 
 /// Makes URLs for objects.
-struct Downloads {
+pub(crate) struct Downloads {
     namespaces: Arc<Namespaces>,
     ttl: Duration,
+    /// None if the caller needs no URLs of inline objects.
+    copies: Option<InlineCopies>,
 }
 
 impl Core {
     /// A URL for one object.
-    pub(crate) async fn download_url(&self, asked: GetDownloadUrl) -> Result<Download, Error> {
+    pub(crate) async fn download_url(
+        &self,
+        asked: GetDownloadUrl,
+        accepts_inline: bool,
+    ) -> Result<Download, Error> {
         let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
-        self.downloads().download(object).await
+        self.downloads(accepts_inline).download(object).await
     }
 
     /// URLs for all objects under a prefix, from one snapshot.
     pub(crate) async fn stream_of_downloads(
         &self,
         asked: StreamDownloads,
+        accepts_inline: bool,
     ) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
-        let downloads = Arc::new(self.downloads());
+        let downloads = Arc::new(self.downloads(accepts_inline));
         let list = ListRequest {
             prefix: asked.prefix,
             delimiter: String::new(),
@@ -49,15 +57,29 @@ impl Core {
         Ok(made.try_buffered(READ_AHEAD))
     }
 
-    fn downloads(&self) -> Downloads {
-        Downloads { namespaces: Arc::clone(&self.namespaces), ttl: self.settings.presign_ttl }
+    pub(crate) fn downloads(&self, accepts_inline: bool) -> Downloads {
+        Downloads {
+            namespaces: Arc::clone(&self.namespaces),
+            ttl: self.settings.presign_ttl,
+            copies: (!accepts_inline).then(|| self.inline_copies.clone()),
+        }
     }
 }
 
 impl Downloads {
-    async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
+    pub(crate) async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         let namespace = self.namespaces.open(&object.namespace)?;
-        let location = self.namespaces.locate(&namespace, &object.entry)?;
+        let location = match (inline::data(&object.entry.address), &self.copies) {
+            (None, _) => self.namespaces.locate(&namespace, &object.entry)?,
+            (Some(data), Some(copies)) => copies.write(&namespace, data).await?,
+            (Some(_), None) => {
+                return Ok(Download {
+                    object: convert::object(object),
+                    url: String::new(),
+                    expires_at: Time::default(),
+                });
+            }
+        };
         let options = PresignGetOptions {
             content_type: Some(object.entry.content_type.clone())
                 .filter(|content_type| !content_type.is_empty()),

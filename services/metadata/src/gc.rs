@@ -15,8 +15,16 @@ impl Core {
     /// Runs a collection until it ends or the process stops; another process goes on then.
     pub(crate) fn spawn_collection(&self, repository: RepositoryName) {
         let (catalog, store) = (self.catalog.clone(), Arc::clone(&self.namespaces));
+        let copies = self.inline_copies.clone();
         let run = async move {
-            let ended = catalog.run_gc(&repository, &*store).await;
+            let ended = async {
+                let is_done_here = catalog.run_gc(&repository, &*store).await?;
+                if is_done_here {
+                    copies.delete_expired(&store, &catalog.repository(&repository).await?).await?;
+                }
+                Ok::<_, Error>(is_done_here)
+            };
+            let ended = ended.await;
             count("gc", ended.as_ref().copied());
             if let Err(error) = ended {
                 tracing::warn!(%repository, %error, "a garbage collection broke off; a later run goes on");

@@ -122,7 +122,7 @@ impl Intents {
     }
 }
 
-fn mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
+pub(crate) fn mac(key: &[u8; 32], body: &[u8]) -> Hmac<Sha256> {
     Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes a key of any length").chain_update(body)
 }
 

@@ -12,12 +12,14 @@ mod convert;
 mod copies;
 mod deadline;
 mod downloads;
+mod events;
 mod flattening;
 mod folder_files;
 mod foreign_links;
 mod gc;
 mod imports;
 mod in_process;
+mod inline_copies;
 mod intent;
 mod metadata;
 mod multipart;
@@ -30,6 +32,7 @@ mod service;
 mod store_error;
 mod stream;
 mod uploads;
+mod webhooks;
 mod wrong_port;
 
 #[cfg(test)]

@@ -16,10 +16,12 @@ use crate::call_handler::CallHandler;
 use crate::change_metrics::ChangeMetrics;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
+use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
 use crate::namespaces::Namespaces;
 use crate::part_workers::RemoteParts;
 use crate::service::Core;
+use crate::webhooks::WebhookSender;
 
 /// What the service is made of.
 #[derive(Clone)]
@@ -72,6 +74,12 @@ pub struct Settings {
     pub copy_interval: Duration,
     /// How often repositories are looked for whose history is due to be packed.
     pub pack_interval: Duration,
+    /// About how often change feeds are sequenced without readers, and sealed.
+    pub event_interval: Duration,
+    /// About how often webhooks that no process delivers are looked for.
+    pub webhook_interval: Duration,
+    /// Hosts that webhooks may be sent to, each with its port unless that is the default.
+    pub webhook_hosts: Vec<String>,
     /// How long calls may go on after a shutdown began.
     pub drain: Duration,
     /// What the server proves itself with; without it, connections are not encrypted.
@@ -95,6 +103,9 @@ impl Default for Settings {
             import_interval: Duration::from_secs(10),
             copy_interval: Duration::from_secs(60),
             pack_interval: Duration::from_secs(300),
+            event_interval: Duration::from_secs(60),
+            webhook_interval: Duration::from_secs(10),
+            webhook_hosts: Vec::new(),
             drain: Duration::from_secs(30),
             tls: None,
             catalog: braid_catalog::Settings::default(),
@@ -131,6 +142,11 @@ impl Metadata {
     pub fn new(parts: Parts, settings: Settings) -> Result<Self, Error> {
         check_ttl("presign_ttl", settings.presign_ttl)?;
         let default_prefix = parse_prefix(&settings.default_storage_prefix)?;
+        let webhooks = Arc::new(WebhookSender::new(
+            settings.webhook_hosts.clone(),
+            parts.intent_key.clone(),
+            Arc::clone(&parts.clock),
+        ));
         let intents = Intents::new(parts.intent_key);
         let namespaces = Arc::new(Namespaces::new(
             parts.stores,
@@ -158,6 +174,8 @@ impl Metadata {
             catalog,
             namespaces,
             intents,
+            webhooks,
+            inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),
             addresses: Addresses::new(Arc::clone(&parts.random)),
             default_prefix,
             calls: CallHandler::new(Arc::clone(&parts.random)),

@@ -149,7 +149,11 @@ impl Namespace {
 
 /// How the address of an upload is kept in an entry.
 pub(crate) fn upload_address_type(address: &str) -> AddressType {
-    if address.starts_with("s3://") { AddressType::Full } else { AddressType::Relative }
+    if address.starts_with("s3://") || address.starts_with(braid_types::inline::PREFIX) {
+        AddressType::Full
+    } else {
+        AddressType::Relative
+    }
 }
 
 #[async_trait]

@@ -6,9 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
+use braid_wire::proto::attribute_service_server::AttributeServiceServer;
 use braid_wire::proto::auth_service_server::AuthServiceServer;
 use braid_wire::proto::cluster_service_server::ClusterServiceServer;
 use braid_wire::proto::commit_service_server::CommitServiceServer;
+use braid_wire::proto::feed_service_server::FeedServiceServer;
 use braid_wire::proto::gc_service_server::GcServiceServer;
 use braid_wire::proto::history_service_server::HistoryServiceServer;
 use braid_wire::proto::import_service_server::ImportServiceServer;
@@ -17,6 +19,7 @@ use braid_wire::proto::object_service_server::{ObjectService, ObjectServiceServe
 use braid_wire::proto::pull_request_service_server::PullRequestServiceServer;
 use braid_wire::proto::ref_service_server::RefServiceServer;
 use braid_wire::proto::repository_service_server::RepositoryServiceServer;
+use braid_wire::proto::search_service_server::SearchServiceServer;
 use braid_wire::proto::server_service_server::ServerServiceServer;
 use braid_wire::proto::settings_service_server::SettingsServiceServer;
 use braid_wire::proto::{FILE_DESCRIPTOR_SET, MAX_HEADER_BYTES, MAX_MESSAGE_BYTES};
@@ -175,6 +178,9 @@ services!(
     MultipartServiceServer,
     CommitServiceServer,
     HistoryServiceServer,
+    SearchServiceServer,
+    AttributeServiceServer,
+    FeedServiceServer,
     GcServiceServer,
     ImportServiceServer,
     PullRequestServiceServer,

@@ -1,8 +1,10 @@
 //! The handlers: convert, call, convert.
 
+mod attributes;
 mod auth;
 mod cluster;
 mod commits;
+mod feed;
 mod gc;
 mod history;
 mod imports;
@@ -11,6 +13,7 @@ mod objects;
 mod pulls;
 mod references;
 mod repositories;
+mod search;
 mod server;
 mod settings;
 
@@ -26,10 +29,12 @@ use crate::address::Addresses;
 use crate::call_handler::CallHandler;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
+use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
 use crate::metadata::Settings;
 use crate::namespaces::Namespaces;
 use crate::stream::items_of;
+use crate::webhooks::WebhookSender;
 
 /// How many items are read from a listing at once.
 const READ_ITEMS: usize = 500;
@@ -42,6 +47,8 @@ pub(crate) struct Core {
     pub(crate) imports: Imports,
     pub(crate) cluster: Option<Arc<dyn Cluster>>,
     pub(crate) intents: Intents,
+    pub(crate) webhooks: Arc<WebhookSender>,
+    pub(crate) inline_copies: InlineCopies,
     pub(crate) addresses: Addresses,
     pub(crate) default_prefix: StorageUri,
     pub(crate) calls: CallHandler,

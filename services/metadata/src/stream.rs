@@ -8,13 +8,13 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
-use braid_types::{Error, GcPlan, PackProgress};
+use braid_types::{Consumer, DeadLetter, Error, GcPlan, PackProgress, WebhookStatus};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{
-    BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, FsckEvent, ListItem, MergeConflict, Object,
-    Page, PrefixUsage, RepositoryDataProgress, RestoreEvent,
+    BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, Event, FsckEvent, ListItem, MergeConflict,
+    Object, Page, PrefixUsage, RepositoryDataProgress, RestoreEvent, SearchHit,
 };
-use futures::future::{Either, select};
+use futures::future::{Either, OptionFuture, select};
 use futures::{Stream, StreamExt, stream};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -41,6 +41,9 @@ pub(crate) type Answers<B> = Pin<Box<dyn Stream<Item = Result<B, Status>> + Send
 
 /// About how many bytes an item is in a message.
 pub(crate) trait Weigh {
+    /// Whether a message waits a little for more items.
+    const LINGERS: bool = true;
+
     fn weight(&self) -> usize;
 }
 
@@ -106,6 +109,39 @@ impl Weigh for PackProgress {
 impl Weigh for GcPlan {
     fn weight(&self) -> usize {
         64 + self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len()).sum::<usize>()
+    }
+}
+
+impl Weigh for Event {
+    const LINGERS: bool = false;
+
+    fn weight(&self) -> usize {
+        let attributes: usize = self.attributes.iter().map(|(key, value)| key.len() + value.len()).sum();
+        256 + 3 * self.path.len() + self.old.weight() + self.new.weight() + self.message.len() + attributes
+    }
+}
+
+impl Weigh for SearchHit {
+    fn weight(&self) -> usize {
+        self.object.weight() + self.url.as_ref().map_or(0, String::len)
+    }
+}
+
+impl Weigh for Consumer {
+    fn weight(&self) -> usize {
+        512
+    }
+}
+
+impl Weigh for WebhookStatus {
+    fn weight(&self) -> usize {
+        4096 + self.webhook.filter.refs.concat().len()
+    }
+}
+
+impl Weigh for DeadLetter {
+    fn weight(&self) -> usize {
+        256 + self.body.len()
     }
 }
 
@@ -256,7 +292,7 @@ async fn gather<I: Weigh>(
     first: I,
     items: &mut (impl Stream<Item = Result<I, Error>> + Unpin),
 ) -> (Vec<I>, Option<Error>) {
-    let mut flush = pin!(sleep(LINGER));
+    let mut flush = pin!(OptionFuture::from(I::LINGERS.then(|| sleep(LINGER))));
     let mut weight = first.weight();
     let mut batch = vec![first];
     while batch.len() < MESSAGE_ITEMS && weight < MESSAGE_BYTES {

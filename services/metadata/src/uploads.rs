@@ -1,14 +1,18 @@
 //! Uploads: a place to put the data, a proof that it was given out, and the link that stages what was put there.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_catalog::{
     Condition, DirectChange, RepositoryRecord, RepositoryState, RequestContext, StagedChange, StagedOperation,
 };
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
-use braid_types::{AddressType, BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, limits};
+use braid_types::{
+    AddressType, BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits,
+};
 use braid_wire::{DirectUpload, Link, LinkUpload, Object, Upload, UploadTarget};
 use futures::{StreamExt, TryStreamExt, stream};
+use md5::{Digest, Md5};
 use tonic::Request;
 
 use crate::intent::{Intent, Place};
@@ -39,8 +43,14 @@ impl Route {
 /// A link whose intent was found good.
 pub(crate) struct Checked {
     link: Link,
-    intent: Intent,
-    location: Location,
+    address: String,
+    data: Data,
+}
+
+enum Data {
+    Stored(Location),
+    /// In the address, since this time.
+    Inline(Time),
 }
 
 impl Core {
@@ -51,6 +61,7 @@ impl Core {
         branch: &BranchName,
         targets: Vec<UploadTarget>,
         route: Route,
+        accepts_inline: bool,
     ) -> Result<Vec<Upload>, Error> {
         check_count("uploads", targets.len(), limits::PAGE_ITEMS)?;
         for target in &targets {
@@ -63,7 +74,12 @@ impl Core {
         let namespace = self.namespaces.open(&record.storage_namespace)?;
         let mut uploads = Vec::with_capacity(targets.len());
         for target in targets {
-            uploads.push(self.create_upload(&record, branch, &namespace, target, route).await?);
+            uploads.push(
+                match accepts_inline && target.size.is_some_and(|size| record.options.is_inline(size)) {
+                    true => self.inline_upload(target.path),
+                    false => self.create_upload(&record, branch, &namespace, target, route).await?,
+                },
+            );
         }
         Ok(uploads)
     }
@@ -91,6 +107,18 @@ impl Core {
             expires_at: Time::from_seconds(signed.expires_at),
             intent,
         })
+    }
+
+    /// An upload without a place: the caller links it with the address of its data as the intent.
+    fn inline_upload(&self, path: ObjectPath) -> Upload {
+        Upload {
+            path,
+            physical_address: inline::PREFIX.to_owned(),
+            url: String::new(),
+            headers: BTreeMap::new(),
+            expires_at: self.clock.now().plus(self.settings.intent_ttl),
+            intent: String::new(),
+        }
     }
 
     /// The address of a new upload.
@@ -228,6 +256,25 @@ impl Core {
         branch: &BranchName,
         link: Link,
     ) -> Result<Checked, Error> {
+        let (address, data) = match inline::data(&link.intent) {
+            Some(data) => {
+                check_inline(repository, &link, &data)?;
+                (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()))
+            }
+            None => self.check_intent(repository, branch, &link)?,
+        };
+        condition(&link)?;
+        let checked = Checked { link, address, data };
+        checked.entry(Time::default()).check(checked.link.path.as_str())?;
+        Ok(checked)
+    }
+
+    fn check_intent(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        link: &Link,
+    ) -> Result<(String, Data), Error> {
         let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
         let intent = self.intents.check(&link.intent, &place, self.clock.now())?;
         if !intent.content_type.is_empty() && link.content_type != intent.content_type {
@@ -237,12 +284,9 @@ impl Core {
             );
             return Err(Error::new(Code::UploadMismatch, link.path.as_str(), message));
         }
-        condition(&link)?;
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let location = self.namespaces.locate_upload(&namespace, &intent.address)?;
-        let checked = Checked { link, intent, location };
-        checked.entry(Time::default()).check(checked.link.path.as_str())?;
-        Ok(checked)
+        Ok((intent.address, Data::Stored(location)))
     }
 
     /// The repository, if it takes writes.
@@ -265,8 +309,8 @@ impl Checked {
 
     fn entry(&self, mtime: Time) -> Entry {
         Entry {
-            address: self.intent.address.clone(),
-            address_type: upload_address_type(&self.intent.address),
+            address: self.address.clone(),
+            address_type: upload_address_type(&self.address),
             size: self.link.size,
             checksum: self.link.checksum.clone(),
             content_type: self.link.content_type.clone(),
@@ -279,7 +323,11 @@ impl Checked {
 /// Looks at what was uploaded; the operation that stages it.
 pub(crate) async fn uploaded(checked: Checked) -> Result<StagedOperation, Error> {
     let path = checked.link.path.as_str();
-    let meta = match checked.location.store.head(&checked.location.key).await {
+    let location = match &checked.data {
+        Data::Stored(location) => location,
+        &Data::Inline(mtime) => return checked.into_put(mtime),
+    };
+    let meta = match location.store.head(&location.key).await {
         Ok(meta) => meta,
         Err(ObjectError::NotFound { .. }) => {
             return Err(mismatch(path, "nothing was uploaded for it"));
@@ -328,6 +376,24 @@ fn compare(link: &Link, meta: &ObjectMeta) -> Result<(), Error> {
     Ok(())
 }
 
+fn check_inline(repository: &RepositoryRecord, link: &Link, data: &[u8]) -> Result<(), Error> {
+    let (path, size) = (link.path.as_str(), data.len() as u64);
+    if !repository.options.is_inline(size) {
+        return Err(Error::new(
+            Code::LimitExceeded,
+            path,
+            format!(
+                "repository '{}' keeps no objects of {size} bytes inline: upload '{path}'",
+                repository.name
+            ),
+        ));
+    }
+    if link.size != size || link.checksum != hex::encode(Md5::digest(data)) {
+        return Err(mismatch(path, "size and MD5 are not those of the inline data"));
+    }
+    Ok(())
+}
+
 pub(crate) fn mismatch(path: &str, reason: &str) -> Error {
     Error::new(Code::UploadMismatch, path, format!("'{path}' cannot be linked: {reason}"))
 }
@@ -340,7 +406,10 @@ fn linked(change: &StagedChange) -> Object {
 pub(crate) fn staged(operation: StagedOperation, namespace: &str) -> Option<Object> {
     match operation {
         StagedOperation::Put { path, entry, .. } => Some(Object::resolved(path, entry, namespace)),
-        StagedOperation::Delete { .. } | StagedOperation::Move { .. } | StagedOperation::Copy { .. } => None,
+        StagedOperation::Delete { .. }
+        | StagedOperation::Move { .. }
+        | StagedOperation::Copy { .. }
+        | StagedOperation::Edit { .. } => None,
     }
 }
 

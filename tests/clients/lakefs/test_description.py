@@ -11,7 +11,7 @@ import pytest
 CHECKS = "not_a_server_error,response_schema_conformance,status_code_conformance,content_type_conformance"
 
 # They would take away what the run itself calls with.
-EXCLUDED = ["deleteUser", "deleteCredentials"]
+EXCLUDED = ["watchEvents", "deleteUser", "deleteCredentials"]
 
 # A build without optimisation takes its time to sign the URLs of ten thousand parts.
 SETTINGS = """

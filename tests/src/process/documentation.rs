@@ -11,7 +11,7 @@ use super::server::Server;
 use crate::checkout::manifest_dir;
 
 /// The pages in the order in which they continue each other.
-const PAGES: [&str; 2] = ["README.md", "docs/cli.md"];
+const PAGES: [&str; 4] = ["README.md", "docs/search.md", "docs/change-feed.md", "docs/cli.md"];
 
 /// What the reader has done before: installed Braid, and started the server.
 const BEFORE: &str = r#"

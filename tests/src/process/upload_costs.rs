@@ -7,7 +7,7 @@ use braid_objects::{Buckets, PutOptions, S3Buckets, S3Config, S3Credentials};
 use braid_types::{SystemClock, SystemRandom};
 
 use super::server::Server;
-use crate::lake::{create_lake, read};
+use crate::lake::{create_lake, read, set_inline_limit, write};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upload_by_rest_or_s3_is_one_request_to_the_store() {
@@ -49,4 +49,13 @@ async fn an_upload_by_rest_or_s3_is_one_request_to_the_store() {
     for path in ["rest", "s3"] {
         assert_eq!(read(&key.client(&server), "main", path).await, text);
     }
+
+    let client = key.client(&server);
+    set_inline_limit(&client, 4096).await;
+    s3.reset_counts();
+    gateway.put("main/inline", text.clone().into(), PutOptions::default()).await.unwrap();
+    write(&client, "main", "grpc", &text).await;
+    assert_eq!(read(&client, "main", "inline").await, text);
+    assert_eq!(gateway.get("main/grpc", None).await.unwrap(), text);
+    assert_eq!(requests(), 0, "inline objects need none");
 }

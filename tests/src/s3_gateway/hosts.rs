@@ -34,7 +34,7 @@ async fn a_host_below_the_domain_names_the_bucket() {
     assert!(status == 200 && listing.contains("<Key>main/a b</Key>"), "{listing}");
     let refused = Signed {
         host: "lake.s3.lake.example".to_owned(),
-        ..Signed::new(&lake.server, "PUT", "/main/a%20b?tagging")
+        ..Signed::new(&lake.server, "PUT", "/main/a%20b?retention")
     };
     assert_eq!(text(refused).await.0, 501);
     let unsigned =

@@ -118,7 +118,7 @@ async fn what_is_not_done_is_never_taken_for_something_else() {
     let lake = Lake::start().await;
     lake.put("main/a", "body").await;
     for (method, path) in [
-        ("PUT", "/lake/main/a?tagging"),
+        ("PUT", "/lake/main/a?tagging&uploadId=1"),
         ("PUT", "/lake/main/a?acl"),
         ("PUT", "/lake/main/a?retention"),
         ("PUT", "/lake/main/a?legal-hold"),
@@ -126,7 +126,7 @@ async fn what_is_not_done_is_never_taken_for_something_else() {
         ("PUT", "/lake/main/a?unheard-of=1"),
         ("PUT", "/lake?policy"),
         ("PUT", "/lake?versioning"),
-        ("DELETE", "/lake/main/a?tagging"),
+        ("DELETE", "/lake/main/a?tagging&uploadId=1"),
         ("DELETE", "/lake?lifecycle"),
         ("GET", "/lake/main/a?torrent"),
         ("GET", "/lake/main/a?versionId=1"),
@@ -139,7 +139,7 @@ async fn what_is_not_done_is_never_taken_for_something_else() {
         let (status, code) = told(Signed::new(&lake.server, method, path), "<x/>").await;
         assert_eq!((status, code.as_str()), (501, "NotImplemented"), "{method} {path}");
     }
-    for header in ["x-amz-tagging", "x-amz-object-lock-mode", "x-amz-write-offset-bytes"] {
+    for header in ["x-amz-object-lock-mode", "x-amz-write-offset-bytes"] {
         let put = Signed::new(&lake.server, "PUT", "/lake/main/a").headers(&[(header, "1")]);
         assert_eq!(told(put, "other").await, said(501, "NotImplemented"), "{header}");
     }

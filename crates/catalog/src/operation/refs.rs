@@ -1,5 +1,6 @@
 //! Repositories, branches, settings, uploads and pull requests.
 
+mod attributes;
 pub(crate) mod branches;
 pub(crate) mod default_branch;
 pub(crate) mod pulls;

@@ -26,6 +26,8 @@ pub struct BranchRecord {
     pub base: Option<MetarangeId>,
     /// Immutable layers, oldest first.
     pub sealed: Vec<SealedLayer>,
+    /// The number of the newest layer that was ever sealed; the open one has the next.
+    pub last_layer: u64,
     /// The layer that takes writes.
     pub open: OpenLayer,
     /// Whether lists leave it out that do not ask for such branches.
@@ -62,6 +64,8 @@ struct StoredBranch {
     open_token: Vec<u8>,
     #[prost(uint32, tag = "6")]
     open_lanes: u32,
+    #[prost(uint64, tag = "7")]
+    last_layer: u64,
     #[prost(bool, tag = "16")]
     hidden: bool,
 }
@@ -90,6 +94,7 @@ impl BranchRecord {
             sealed: self.sealed.iter().map(StoredLayer::from).collect(),
             open_token: self.open.token.as_bytes().to_vec(),
             open_lanes: u32::from(self.open.lanes),
+            last_layer: self.last_layer,
             hidden: self.hidden,
         };
         value::encode_as(format, &stored)
@@ -108,6 +113,7 @@ impl BranchRecord {
                 token: value::token(&stored.open_token, WHAT)?,
                 lanes: lanes.ok_or_else(|| value::corrupt(WHAT, "its fence has no lanes"))?,
             },
+            last_layer: stored.last_layer,
             hidden: stored.hidden,
         })
     }

@@ -9,8 +9,10 @@ pub(super) enum Table {
     Branch = b'b',
     Commit = b'c',
     PendingCopy = b'd',
+    Feed = b'e',
     RepositoryFence = b'f',
     Gc = b'g',
+    Webhook = b'h',
     PendingDeletion = b'i',
     Import = b'j',
     Packs = b'k',
@@ -26,6 +28,8 @@ pub(super) enum Table {
     Pull = b'u',
     RefChange = b'w',
     GcRun = b'x',
+    PendingChanges = b'y',
+    Attributes = b'z',
 }
 
 /// The key `table | fields`, the fields one after another.

@@ -3,6 +3,8 @@
 //!
 //! The stamp, lane and number are big endian, so a scan finds the changes of a branch in the order of their stamps, and those
 //! of one transaction in the order of their numbers. Names of branches hold no NUL: none is the beginning of another's key.
+//!
+//! Only rows that are not in the feed are here: those that it has yet to take, and those of versions without a feed.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_types::{BranchName, RepositoryId, Result, StagingToken};
@@ -40,10 +42,8 @@ impl Owner {
 
     /// The key of a row with this stamp.
     pub(crate) fn key(&self, stamp: Timestamp, origin: Origin) -> Bytes {
-        let (stamp, lane) = (u64::from(stamp).to_be_bytes(), origin.lane.to_be_bytes());
-        let (token, number) = (origin.token.as_bytes(), origin.number.to_be_bytes());
         let (repository, branch) = (self.repository.as_bytes(), self.branch.as_str().as_bytes());
-        key::key(Table::PathChange, &[repository, branch, &[0], &stamp, token, &lane, &number])
+        key::key(Table::PathChange, &[repository, branch, &[0], &origin.fields(stamp)])
     }
 
     /// Every moved row of the branches of this name, by stamp.
@@ -56,8 +56,24 @@ impl Owner {
     /// The stamp in a key made by [`Owner::key`], and where the row was.
     #[cfg(test)]
     pub(crate) fn parse_key(&self, key: &[u8]) -> Result<(Timestamp, Origin)> {
-        let prefix = self.range().start;
-        let parsed = key.strip_prefix(&prefix[..]).and_then(|fields| {
+        Origin::parse(key.strip_prefix(&self.range().start[..]))
+    }
+}
+
+impl Origin {
+    /// The end of a key: `stamp | token | lane | n`.
+    pub(super) fn fields(self, stamp: Timestamp) -> Vec<u8> {
+        [
+            &u64::from(stamp).to_be_bytes()[..],
+            self.token.as_bytes(),
+            &self.lane.to_be_bytes(),
+            &self.number.to_be_bytes(),
+        ]
+        .concat()
+    }
+
+    pub(super) fn parse(fields: Option<&[u8]>) -> Result<(Timestamp, Self)> {
+        let parsed = fields.and_then(|fields| {
             let (stamp, rest) = fields.split_first_chunk()?;
             let (token, rest) = rest.split_at_checked(16)?;
             let (lane, number) = rest.split_first_chunk()?;

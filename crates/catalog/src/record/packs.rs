@@ -16,6 +16,9 @@ pub(crate) struct PacksRecord {
     /// The timestamp of a state of the store whose commits are all packed.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) complete_at: Option<u64>,
+    /// The changes of refs that the feed had taken then.
+    #[prost(uint64, tag = "3")]
+    pub(crate) ref_changes: u64,
 }
 
 pub(crate) fn key(repository: &RepositoryId) -> Bytes {

@@ -46,6 +46,8 @@ pub(crate) struct PathChange {
     pub(crate) path: Bytes,
     pub(crate) old: PathState,
     pub(crate) new: PathState,
+    /// The number in the key of its [pending row](super::pending_changes); none if a version without a feed wrote it.
+    pub(crate) pending: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -62,6 +64,8 @@ struct StoredChange {
     old: Option<StoredState>,
     #[prost(message, optional, tag = "6")]
     new: Option<StoredState>,
+    #[prost(uint64, optional, tag = "7")]
+    pending: Option<u64>,
 }
 
 /// Either a staged entry as [`staged`] encodes it, or the tree.
@@ -109,7 +113,6 @@ impl From<&PathState> for StoredState {
     }
 }
 
-#[cfg(test)]
 impl TryFrom<StoredState> for PathState {
     type Error = braid_types::Error;
 
@@ -130,10 +133,10 @@ impl PathChange {
             path: self.path.clone(),
             old: Some((&self.old).into()),
             new: Some((&self.new).into()),
+            pending: self.pending,
         })
     }
 
-    #[cfg(test)]
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredChange = value::decode(bytes, WHAT)?;
         Ok(Self {
@@ -143,6 +146,7 @@ impl PathChange {
             path: stored.path,
             old: stored.old.unwrap_or_default().try_into()?,
             new: stored.new.unwrap_or_default().try_into()?,
+            pending: stored.pending,
         })
     }
 }
@@ -155,12 +159,6 @@ pub(crate) fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
 pub(crate) fn path(bytes: &[u8]) -> Result<Bytes> {
     let stored: StoredChange = value::decode(bytes, WHAT)?;
     Ok(stored.path)
-}
-
-/// The stamp of a stored change.
-pub(crate) fn stamp(bytes: &[u8]) -> Result<Timestamp> {
-    let stored: StoredChange = value::decode(bytes, WHAT)?;
-    Ok(stored.stamp.into())
 }
 
 /// Every change of a token, by lane and number.

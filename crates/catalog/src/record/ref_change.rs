@@ -2,11 +2,12 @@
 //!
 //! The stamp (big endian) is the state that the transaction read, so two changes of one ref are in order. `n` is the change's
 //! place in its transaction (2 bytes, big endian), and random: that keeps apart transactions that read one state.
+//! A row is deleted when the feed takes it.
+
+use std::collections::BTreeMap;
 
 use braid_kv::{KeyRange, Timestamp};
-#[cfg(test)]
-use braid_types::Result;
-use braid_types::{BranchName, CommitId, RepositoryId, Time};
+use braid_types::{BranchName, CommitId, RepositoryId, Result, Time};
 use bytes::Bytes;
 use prost::Message;
 
@@ -16,7 +17,6 @@ use super::value::{self, StoredTime};
 use super::who;
 use crate::request_context::RequestContext;
 
-#[cfg(test)]
 const WHAT: &str = "ref change record";
 
 /// What happened to a ref.
@@ -37,6 +37,8 @@ pub(crate) enum RefEvent {
     BranchRestructured = 9,
     /// Something was set of it.
     RepositoryChanged = 10,
+    BranchAttributesChanged = 11,
+    CommitAttributesChanged = 12,
 }
 
 /// What is said of one ref; for a repository as a whole, its name.
@@ -50,6 +52,10 @@ pub(crate) struct RefMove {
     pub(crate) new: Option<CommitId>,
     /// The layer, where one was put on a branch.
     pub(crate) layer: Option<Layer>,
+    /// The number of that layer, or of the last one that a commit took in.
+    pub(crate) layer_number: Option<u64>,
+    /// All attributes, where they changed.
+    pub(crate) attributes: BTreeMap<String, String>,
 }
 
 /// One change of one ref.
@@ -78,6 +84,10 @@ struct StoredRefChange {
     new: Vec<u8>,
     #[prost(message, optional, tag = "7")]
     layer: Option<StoredLayer>,
+    #[prost(uint64, optional, tag = "8")]
+    layer_number: Option<u64>,
+    #[prost(btree_map = "string, string", tag = "9")]
+    attributes: BTreeMap<String, String>,
 }
 
 impl RefMove {
@@ -87,7 +97,15 @@ impl RefMove {
         old: Option<CommitId>,
         new: Option<CommitId>,
     ) -> Self {
-        Self { event, name: name.into(), old, new, layer: None }
+        Self {
+            event,
+            name: name.into(),
+            old,
+            new,
+            layer: None,
+            layer_number: None,
+            attributes: BTreeMap::new(),
+        }
     }
 
     /// What is said of a layer that is put on a branch with this head.
@@ -108,10 +126,11 @@ impl RefChange {
             old: commit(self.what.old),
             new: commit(self.what.new),
             layer: self.what.layer.as_ref().map(StoredLayer::from),
+            layer_number: self.what.layer_number,
+            attributes: self.what.attributes.clone(),
         })
     }
 
-    #[cfg(test)]
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredRefChange = value::decode(bytes, WHAT)?;
         let event = RefEvent::try_from(stored.event);
@@ -128,6 +147,8 @@ impl RefChange {
                 old: commit(&stored.old)?,
                 new: commit(&stored.new)?,
                 layer: stored.layer.map(|layer| layer.layer(WHAT)).transpose()?,
+                layer_number: stored.layer_number,
+                attributes: stored.attributes,
             },
         })
     }
@@ -141,4 +162,17 @@ pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, place: u16, rando
 /// Every change of a repository's refs, by stamp.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::RefChange, &[repository.as_bytes()]))
+}
+
+/// The changes with this stamp or a later one.
+pub(crate) fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
+    KeyRange::new(key(repository, stamp, 0, [0; 6]), range(repository).end)
+}
+
+/// The stamp in a key.
+pub(crate) fn stamp(repository: &RepositoryId, key: &[u8]) -> Result<Timestamp> {
+    let stamp = key::rest(key, Table::RefChange, repository.as_bytes()).and_then(<[u8]>::first_chunk);
+    stamp
+        .map(|stamp| u64::from_be_bytes(*stamp).into())
+        .ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))
 }

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use braid_kv::{Fence, KeyRange};
-use braid_types::{BranchName, RepositoryId, RepositoryName, Result, Time};
+use braid_types::{BranchName, RepositoryId, RepositoryName, RepositoryOptions, Result, Time};
 use bytes::Bytes;
 use prost::Message;
 
@@ -15,7 +15,7 @@ use super::value::{self, StoredTime};
 use crate::protection::Protection;
 
 const WHAT: &str = "repository record";
-/// The format of a repository that versions without garbage collection would damage. They refuse it by name.
+/// The format of a repository that versions without garbage collection and options would damage. They refuse it by name.
 const EXTENDED: u8 = 2;
 
 /// What is known of a repository.
@@ -43,6 +43,8 @@ pub struct RepositoryRecord {
     pub gc_epoch: u64,
     /// Whether a garbage collection is deleting files of trees.
     pub is_deleting_files: bool,
+    /// Its options.
+    pub options: RepositoryOptions,
 }
 
 /// Whether a repository takes writes.
@@ -80,6 +82,10 @@ struct StoredRepository {
     gc_epoch: u64,
     #[prost(bool, tag = "11")]
     is_deleting_files: bool,
+    #[prost(uint64, optional, tag = "12")]
+    inline_limit: Option<u64>,
+    #[prost(uint64, optional, tag = "13")]
+    event_retention_days: Option<u64>,
 }
 
 impl RepositoryRecord {
@@ -102,8 +108,14 @@ impl RepositoryRecord {
             deleting: self.state == RepositoryState::Deleting,
             gc_epoch: self.gc_epoch,
             is_deleting_files: self.is_deleting_files,
+            inline_limit: self.options.inline_limit,
+            event_retention_days: self.options.event_retention_days,
         };
-        if self.gc_epoch > 0 { value::encode_as(EXTENDED, &stored) } else { value::encode(&stored) }
+        if self.gc_epoch > 0 || self.options != RepositoryOptions::default() {
+            value::encode_as(EXTENDED, &stored)
+        } else {
+            value::encode(&stored)
+        }
     }
 
     pub(crate) fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
@@ -126,6 +138,10 @@ impl RepositoryRecord {
             protection: Protection::stored(stored.protected),
             gc_epoch: stored.gc_epoch,
             is_deleting_files: stored.is_deleting_files,
+            options: RepositoryOptions {
+                inline_limit: stored.inline_limit,
+                event_retention_days: stored.event_retention_days,
+            },
         })
     }
 }

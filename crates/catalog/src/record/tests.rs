@@ -37,6 +37,7 @@ fn branch() -> impl Strategy<Value = BranchRecord> {
     let layers = proptest::collection::vec(layer(), 0..4);
     (id16(), any::<[u8; 32]>(), tree, layers, id16(), 1u16..).prop_map(
         |(incarnation, head, base, sealed, token, lanes)| BranchRecord {
+            last_layer: u64::from(lanes),
             incarnation: Incarnation::from_bytes(incarnation),
             head: CommitId::from_bytes(head),
             base,
@@ -68,7 +69,7 @@ proptest! {
             format_version: version,
             fence_lanes: lanes,
             gc_epoch: u64::from(lanes % 3),
-            is_deleting_files: lanes % 3 == 2,
+            is_deleting_files: lanes % 3 == 2,options: braid_types::RepositoryOptions { inline_limit: Some(lanes.into()), event_retention_days: None },
             protection: Protection::new(vec!["main".into(), "release-*".into()]).unwrap(),
         };
         let name = repository::parse_key(&repository::key(&record.name)).unwrap();
@@ -141,7 +142,8 @@ fn changes_of_paths_round_trip_and_lie_by_lane_and_number() {
         (PathState::Deleted, put),
     ] {
         let time = Time { seconds: 3, nanos: 4 };
-        let change = PathChange { stamp: 7.into(), time, by: by(), path: "a".into(), old, new };
+        let change =
+            PathChange { stamp: 7.into(), time, by: by(), path: "a".into(), old, new, pending: Some(0) };
         assert_eq!(PathChange::decode(&change.encode()).unwrap(), change);
     }
     let token = StagingToken::from_bytes([1; 16]);
@@ -262,6 +264,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
     ));
     let layer = Layer::Staged(StagingToken::from_bytes([5; 16]));
     let mut record = BranchRecord {
+        last_layer: 0,
         incarnation: Incarnation::from_bytes([1; 16]),
         head: CommitId::from_bytes([2; 32]),
         base: Some(MetarangeId::from_bytes([3; 32])),
@@ -293,4 +296,25 @@ fn no_principal_is_the_beginning_of_another_ones_keys() {
     let id = |text| RequestId::new(text).unwrap();
     assert_ne!(request::key("ab", &id("c")), request::key("a", &id("bc")));
     assert!(request::range().contains(&request::key("a", &id("b"))));
+}
+
+#[test]
+fn a_repository_of_format_1_opens_and_keeps_its_format_until_it_needs_another() {
+    // From the store of the version before options.
+    let stored = hex::decode(concat!(
+        "010a100e4569f6cb899f51f8964e3312d4dd77121e73333a2f2f62726169642e6c6f63616c2f6c616b652d",
+        "32656230653464311a046d61696e220c0894c8b9d90610abc2e1eb0230013840"
+    ))
+    .unwrap();
+    let record = RepositoryRecord::decode(RepositoryName::new("lake").unwrap(), &stored).unwrap();
+    assert_eq!(
+        (&*record.storage_namespace, &record.encode()[..]),
+        ("s3://braid.local/lake-2eb0e4d1", &stored[..])
+    );
+    let options = braid_types::RepositoryOptions { inline_limit: Some(0), event_retention_days: None };
+    for extended in
+        [RepositoryRecord { gc_epoch: 1, ..record.clone() }, RepositoryRecord { options, ..record }]
+    {
+        assert_eq!(extended.encode()[0], 2);
+    }
 }

@@ -19,7 +19,6 @@ impl From<&RequestContext> for StoredWho {
 }
 
 /// The field of a record called `what`.
-#[cfg(test)]
 pub(super) fn read(stored: Option<StoredWho>, what: &str) -> braid_types::Result<RequestContext> {
     let stored = stored.ok_or_else(|| super::value::corrupt(what, "it does not say by whom"))?;
     Ok(RequestContext { principal: stored.principal, request: braid_types::RequestId::new(stored.request)? })

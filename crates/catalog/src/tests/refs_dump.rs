@@ -16,7 +16,7 @@ use super::lake::*;
 use crate::refs_dump::{BRANCHES, COMMITS, TAGS, branch_record, commit_record, tag_record};
 use crate::*;
 
-async fn dumped(lake: &Lake) -> Dumped {
+pub(super) async fn dumped(lake: &Lake) -> Dumped {
     try_dump(lake).await.unwrap()
 }
 
@@ -31,7 +31,7 @@ async fn try_dump(lake: &Lake) -> Result<Dumped> {
     panic!("a dump ends with what was dumped");
 }
 
-fn request(manifest: Option<RefsManifest>) -> RestoreRequest {
+pub(super) fn request(manifest: Option<RefsManifest>) -> RestoreRequest {
     RestoreRequest { repository: repo(), manifest, create: None }
 }
 
@@ -48,7 +48,7 @@ fn creating(manifest: RefsManifest, name: &str, default_branch: Option<&str>) ->
     }
 }
 
-async fn restored(lake: &Lake, request: RestoreRequest) -> Result<Restored> {
+pub(super) async fn restored(lake: &Lake, request: RestoreRequest) -> Result<Restored> {
     restored_by(lake, request, &lake.by()).await
 }
 
@@ -64,7 +64,7 @@ async fn restored_by(lake: &Lake, request: RestoreRequest, by: &RequestContext) 
 }
 
 /// Deletes the repository, and makes an empty one in its place.
-async fn made_again(lake: &Lake) {
+pub(super) async fn made_again(lake: &Lake) {
     lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
         name: repo(),
@@ -154,8 +154,8 @@ async fn what_was_dumped_is_restored_with_the_same_ids() {
     }
     lake.clean_up().await;
     lake.clean_up().await;
-    // Two of them are the log of the commit and the merge.
-    assert_eq!(rows(&lake).await, 2 + 7 + 3 + 2, "nothing of the empty one is left");
+    // Three of them are the log of the put, the commit and the merge.
+    assert_eq!(rows(&lake).await, 2 + 7 + 3 + 3, "nothing of the empty one is left");
 }
 
 #[tokio::test]

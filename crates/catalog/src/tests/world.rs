@@ -237,6 +237,8 @@ impl World {
             pack_after: 8,
             pack_batch: 7,
             gc_buffer_rows: 5,
+            feed_batch: 3,
+            segment_bytes: 4 << 10,
             pack_sizes: PackSizes { group: 4 << 10, file: 4 << 10, buffer: 8 << 10 },
             short_walk: self.short_walk,
             ..Settings::default()

@@ -5,8 +5,8 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use braid_client::{
-    Apply as Request, ApplyOperation, ApplyResult, Client, Operation, Precondition, Rule, UploadOptions,
-    UploadTarget,
+    ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes as Request, Client, Operation, Precondition,
+    Rule, UploadOptions, UploadTarget,
 };
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -27,15 +27,17 @@ use crate::transfer::{LocalFile, open};
   braid apply changes.jsonl
   make-changes | braid apply -
 
-Each line is a JSON object of one of four kinds:
+Each line is a JSON object of one of five kinds:
   {\"op\": \"put\", \"address\": \"braid://lake/main/a.csv\", \"file\": \"local/a.csv\"}
   {\"op\": \"delete\", \"address\": \"braid://lake/other/b.csv\"}
   {\"op\": \"copy\", \"from\": \"braid://lake/v1/a.csv\", \"address\": \"braid://lake/main/old.csv\"}
+  {\"op\": \"attr\", \"address\": \"braid://lake/main/a.csv\", \"set\": {\"state\": \"done\"}, \"remove\": [\"owner\"]}
   {\"op\": \"check\", \"address\": \"braid://lake/main/c.csv\", \"if_absent\": true}
 
 Each line may have one condition: `if_absent` (not for deletes), `if_etag` or `if_generation`; a check must have one. Puts may
 have `content_type` and `metadata` (an object of strings). A copy shares the data of an object in the same repository; its
-`metadata` replaces that of the source. Files are uploaded first. Then all lines are carried out in one transaction: up to 10,000
+`metadata` replaces that of the source.
+A check or an attr line may have `if_matches` instead: a query as for `braid find`. Files are uploaded first. Then all lines are carried out in one transaction: up to 10,000
 puts, deletes and copies on up to 1,000 branches, in one or several repositories. If a condition fails, it is reported and nothing
 is changed. Checks see the state before the transaction; other lines see the effect of the lines before them.")]
 pub struct Apply {
@@ -51,7 +53,7 @@ impl Apply {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let lines = parse(&read_source(&self.source, &mut session).await?)?;
         let (addresses, request) = self.prepare(lines, &session.client).await?;
-        let results = session.client.apply(request).await?;
+        let results = session.client.apply_with_attributes(request).await?;
         for ((op, address), result) in addresses.iter().zip(&results) {
             session.console.report(&AppliedView::new(op, address, result)).await?;
         }
@@ -64,18 +66,19 @@ impl Apply {
         lines: Vec<Line>,
         client: &Client,
     ) -> Result<(Vec<(&'static str, BranchObjectAddress)>, Request), Failure> {
-        let mut preconditions = Vec::new();
+        let (mut preconditions, mut conditions) = (Vec::new(), Vec::new());
         let mut changes = Vec::new();
         for line in lines {
             match line {
                 Line::Check(address, rule) => preconditions.push(precondition(address, rule)),
+                Line::Match(condition) => conditions.push(condition),
                 change => changes.push(change),
             }
         }
         let done =
             stream::iter(changes).map(|change| operation(change, client)).buffered(self.parallel.get());
-        let (addresses, operations) = done.try_collect::<Vec<_>>().await?.into_iter().unzip();
-        Ok((addresses, Request { preconditions, operations }))
+        let (addresses, steps) = done.try_collect::<Vec<_>>().await?.into_iter().unzip();
+        Ok((addresses, Request { preconditions, conditions, steps }))
     }
 }
 
@@ -86,16 +89,17 @@ fn precondition(address: BranchObjectAddress, rule: Rule) -> Precondition {
 async fn operation(
     change: Line,
     client: &Client,
-) -> Result<((&'static str, BranchObjectAddress), ApplyOperation), Failure> {
+) -> Result<((&'static str, BranchObjectAddress), ApplyStep), Failure> {
     let op = change.op();
     let (address, operation) = match change {
         Line::Put(put) => Box::pin(upload(put, client)).await?,
         Line::Delete(address, removal) => (address, Operation::Delete(removal)),
         Line::Copy(address, copy) => (address, Operation::Copy(copy)),
-        Line::Check(..) => unreachable!("checks are no operations"),
+        Line::Attr(address, edit) => return Ok(((op, address), ApplyStep::Attributes(edit))),
+        Line::Check(..) | Line::Match(_) => unreachable!("checks are no operations"),
     };
     let (repository, branch) = (address.repository.clone(), address.reference.clone());
-    Ok(((op, address), ApplyOperation { repository, branch, operation }))
+    Ok(((op, address), ApplyStep::Object(ApplyOperation { repository, branch, operation })))
 }
 
 /// Sends the file of a put; nothing is seen of it yet.
@@ -151,6 +155,7 @@ impl fmt::Display for AppliedView {
         let done = match (self.op, self.existed) {
             ("put", _) => "put",
             ("copy", _) => "copied to",
+            ("attr", _) => "changed attributes of",
             (_, Some(false)) => "nothing to delete at",
             _ => "deleted",
         };

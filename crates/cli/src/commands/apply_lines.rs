@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use braid_client::{Copy, ObjectMetadata, Removal, Rule};
-use braid_types::ObjectPath;
+use braid_client::{Copy, EditAttributes, ObjectMetadata, QueryCondition, Removal, Rule};
 use braid_types::limits::TRANSACTION_OPERATIONS;
+use braid_types::{AttributeEdit, ObjectPath};
 use serde::Deserialize;
 
 use crate::address::{AddressError, BranchObjectAddress, ObjectAddress};
@@ -24,6 +24,10 @@ pub(super) enum Line {
     Copy(BranchObjectAddress, Copy),
     /// This must hold.
     Check(BranchObjectAddress, Rule),
+    /// A query that must match.
+    Match(QueryCondition),
+    /// A change of attributes.
+    Attr(BranchObjectAddress, EditAttributes),
 }
 
 /// A file that is to become an object.
@@ -45,7 +49,8 @@ impl Line {
             Self::Put(_) => "put",
             Self::Delete(..) => "delete",
             Self::Copy(..) => "copy",
-            Self::Check(..) => "check",
+            Self::Attr(..) => "attr",
+            Self::Check(..) | Self::Match(_) => "check",
         }
     }
 }
@@ -80,8 +85,17 @@ enum Written {
         if_etag: Option<String>,
         if_generation: Option<Generation>,
     },
+    Attr {
+        address: String,
+        #[serde(default)]
+        set: BTreeMap<String, String>,
+        #[serde(default)]
+        remove: Vec<String>,
+        if_matches: Option<String>,
+    },
     Check {
         address: String,
+        if_matches: Option<String>,
         #[serde(default)]
         if_absent: bool,
         if_etag: Option<String>,
@@ -116,7 +130,7 @@ impl Generation {
 /// Names the first invalid line by its number.
 pub(super) fn parse(text: &str) -> Result<Vec<Line>, Failure> {
     let lines = parse_objects(text, read)?;
-    let operations = lines.iter().filter(|line| !matches!(line, Line::Check(..))).count();
+    let operations = lines.iter().filter(|line| line.op() != "check").count();
     if operations == 0 || operations > TRANSACTION_OPERATIONS {
         let message =
             format!("expected 1 to {TRANSACTION_OPERATIONS} puts, deletes and copies, found {operations}");
@@ -158,12 +172,38 @@ fn read(line: Written) -> Result<Line, String> {
             };
             Ok(Line::Copy(address, copy))
         }
-        Written::Check { address, if_absent, if_etag, if_generation } => {
+        Written::Attr { address, set, remove, if_matches } => {
+            let address: BranchObjectAddress = parsed(&address)?;
+            let BranchObjectAddress { repository, reference: branch, path } = address.clone();
+            Ok(Line::Attr(
+                address,
+                EditAttributes { repository, branch, path, edit: AttributeEdit { set, remove }, if_matches },
+            ))
+        }
+        Written::Check {
+            address,
+            if_matches: Some(query),
+            if_absent: false,
+            if_etag: None,
+            if_generation: None,
+        } => {
+            let BranchObjectAddress { repository, reference: branch, path } = parsed(&address)?;
+            Ok(Line::Match(QueryCondition { repository, branch, path, query }))
+        }
+        Written::Check { if_matches: Some(_), .. } => {
+            Err("a check with `if_matches` has no other condition".to_owned())
+        }
+        Written::Check { address, if_absent, if_etag, if_generation, if_matches: None } => {
             let rule = match (if_absent, if_etag, if_generation) {
                 (true, None, None) => Rule::Absent,
                 (false, Some(etag), None) => Rule::Etag(etag),
                 (false, None, Some(generation)) => Rule::Generation(generation.number()),
-                _ => return Err("a check has `if_absent`, `if_etag` or `if_generation`".to_owned()),
+                _ => {
+                    return Err(
+                        "a check has `if_absent`, `if_etag` or `if_generation`, or else `if_matches`"
+                            .to_owned(),
+                    );
+                }
             };
             Ok(Line::Check(parsed(&address)?, rule))
         }

@@ -107,6 +107,11 @@ repository cannot be used. Without --data, `braid restore` can bring a dumped re
         #[arg(long)]
         off: bool,
     },
+    /// Show or set options: inline objects, retention of events
+    #[command(after_help = "Examples:
+  braid repo options lake
+  braid repo options lake --inline-limit --event-retention 365")]
+    Options(super::repo_options::Options),
 }
 
 impl Repo {
@@ -125,6 +130,7 @@ impl Repo {
                 set_default_branch(&repository, &branch, session).await
             }
             Action::Protect { repository, patterns } => protect(repository, patterns, session).await,
+            Action::Options(options) => options.run(session).await,
             Action::Protection { repository } => protection(&repository, session).await,
             Action::ReadOnly { repository, off } => read_only(&repository, !off, session).await,
         }

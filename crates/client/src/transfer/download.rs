@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
 use braid_wire::{Download, Object};
 use http::StatusCode;
 use http::header::RANGE;
@@ -31,7 +31,7 @@ impl Client {
         sink: &mut W,
         progress: Option<Progress>,
     ) -> Result<Object, TransferError> {
-        let download = self.get_download_url(repository, reference, path).await?;
+        let download = self.accepting_inline().get_download_url(repository, reference, path).await?;
         let object = download.object.clone();
         Box::pin(self.get(repository, reference, download, sink, progress)).await?;
         Ok(object)
@@ -57,6 +57,10 @@ impl Client {
     ) -> Result<(), TransferError> {
         let mut download = download;
         let mut writing = Writing::new(sink, progress, download.object.entry.size);
+        if let Some(data) = inline::data(&download.object.entry.address) {
+            writing.write(download.object.path.as_str(), &data).await?;
+            return writing.deliver(&download.object).await;
+        }
         let mut next = self.next_by_clock(download.expires_at);
         let mut retries = self.retries();
         loop {

@@ -6,8 +6,9 @@ use std::sync::atomic::Ordering;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryName};
+use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryName, inline};
 use braid_wire::{Link, Object, Upload, UploadTarget};
+use futures::TryStreamExt;
 use http::header::CONTENT_LENGTH;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use reqwest::Response;
@@ -66,7 +67,8 @@ impl Client {
             let sent = Box::pin(self.put_parts(repository, branch, path, body, options)).await?;
             return Ok(self.link_parts(sent, options).await?);
         }
-        let upload = self.create_upload(repository, branch, target(path, body, options)).await?;
+        let upload =
+            self.accepting_inline().create_upload(repository, branch, target(path, body, options)).await?;
         let link = Box::pin(self.put(repository, branch, upload, body, options)).await?;
         Ok(self.link_upload(repository, branch, link).await?)
     }
@@ -94,6 +96,9 @@ impl Client {
         loop {
             if next == Next::Renew {
                 upload = self.create_upload(repository, branch, target(&path, body, options)).await?;
+            }
+            if upload.physical_address == inline::PREFIX {
+                return inline_link(upload, body, options).await;
             }
             let to = Destination { path: path.as_str(), url: &upload.url, headers: &upload.headers };
             match self.put_once(to, Piece::whole(body), options.progress.clone()).await? {
@@ -209,6 +214,15 @@ fn stored(path: &str, response: &Response, reading: &Reading, size: u64) -> Resu
         reading.md5()
     );
     Err(Refusal::Final(Error::new(Code::UploadMismatch, path, message)))
+}
+
+/// A link that carries the data.
+async fn inline_link(upload: Upload, body: &Body, options: &UploadOptions) -> Result<Link, TransferError> {
+    let reading = Reading::default();
+    let chunks = reading.stream(Piece::whole(body), options.progress.clone()).try_collect::<Vec<_>>().await;
+    let data =
+        chunks.map_err(|source| TransferError::Source { path: upload.path.to_string(), source })?.concat();
+    Ok(link(Upload { intent: inline::address(&data), ..upload }, reading.md5(), body, options))
 }
 
 #[cfg(test)]

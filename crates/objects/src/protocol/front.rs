@@ -22,6 +22,7 @@ pub struct Front {
     service: S3Service,
     keys: Arc<dyn S3Auth>,
     encryption: Encryption,
+    has_tags: bool,
     random: Arc<dyn Random>,
 }
 
@@ -33,7 +34,13 @@ impl Front {
         encryption: Encryption,
         random: Arc<dyn Random>,
     ) -> Self {
-        Self { service, keys: Arc::new(keys), encryption, random }
+        Self { service, keys: Arc::new(keys), encryption, has_tags: false, random }
+    }
+
+    /// The same for a service that keeps tags of objects.
+    #[must_use]
+    pub fn with_tags(self) -> Self {
+        Self { has_tags: true, ..self }
     }
 
     /// Answers a request, unless the library would misunderstand it. `bucket` is the one that the request's host names, if it
@@ -47,7 +54,7 @@ impl Front {
     async fn carry_out(&self, bucket: Option<&str>, request: Request<Body>) -> Response<Body> {
         let (parts, body) = request.into_parts();
         let addressing = if bucket.is_some() { Addressing::Host } else { Addressing::Path };
-        if let Some(refusal) = refusal(&parts, addressing, self.encryption) {
+        if let Some(refusal) = refusal(&parts, addressing, self.encryption, self.has_tags) {
             return refused(refusal.into());
         }
         if version_2::is_in_url(&parts.uri)

@@ -18,7 +18,7 @@ pub enum Encryption {
 }
 
 /// A header, and which of its values are accepted.
-struct Rule {
+pub(super) struct Rule {
     header: &'static str,
     accepted: &'static [&'static str],
     code: &'static str,
@@ -29,12 +29,15 @@ const fn never(header: &'static str) -> Rule {
     Rule { header, accepted: &[], code: "NotImplemented", reason: "is not implemented here" }
 }
 
+/// For services without tags.
+pub(super) const TAGGING: Rule = never("x-amz-tagging");
+
 const fn acl(header: &'static str, accepted: &'static [&'static str]) -> Rule {
     let reason = "is not supported: access is decided by the rules of this server, not by lists on objects";
     Rule { header, accepted, code: "AccessControlListNotSupported", reason }
 }
 
-const RULES: [Rule; 22] = [
+const RULES: [Rule; 21] = [
     acl("x-amz-acl", &["private", "bucket-owner-full-control", "bucket-owner-read"]),
     acl("x-amz-grant-full-control", &[]),
     acl("x-amz-grant-read", &[]),
@@ -55,7 +58,6 @@ const RULES: [Rule; 22] = [
     never("x-amz-server-side-encryption-customer-key-md5"),
     never("x-amz-copy-source-server-side-encryption-customer-algorithm"),
     never("x-amz-copy-source-server-side-encryption-customer-key"),
-    never("x-amz-tagging"),
     never("x-amz-object-lock-mode"),
     never("x-amz-object-lock-retain-until-date"),
     Rule { accepted: &["OFF"], ..never("x-amz-object-lock-legal-hold") },
@@ -70,7 +72,7 @@ pub(super) fn refused_header(headers: &HeaderMap, encryption: Encryption) -> Opt
 }
 
 impl Rule {
-    fn refuse(&self, headers: &HeaderMap) -> Option<Refusal> {
+    pub(super) fn refuse(&self, headers: &HeaderMap) -> Option<Refusal> {
         let asked = headers.get_all(self.header).iter().map(text);
         let refused = asked.filter(|value| !value.is_empty()).find(|value| !self.accepts(value))?;
         // Some values are secrets; those of which some are accepted are not.

@@ -4,7 +4,7 @@
 /// done by any endpoint.
 #[macro_export]
 macro_rules! s3_operations {
-    ($service:ty) => {
+    ($service:ty $(: $($more:tt)*)?) => {
         $crate::s3_operations! { @of $service:
             get_object => get(GetObjectInput) -> GetObjectOutput;
             head_object => head(HeadObjectInput) -> HeadObjectOutput;
@@ -28,6 +28,7 @@ macro_rules! s3_operations {
             head_bucket => bucket_head(HeadBucketInput) -> HeadBucketOutput;
             get_bucket_location => bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput;
             get_bucket_versioning => bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput;
+            $($($more)*)?
         }
     };
     (@of $service:ty: $($operation:ident => $method:ident($input:ident) -> $output:ident;)*) => {

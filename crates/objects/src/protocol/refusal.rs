@@ -6,7 +6,7 @@ use http::request::Parts;
 use http::{HeaderMap, Method, Response, StatusCode, Uri, header};
 use s3s::{S3Error, S3ErrorCode};
 
-use super::headers::{Encryption, refused_header};
+use super::headers::{Encryption, TAGGING, refused_header};
 use super::parameters::{Addressing, Target, is_known, names_a_post, parameters, target};
 use super::version_2;
 use crate::MAX_PRESIGN_TTL;
@@ -40,7 +40,12 @@ pub(super) fn refused(error: S3Error) -> Response<Body> {
 
 /// Why the request is refused, if it is.
 #[must_use]
-pub(super) fn refusal(request: &Parts, addressing: Addressing, encryption: Encryption) -> Option<Refusal> {
+pub(super) fn refusal(
+    request: &Parts,
+    addressing: Addressing,
+    encryption: Encryption,
+    has_tags: bool,
+) -> Option<Refusal> {
     let Parts { method, uri, headers, .. } = request;
     let names: Vec<&str> = parameters(uri).map(|(name, _)| name).collect();
     let target = target(uri.path(), addressing);
@@ -54,7 +59,19 @@ pub(super) fn refusal(request: &Parts, addressing: Addressing, encryption: Encry
     if let Some(refusal) = refused_header(headers, encryption) {
         return Some(refusal);
     }
-    if let Some((name, _)) = parameters(uri).find(|parameter| !is_known(method, target, *parameter)) {
+    if !has_tags && let Some(refusal) = TAGGING.refuse(headers) {
+        return Some(refusal);
+    }
+    let is_tagging = |name| {
+        has_tags
+            && target == Target::Object
+            && name == "tagging"
+            && method != Method::POST
+            && !names.contains(&"uploadId")
+    };
+    if let Some((name, _)) =
+        parameters(uri).find(|parameter| !is_known(method, target, *parameter) && !is_tagging(parameter.0))
+    {
         return Some(not_implemented(&format!("parameter \"{name}\" of {method}")));
     }
     if names.contains(&"partNumber") != names.contains(&"uploadId") && method == Method::PUT {
@@ -98,7 +115,7 @@ mod tests {
 
     fn refusal_at(method: &str, uri: &str, addressing: Addressing) -> Option<Refusal> {
         let (request, ()) = Request::builder().method(method).uri(uri).body(()).unwrap().into_parts();
-        refusal(&request, addressing, Encryption::None)
+        refusal(&request, addressing, Encryption::None, false)
     }
 
     fn refused(method: &str, uri: &str) -> Option<&'static str> {
@@ -182,7 +199,7 @@ mod tests {
         }
         let request = Request::get("/b.local/key").header("authorization", "AWS key:signature");
         let (request, ()) = request.body(()).unwrap().into_parts();
-        let refusal = refusal(&request, Addressing::Path, Encryption::None).unwrap();
+        let refusal = refusal(&request, Addressing::Path, Encryption::None, false).unwrap();
         assert_eq!(refusal.code, "InvalidRequest");
     }
 }

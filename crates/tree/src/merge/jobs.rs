@@ -140,6 +140,9 @@ impl Task {
         let (mut recorder, mut changes, mut conflicts) = (Recorder::default(), Vec::new(), Vec::new());
         three_way(runs, |outcome, sides| {
             match self.winner(outcome, sides) {
+                _ if outcome == Outcome::Combine => {
+                    changes.push(Change { key: recorder.key(sides.any()), value: sides.merged() });
+                }
                 Some(Side::Dest) => {}
                 Some(Side::Source) => changes.push(recorder.change(sides)?),
                 None => conflicts.push(recorder.conflict(sides)?),

@@ -1,11 +1,8 @@
 //! Sample data for a repository to try things on.
 
-use std::io;
-
 use braid_client::{CommitBranch, Link, Repository};
 use braid_types::ObjectPath;
 use bytes::Bytes;
-use futures::stream;
 
 use super::App;
 use super::caller::Caller;
@@ -74,9 +71,12 @@ async fn write(
     let upload = caller.client.create_upload(name, branch, target(path)).await?;
     let place = Place::at(&*app.parts.stores, &upload.physical_address)?;
     let data = Bytes::from_static(sample.data);
-    let length = Some(data.len() as u64);
+    let size = data.len() as u64;
     let content_type = sample.content_type.to_owned();
-    let body = stream::iter([Ok::<_, io::Error>(data)]);
-    let written = place.write(body, length, Some(content_type.clone()), sample.path).await?;
-    Ok(Link { checksum: written.etag, size: written.size, content_type, ..unconditional(upload) })
+    let written = place
+        .store
+        .write(&place.key, data.into(), Some(content_type.clone()))
+        .await
+        .map_err(|error| error.about(sample.path))?;
+    Ok(Link { checksum: written.etag, size, content_type, ..unconditional(upload) })
 }

@@ -5,13 +5,14 @@ use std::sync::{Arc, OnceLock};
 use braid_meters::Operations;
 
 /// The operations that the gateway does, by their names in the protocol.
-const NAMES: [&str; 21] = [
+const NAMES: [&str; 23] = [
     "AbortMultipartUpload",
     "CompleteMultipartUpload",
     "CopyObject",
     "CreateBucket",
     "CreateMultipartUpload",
     "DeleteObject",
+    "DeleteObjectTagging",
     "DeleteObjects",
     "GetBucketLocation",
     "GetBucketVersioning",
@@ -25,6 +26,7 @@ const NAMES: [&str; 21] = [
     "ListObjectsV2",
     "ListParts",
     "PutObject",
+    "PutObjectTagging",
     "UploadPart",
     "UploadPartCopy",
 ];

@@ -8,7 +8,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use s3s::{S3Result, s3_error as refuse};
 
 /// What the names of user metadata begin with.
-const PREFIX: &str = "X-Amz-Meta-";
+const PREFIX: &str = braid_types::S3_METADATA_PREFIX;
 
 /// The most user metadata of one object, keys and values together, in bytes.
 const MOST: usize = 2048;
@@ -25,7 +25,7 @@ pub(super) fn kept(
     }
     let named = |(name, value): (String, String)| (format!("{PREFIX}{}", name.to_ascii_lowercase()), value);
     let described = description(headers).map(|(name, value)| (name.to_owned(), value));
-    Ok(metadata.into_iter().map(named).chain(described).collect())
+    Ok(metadata.into_iter().map(named).chain(described).chain(super::tags::in_headers(headers)?).collect())
 }
 
 /// The header of this name that a read answers. Other protocols may have put in what is no header's value.

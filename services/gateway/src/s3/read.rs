@@ -6,8 +6,8 @@ use braid_objects::{ByteStream, ObjectError};
 use braid_types::RepositoryName;
 use http::HeaderValue;
 use s3s::dto::{
-    GetObjectInput, GetObjectOutput, GetObjectTaggingInput, GetObjectTaggingOutput, HeadObjectInput,
-    HeadObjectOutput, Range, StreamingBlob, Timestamp, TimestampFormat,
+    GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput, Range, StreamingBlob, Timestamp,
+    TimestampFormat,
 };
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
@@ -65,7 +65,11 @@ impl LakeS3 {
         let range = found.range(input.range, input.part_number)?;
         let body = self.body(&found, range.clone()).await?;
         let described = described!(GetObjectOutput, &found, range);
-        Ok(S3Response::new(GetObjectOutput { body: Some(StreamingBlob::wrap(body)), ..described }))
+        Ok(S3Response::new(GetObjectOutput {
+            body: Some(StreamingBlob::wrap(body)),
+            tag_count: super::tags::count(&found.object.entry.metadata),
+            ..described
+        }))
     }
 
     pub(super) async fn head(
@@ -78,16 +82,6 @@ impl LakeS3 {
         found.check(&ReadConditions::from(&input))?;
         let range = found.range(input.range, input.part_number)?;
         Ok(S3Response::new(described!(HeadObjectOutput, &found, range)))
-    }
-
-    /// Objects have no tags. The AWS command line asks for them before it copies in parts.
-    pub(super) async fn tags(
-        &self,
-        request: S3Request<GetObjectTaggingInput>,
-    ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
-        let client = self.client(&request);
-        find(&client, &request.input.bucket, &request.input.key).await?;
-        Ok(S3Response::new(GetObjectTaggingOutput { tag_set: Vec::new(), version_id: None }))
     }
 
     /// The data of an object, or of a range of it, as it comes from the object store.

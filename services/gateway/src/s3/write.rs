@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::{Client, DirectUpload, Link, Upload, UploadTarget};
+use braid_client::{Client, DirectUpload, Link, UploadTarget};
 use braid_objects::protocol::{WriteCondition, etag, header_condition, put_output, write_condition};
 use braid_types::{BranchName, Code, Error, RefExpression};
 use http::HeaderMap;
 use s3s::dto::{PutObjectInput, PutObjectOutput};
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
-use super::LakeS3;
 use super::address::{WriteAddress, repository, write_address};
-use super::error::{s3_error, store_error, write_error};
+use super::error::{data_error, write_error};
 use super::incoming::{Incoming, Received};
-use super::metadata;
-use crate::data::Place;
+use super::{LakeS3, metadata};
+use crate::fresh::Fresh;
 
 /// The MD5 of nothing.
 const EMPTY_MD5: &str = "d41d8cd98f00b204e9800998ecf8427e";
@@ -24,12 +23,6 @@ pub(super) struct Described {
     pub(super) content_type: String,
     pub(super) metadata: BTreeMap<String, String>,
     pub(super) condition: WriteCondition,
-}
-
-/// A fresh place for an object's data.
-pub(super) struct Fresh {
-    pub(super) upload: Upload,
-    pub(super) place: Place,
 }
 
 impl LakeS3 {
@@ -51,15 +44,16 @@ impl LakeS3 {
             condition: write_condition(input.if_match, input.if_none_match)?,
         };
         check_condition(&client, &at, &described.condition).await?;
-        let fresh = self.fresh(&client, &at, &described.content_type).await?;
+
         let incoming = Incoming::new(input.body, input.content_length, headers, trailers);
         let (source, outcome) = incoming.into_source()?;
+        let mut fresh = self.fresh(&client, &at, &described.content_type, source.length()).await?;
         let typed = Some(described.content_type.clone()).filter(|content_type| !content_type.is_empty());
-        let written = fresh.place.store.write(&fresh.place.key, source, typed).await;
-        let written = written.map_err(|error| outcome.or(store_error(&error, &input.key)))?;
+        let written = fresh.write(source, typed).await;
+        let written = written.map_err(|error| outcome.or(data_error(&error, &input.key)))?;
         let Received { size, checksum } = outcome.received()?;
-        stage(client.with_extension(DirectUpload), at, fresh, described, size, written.etag.clone()).await?;
-        Ok(S3Response::new(put_output(&written.etag, checksum)))
+        stage(client.with_extension(DirectUpload), at, fresh, described, size, written.clone()).await?;
+        Ok(S3Response::new(put_output(&written, checksum)))
     }
 
     /// A place for the data of an object that is to be staged at `at`.
@@ -68,14 +62,13 @@ impl LakeS3 {
         client: &Client,
         at: &WriteAddress,
         content_type: &str,
+        size: Option<u64>,
     ) -> S3Result<Fresh> {
         let content_type = content_type.to_owned();
-        let target = UploadTarget { path: at.path.clone(), content_type, size: None };
-        let upload =
-            client.with_extension(DirectUpload).create_upload(&at.repository, &at.branch, target).await;
-        let upload = upload.map_err(|error| write_error(&error))?;
-        let place = Place::at(&*self.shared.parts.stores, &upload.physical_address);
-        Ok(Fresh { upload, place: place.map_err(|error| s3_error(&error))? })
+        let target = UploadTarget { path: at.path.clone(), content_type, size };
+        Fresh::create(&*self.shared.parts.stores, client, &at.repository, &at.branch, target)
+            .await
+            .map_err(|error| write_error(&error))
     }
 }
 
@@ -107,7 +100,7 @@ pub(super) async fn stage(
         let (if_absent, if_etag) = condition_of(&client, &at, described.condition).await?;
         let link = Link {
             path: at.path,
-            intent: fresh.upload.intent,
+            intent: fresh.upload.intent.clone(),
             checksum,
             size,
             content_type: described.content_type,
@@ -116,11 +109,7 @@ pub(super) async fn stage(
             if_etag,
             if_generation: None,
         };
-        let staged = client.link_upload(&at.repository, &at.branch, link).await.map(|_| ());
-        if staged.as_ref().is_err_and(|error| !error.may_have_happened()) {
-            fresh.place.discard().await;
-        }
-        staged
+        fresh.link(&client, &at.repository, &at.branch, link).await.map(drop)
     });
     match staging.await {
         Ok(staged) => staged.map_err(|error| write_error(&error)),

@@ -102,10 +102,12 @@ impl ObjectService for Core {
     async fn create_upload(&self, request: Request<proto::CreateUploadRequest>) -> Answer<proto::Upload> {
         let span = span!("grpc.object.create_upload", request.get_ref().repository);
         let route = Route::of(&request);
+        let inline = accepts_inline(&request);
         let answer = |asked: wire::CreateUpload| async move {
             let route = if asked.without_headers { Route::BareUrl } else { route };
             let targets = vec![asked.target];
-            let uploads = self.create_uploads(&asked.repository, &asked.branch, targets, route).await?;
+            let uploads =
+                self.create_uploads(&asked.repository, &asked.branch, targets, route, inline).await?;
             Ok(only(uploads))
         };
         self.calls.read(span, request, answer).await
@@ -116,8 +118,9 @@ impl ObjectService for Core {
         request: Request<proto::CreateUploadsRequest>,
     ) -> Answer<proto::CreateUploadsResponse> {
         let span = span!("grpc.object.create_uploads", request.get_ref().repository);
+        let inline = accepts_inline(&request);
         let answer = |asked: wire::CreateUploads| async move {
-            self.create_uploads(&asked.repository, &asked.branch, asked.targets, Route::Url).await
+            self.create_uploads(&asked.repository, &asked.branch, asked.targets, Route::Url, inline).await
         };
         self.calls.read(span, request, answer).await
     }
@@ -163,7 +166,8 @@ impl ObjectService for Core {
         request: Request<proto::GetDownloadUrlRequest>,
     ) -> Answer<proto::Download> {
         let span = span!("grpc.object.get_download_url", request.get_ref().repository);
-        self.calls.read(span, request, |asked| self.download_url(asked)).await
+        let inline = accepts_inline(&request);
+        self.calls.read(span, request, |asked| self.download_url(asked, inline)).await
     }
 
     async fn stream_downloads(
@@ -171,7 +175,8 @@ impl ObjectService for Core {
         request: Request<proto::StreamDownloadsRequest>,
     ) -> Result<Response<Self::StreamDownloadsStream>, Status> {
         let span = span!("grpc.object.stream_downloads", request.get_ref().repository);
-        self.calls.stream(span, request, |asked| self.stream_of_downloads(asked)).await
+        let inline = accepts_inline(&request);
+        self.calls.stream(span, request, |asked| self.stream_of_downloads(asked, inline)).await
     }
 
     async fn delete_object(
@@ -262,7 +267,8 @@ impl ObjectService for Core {
     async fn apply(&self, request: Request<proto::ApplyRequest>) -> Answer<proto::ApplyResponse> {
         let first = request.get_ref().operations.first();
         let span = span!("grpc.object.apply", first.map_or("", |operation| operation.repository.as_str()));
-        let answer = |asked: wire::Apply, by: RequestContext| async move { self.apply_all(asked, &by).await };
+        let answer =
+            |asked: wire::Apply, by: RequestContext| async move { self.apply_all(asked.into(), &by).await };
         self.calls.write(span, request, answer).await
     }
 }
@@ -314,4 +320,8 @@ fn list_request(prefix: PathPrefix, delimiter: Option<String>, after: Option<Pat
 /// The answer to a batch of one.
 fn only<T>(answers: Vec<T>) -> T {
     answers.into_iter().next().expect("one question has one answer")
+}
+
+fn accepts_inline<W>(request: &Request<W>) -> bool {
+    request.metadata().contains_key(proto::ACCEPT_INLINE)
 }

@@ -111,6 +111,28 @@ impl SettingsService for Core {
         };
         self.calls.write(span, request, answer).await
     }
+
+    async fn get_options(
+        &self,
+        request: Request<proto::GetOptionsRequest>,
+    ) -> Answer<proto::RepositoryOptions> {
+        let span = span!("grpc.settings.get_options", request.get_ref().repository);
+        let handle = |asked: wire::GetOptions| async move {
+            Ok(self.catalog.repository(&asked.repository).await?.options)
+        };
+        self.calls.read(span, request, handle).await
+    }
+
+    async fn update_options(
+        &self,
+        request: Request<proto::UpdateOptionsRequest>,
+    ) -> Answer<proto::RepositoryOptions> {
+        let span = span!("grpc.settings.update_options", request.get_ref().repository);
+        let handle = |asked: wire::UpdateOptions, by| async move {
+            self.catalog.update_options(&asked.repository, asked.options, &by).await
+        };
+        self.calls.write(span, request, handle).await
+    }
 }
 
 fn shown(protection: &Protection) -> wire::BranchProtection {

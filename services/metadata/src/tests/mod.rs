@@ -9,6 +9,7 @@ mod deleting;
 mod foreign_links;
 mod history;
 mod imports;
+mod inline;
 mod lifecycle;
 mod link_each;
 mod main_path;

@@ -14,7 +14,10 @@ mod source;
 
 use std::sync::Arc;
 
-use braid_types::{BranchName, CommitId, IdentityHasher, RefsProgress, RepositoryId, RepositoryName, Result};
+use braid_types::{
+    BranchName, CommitId, IdentityHasher, RefsProgress, RepositoryId, RepositoryName, RepositoryOptions,
+    Result,
+};
 
 use self::empty::refuse_content;
 use self::hidden::Hidden;
@@ -171,6 +174,7 @@ impl Context {
                 fence_lanes: self.parts.kv.lanes(),
                 gc_epoch: 0,
                 is_deleting_files: false,
+                options: RepositoryOptions::default(),
                 protection: Protection::default(),
             },
         })

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 use async_trait::async_trait;
 use braid_files::is_damage;
@@ -15,9 +14,8 @@ use super::mark::Marker;
 use super::roots::Roots;
 use crate::context::Context;
 use crate::load::load_writable;
+use crate::progress::with_ticks;
 use crate::record::RepositoryRecord;
-
-const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Counts the files that are read.
 #[derive(Default)]
@@ -42,14 +40,9 @@ impl Context {
         let context = self.clone();
         async_stream::try_stream! {
             let read = FilesRead::default();
-            let mut work = Box::pin(context.compute_plan(&name, full, &*store, &read));
-            loop {
-                let plan = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await.ok().transpose()?;
-                let is_done = plan.is_some();
-                yield GcPlan { files_read: read.0.load(Ordering::Relaxed), ..plan.unwrap_or_default() };
-                if is_done {
-                    break;
-                }
+            for await plan in with_ticks(context.compute_plan(&name, full, &*store, &read)) {
+                let plan = plan?.unwrap_or_default();
+                yield GcPlan { files_read: read.0.load(Ordering::Relaxed), ..plan };
             }
         }
     }

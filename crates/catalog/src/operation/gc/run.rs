@@ -155,6 +155,8 @@ impl Collection<'_> {
                 Some(format!("nothing was deleted, because an import is running in repository '{importer}'"));
             return Ok(());
         }
+        // Queued changes refer to trees for their old entries.
+        job.context.catch_up(&job.repository).await?;
         self.end_quarantine(roots).await?;
         Sweep { job, store: self.marker.store, ledger: &mut self.ledger, cutoff: self.cutoff }
             .run(&self.marker.places)

@@ -312,7 +312,11 @@ impl<'a> Plan<'a> {
             ReaderView::Changed => course.foreign = true,
         }
         self.draft.put(key, course.planned.encode());
-        let what = RefMove::new(RefEvent::BranchMoved, name.as_str(), Some(before), Some(head));
+        let layer_number = (view == ReaderView::Unchanged).then_some(course.planned.last_layer);
+        let what = RefMove {
+            layer_number,
+            ..RefMove::new(RefEvent::BranchMoved, name.as_str(), Some(before), Some(head))
+        };
         self.log.push(PlannedMove { repository: step.repository.id, by: step.by.clone(), what });
     }
 

@@ -92,7 +92,9 @@ impl Plan<'_> {
         for (request, answer) in answers {
             request.record(self.context, &mut *txn, answer.clone());
         }
-        Ok(match finish(txn, &self.subject()).await? {
+        let ended = finish(txn, &self.subject()).await?;
+        self.courses.values().for_each(|course| self.context.tails.wake(&course.repository.id));
+        Ok(match ended {
             Attempt::Done(()) => PublishOutcome::Published,
             Attempt::LostRace(lost) => PublishOutcome::Lost(lost),
         })

@@ -5,7 +5,6 @@
 
 use std::cmp::Reverse;
 use std::pin::pin;
-use std::time::Duration;
 
 use braid_files::{FileStore, is_damage};
 use braid_kv::ScanOptions;
@@ -18,16 +17,15 @@ use super::changes::{CommitChanges, unpacked_commits};
 use crate::attempt::{Attempt, repeatable, retry};
 use crate::context::Context;
 use crate::lease::Task;
-use crate::load::{load_repositories, load_writable};
+use crate::load::{load_feed_head, load_repositories, load_writable};
 use crate::packed::load_packs;
+use crate::progress::with_ticks;
 use crate::record::packs::PacksRecord;
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::storage::Folder;
 
 /// Commits whose trees are read at the same time.
 const READ_AHEAD: usize = 8;
-
-const PROGRESS_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Context {
     /// Packs all commits that are not packed yet, or with `rebuild` all of them. Reports progress; the last report is the result.
@@ -41,14 +39,10 @@ impl Context {
         async_stream::try_stream! {
             let repository = load_writable(&context.snapshot().await?, &name).await?;
             let packer = Packer { context, repository, progress: Mutex::default() };
-            let mut work = Box::pin(packer.run(rebuild));
-            loop {
-                let ended = tokio::time::timeout(PROGRESS_INTERVAL, &mut work).await.ok().transpose()?;
+            for await tick in with_ticks(packer.run(rebuild)) {
+                tick?;
                 let progress = *packer.progress.lock();
                 yield progress;
-                if ended.is_some() {
-                    break;
-                }
             }
         }
     }
@@ -75,13 +69,16 @@ impl Context {
 
     async fn is_due(&self, repository: &RepositoryRecord) -> Result<bool> {
         let (snapshot, id, enough) = (self.snapshot().await?, &repository.id, self.settings.pack_after);
-        let news = match load_packs(&snapshot, repository).await?.complete_at {
-            Some(stamp) => {
-                record::ref_change::range(id).after(&record::ref_change::key(id, stamp.into(), 0, [0; 6]))
-            }
-            None => record::commit::range(id),
+        let packs = load_packs(&snapshot, repository).await?;
+        let (in_feed, others) = match packs.complete_at {
+            Some(stamp) => (
+                load_feed_head(&snapshot, id).await?.ref_changes.saturating_sub(packs.ref_changes),
+                record::ref_change::since(id, stamp.into()),
+            ),
+            None => (0, record::commit::range(id)),
         };
-        Ok(snapshot.scan(&news, ScanOptions::first(enough).keys_only()).await?.len() == enough)
+        Ok(in_feed as usize + snapshot.scan(&others, ScanOptions::first(enough).keys_only()).await?.len()
+            >= enough)
     }
 }
 
@@ -120,6 +117,7 @@ impl Packer {
         packs.check().await?;
         let unpacked = unpacked_commits(&snapshot, repository, Some(packs.graph())).await?;
         let stamp = u64::from(snapshot.timestamp());
+        let ref_changes = load_feed_head(&snapshot, &repository.id).await?.ref_changes;
         drop(snapshot);
         let mut rest = &unpacked[..];
         self.report(packs.manifest(), rest);
@@ -129,6 +127,7 @@ impl Packer {
             let record = PacksRecord {
                 manifest: self.build(&packs, batch).await?,
                 complete_at: rest.is_empty().then_some(stamp),
+                ref_changes,
             };
             if let lost @ Attempt::LostRace(_) = context.publish_packs(repository, &record).await? {
                 return Ok(lost);

@@ -67,6 +67,7 @@ impl Context {
     /// The branch with its open layer sealed, and a fresh one.
     pub(crate) fn with_sealed_layer(&self, mut record: BranchRecord) -> BranchRecord {
         record.sealed.push(self.new_layer(Layer::Staged(record.open.token)));
+        record.last_layer += 1;
         record.open = self.fresh_layer();
         record
     }

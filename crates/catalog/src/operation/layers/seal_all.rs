@@ -43,9 +43,8 @@ impl Cut {
     /// Leaves in a branch's record those sealed layers that are of the cut, which is whole, if the branch has a part in it.
     pub(crate) fn apply(&self, key: &Bytes, record: &mut BranchRecord) {
         if let Some(newest) = self.0.get(key) {
-            record
-                .sealed
-                .truncate(depth(record, *newest).expect("the cut was seen to be whole in this state"));
+            let depth = depth(record, *newest).expect("the cut was seen to be whole in this state");
+            record.last_layer = record.last_layer.saturating_sub(record.sealed.drain(depth..).len() as u64);
         }
     }
 }

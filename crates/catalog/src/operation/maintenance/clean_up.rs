@@ -156,19 +156,27 @@ impl Run<'_> {
             Ok(())
         })
         .await?;
-        self.remove_rows(&record::tag::range(id, ""), |_, _| Ok(())).await?;
-        self.remove_rows(&record::commit::range(id), |_, _| Ok(())).await?;
-        self.remove_rows(&record::repository::fence_range(id), |_, _| Ok(())).await?;
-        self.remove_rows(&KeyRange::prefix(&record::packs::key(id)), |_, _| Ok(())).await?;
-        self.remove_rows(&KeyRange::prefix(&record::gc_run::key(id)), |_, _| Ok(())).await?;
-        self.remove_rows(&record::gc::range(id), |_, _| Ok(())).await?;
-        self.remove_rows(&record::setting::range(id), |_, _| Ok(())).await?;
-        self.remove_rows(&record::import::range(Some(id)), |_, _| Ok(())).await?;
-        self.remove_rows(&record::pull::range(id, ""), |_, _| Ok(())).await?;
-        self.remove_rows(&record::pending_copy::range(Some(id)), |_, _| Ok(())).await?;
-        self.remove_rows(&record::ref_change::range(id), |_, _| Ok(())).await?;
-        // The last: as long as there is a branch, rows may come.
-        self.remove_rows(&record::moved_change::range(id), |_, _| Ok(())).await?;
+        // After the branches: as long as there is one, rows may come.
+        for range in [
+            record::tag::range(id, ""),
+            record::commit::range(id),
+            record::repository::fence_range(id),
+            KeyRange::prefix(&record::packs::key(id)),
+            KeyRange::prefix(&record::gc_run::key(id)),
+            record::gc::range(id),
+            record::setting::range(id),
+            record::import::range(Some(id)),
+            record::pull::range(id, ""),
+            record::pending_copy::range(Some(id)),
+            record::attributes::range(id),
+            record::webhook::range(Some(id)),
+            record::ref_change::range(id),
+            record::pending_changes::range(id),
+            record::feed::range(id),
+            record::moved_change::range(id),
+        ] {
+            self.remove_rows(&range, |_, _| Ok(())).await?;
+        }
         self.forget(PendingDeletion::Repository(*id)).await
     }
 

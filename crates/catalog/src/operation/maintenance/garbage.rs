@@ -10,7 +10,7 @@ impl Context {
     /// Lets the key-value store forget the states that are older than it promises to keep, unless another node is to do
     /// that; says whether it was done here. A store in a cluster does not forget by itself.
     pub async fn collect_garbage(&self) -> Result<bool> {
-        let Some(lease) = self.take_lease(Task::Garbage).await? else {
+        let Some(lease) = self.take_lease(Task::OldVersions).await? else {
             return Ok(false);
         };
         let mut txn = self.begin().await?;

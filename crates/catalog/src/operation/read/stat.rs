@@ -54,16 +54,7 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = &load_repository(&snapshot, repository).await?;
         let view = &self.view(&snapshot, repository, reference).await?;
-        let staged: Vec<_> = paths.iter().flat_map(|path| view.staged_keys(path.as_bytes())).collect();
-        let snapshot = &prefetch_snapshot(snapshot, &staged).await?;
-        let mut lookups = Vec::with_capacity(paths.len());
-        for path in paths {
-            lookups.push(async move {
-                let found = view.get(snapshot, path.as_bytes()).await?;
-                found.map(|record| Object::from_record(&record, &repository.storage_namespace)).transpose()
-            });
-        }
-        stream::iter(lookups).buffered(PARALLEL_LOOKUPS).try_collect().await
+        objects_at(view, snapshot, repository, paths).await
     }
 
     /// The commit that `reference` names, and its id.
@@ -118,4 +109,23 @@ impl Context {
             }
         }
     }
+}
+
+/// The objects at `paths` in a view.
+pub(super) async fn objects_at(
+    view: &View,
+    snapshot: Arc<dyn Snapshot>,
+    repository: &RepositoryRecord,
+    paths: &[ObjectPath],
+) -> Result<Vec<Option<Object>>> {
+    let staged: Vec<_> = paths.iter().flat_map(|path| view.staged_keys(path.as_bytes())).collect();
+    let snapshot = &prefetch_snapshot(snapshot, &staged).await?;
+    let mut lookups = Vec::with_capacity(paths.len());
+    for path in paths {
+        lookups.push(async move {
+            let found = view.get(snapshot, path.as_bytes()).await?;
+            found.map(|record| Object::from_record(&record, &repository.storage_namespace)).transpose()
+        });
+    }
+    stream::iter(lookups).buffered(PARALLEL_LOOKUPS).try_collect().await
 }

@@ -117,6 +117,7 @@ impl Context {
             head,
             base,
             sealed: Vec::new(),
+            last_layer: 0,
             open: self.fresh_layer(),
             hidden: false,
         })
@@ -172,6 +173,7 @@ impl Context {
             let key = record::branch::key(&repository.id, name);
             drop_tokens(&mut *txn, &key, branch.tokens(), self.now());
             txn.delete(key);
+            txn.delete(record::attributes::branch_key(&repository.id, name));
             let what = RefMove::new(RefEvent::BranchDeleted, name.as_str(), Some(branch.head), None);
             request.log(self, &mut *txn, &repository.id, what);
             request.record(self, &mut *txn, Answer::Done);

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 
 use braid_kv::{ScanOptions, Transaction};
 use braid_types::{
-    BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName, Result,
-    limits,
+    BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
+    RepositoryOptions, Result, limits,
 };
 
 use crate::attempt::{Attempt, finish, retry};
 use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_any_repository, load_repository};
-use crate::page::page_of;
-use crate::page::{Names, Page, PageRequest, PageStart};
+use crate::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::protection::Protection;
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -77,6 +76,7 @@ impl Context {
             fence_lanes: self.parts.kv.lanes(),
             gc_epoch: 0,
             is_deleting_files: false,
+            options: RepositoryOptions::default(),
             protection: Protection::default(),
         };
         let first = Commit {
@@ -94,6 +94,7 @@ impl Context {
             head: first.id(),
             base: None,
             sealed: Vec::new(),
+            last_layer: 0,
             open: self.fresh_layer(),
             hidden: false,
         };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_kv::Transaction;
-use braid_types::{Code, Error, IdentityHasher, RepositoryName, Result, limits};
+use braid_types::{Code, Error, IdentityHasher, RepositoryName, RepositoryOptions, Result, limits};
 use bytes::Bytes;
 
 use crate::attempt::{Attempt, finish, retry};
@@ -55,6 +55,32 @@ impl Context {
             Ok(())
         };
         self.change_repository(name, &request, change).await.map(drop)
+    }
+
+    /// Sets the options that are given, and returns all.
+    pub async fn update_options(
+        &self,
+        name: &RepositoryName,
+        given: RepositoryOptions,
+        by: &RequestContext,
+    ) -> Result<RepositoryOptions> {
+        if given.inline_limit > Some(limits::INLINE_BYTES as u64) {
+            return Err(Error::new(
+                Code::LimitExceeded,
+                "inline_limit",
+                format!("the inline limit can be at most {} bytes", limits::INLINE_BYTES),
+            ));
+        }
+        let request = by.of(
+            "update options",
+            &[name.as_str(), &format!("{:?}", [given.inline_limit, given.event_retention_days])],
+        );
+        let change = |RepositoryRecord { options, .. }: &mut RepositoryRecord| {
+            options.inline_limit = given.inline_limit.or(options.inline_limit);
+            options.event_retention_days = given.event_retention_days.or(options.event_retention_days);
+            Ok(())
+        };
+        Ok(self.change_repository(name, &request, change).await?.options)
     }
 
     async fn change_repository(

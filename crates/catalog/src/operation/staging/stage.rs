@@ -13,8 +13,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_types::{
-    BranchName, Entry, Error, ObjectPath, RefExpression, RepositoryId, RepositoryName, Result, limits,
+    AttributeEdit, BranchName, Entry, Error, ObjectPath, RefExpression, RepositoryId, RepositoryName, Result,
+    limits,
 };
+
+use crate::branch_address::BranchAddress;
+use crate::record::RepositoryRecord;
+use crate::request_context::RequestContext;
 
 pub use condition::Condition;
 pub(crate) use decide::Step;
@@ -22,10 +27,6 @@ pub(crate) use group::GroupCommits;
 pub(crate) use job::{Job, OnBranch, PathCondition};
 pub(crate) use path_states::staged_states;
 pub(crate) use staging::{Ahead, StagingBranch};
-
-use crate::branch_address::BranchAddress;
-use crate::record::RepositoryRecord;
-use crate::request_context::RequestContext;
 
 /// One change to the staging area of a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,6 +64,17 @@ pub enum StagedOperation {
         path: ObjectPath,
         /// The user's own keys and values of the copy; none: those of the source.
         metadata: Option<BTreeMap<String, String>>,
+        /// What must hold of the path.
+        condition: Condition,
+    },
+    /// Changes attributes of an object, and answers as a copy does.
+    Edit {
+        /// The path.
+        path: ObjectPath,
+        /// The change.
+        edit: AttributeEdit,
+        /// What is put if there is no object: the marker of a directory.
+        marker: Option<Entry>,
         /// What must hold of the path.
         condition: Condition,
     },

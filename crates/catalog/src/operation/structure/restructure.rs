@@ -13,19 +13,19 @@ use std::time::Duration;
 use async_trait::async_trait;
 use braid_kv::{Held, Snapshot, Transaction, prefetch_snapshot, prefetch_transaction};
 use braid_tree::Value;
-use braid_types::{BranchName, Code, Error, RepositoryName, Result, limits};
+use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result, limits};
 use bytes::Bytes;
 use futures::join;
 
 use crate::attempt::{Attempt, finish, lost_race, retry};
 use crate::branch_address::BranchAddress;
-use crate::branch_state::is_empty;
-use crate::branch_state::lock_branch;
+use crate::branch_state::{is_empty, lock_branch};
 use crate::context::Context;
 use crate::load::{load_branch, load_writable};
 use crate::operation::staging::stage::staged_states;
+use crate::path_log::log_paths;
 use crate::protection::DirectChange;
-use crate::record::path_change::{self, PathChange, PathState};
+use crate::record::path_change::{PathChange, PathState};
 use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, staged};
@@ -76,6 +76,7 @@ pub(crate) trait StructuralChange: Send + Sync {
 struct ExclusiveBranch<'a> {
     txn: Box<dyn Transaction>,
     fence: Held,
+    repository: RepositoryId,
     name: &'a BranchName,
     request: &'a Request<'a>,
 }
@@ -174,7 +175,8 @@ impl Context {
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let decision = decision?;
         let changed = !matches!(decision, Decision::Nothing);
-        let mut exclusive = ExclusiveBranch { txn, fence, name: branch, request };
+        let mut exclusive =
+            ExclusiveBranch { txn, fence, repository: scene.repository.id, name: branch, request };
         request.record(self, &mut *exclusive.txn, Answer::Existed(vec![changed]));
         let ready = match decision {
             Decision::Nothing => exclusive.leave(scene.branch),
@@ -191,6 +193,7 @@ impl Context {
         let done = finish(ready.txn, branch.as_str()).await?;
         if done.is_done() {
             self.hints().note(&scene.repository, branch, &ready.branch);
+            self.tails.wake(&scene.repository.id);
         }
         Ok(done.map(|()| changed))
     }
@@ -239,14 +242,15 @@ impl ExclusiveBranch<'_> {
         let paths: Vec<Bytes> = entries.iter().map(|(path, _)| path.clone()).collect();
         let before = staged_states(&self.txn, branch, &paths).await?;
         let pass = self.fence.take_numbers(LANE, entries.len() as u64);
-        for (number, ((path, value), old)) in (pass.number..).zip(entries.into_iter().zip(before)) {
+        let mut changes = Vec::with_capacity(entries.len());
+        for ((path, value), old) in entries.into_iter().zip(before) {
             let new = PathState::staged(value);
             let row = new.encode_staged().expect("puts and deletes are staged");
             self.txn.put(staged::key(&token, &path), row);
             let (stamp, by) = (self.txn.timestamp(), self.request.by().clone());
-            let change = PathChange { stamp, time: context.now(), by, path, old, new };
-            self.txn.put(path_change::key(&token, pass.lane, number), change.encode());
+            changes.push(PathChange { stamp, time: context.now(), by, path, old, new, pending: None });
         }
+        log_paths(&mut *self.txn, &self.repository, self.name, branch, pass, changes);
         Ok(())
     }
 
@@ -271,12 +275,16 @@ impl ExclusiveBranch<'_> {
         if branch.sealed.len() > limits::LAYERS {
             return Err(too_many_layers(self.name));
         }
-        self.txn.put(record::branch::key(&repository.id, self.name), branch.encode());
         for (place, layer) in (0..).zip(layers) {
-            let what = RefMove::restructured(self.name, branch.head, layer);
+            branch.last_layer += 1;
+            let what = RefMove {
+                layer_number: Some(branch.last_layer),
+                ..RefMove::restructured(self.name, branch.head, layer)
+            };
             let change = RefChange { time: context.now(), by: self.request.by().clone(), what };
             log_ref(context, &mut *self.txn, &repository.id, place, &change);
         }
+        self.txn.put(record::branch::key(&repository.id, self.name), branch.encode());
         Ok(Ready { txn: self.txn, branch })
     }
 }

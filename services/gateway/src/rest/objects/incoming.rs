@@ -3,8 +3,9 @@
 use std::io;
 
 use axum::extract::Request;
+use braid_types::limits;
 use bytes::Bytes;
-use futures::stream::BoxStream;
+use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use http::{HeaderMap, HeaderName};
@@ -40,6 +41,22 @@ impl Incoming {
                 Ok(Self { body, length, content_type })
             }
         }
+    }
+
+    /// Finds out the length of a small upload that does not declare it, since that decides whether it can be inline.
+    pub(super) async fn measured(mut self) -> Self {
+        let (mut head, mut bytes) = (Vec::new(), 0);
+        while self.length.is_none()
+            && bytes <= limits::INLINE_BYTES
+            && head.last().is_none_or(io::Result::is_ok)
+        {
+            let Some(chunk) = self.body.next().await else {
+                return Self { length: Some(bytes as u64), body: stream::iter(head).boxed(), ..self };
+            };
+            bytes += chunk.as_ref().map_or(0, Bytes::len);
+            head.push(chunk);
+        }
+        Self { body: stream::iter(head).chain(self.body).boxed(), ..self }
     }
 
     /// The data of a form. The fields before it are passed by, those after it are not read.

@@ -3,7 +3,7 @@
 use axum::extract::{Extension, State};
 use braid_client::{ListItem, ListObjects, Object};
 use braid_objects::PresignGetOptions;
-use braid_types::Time;
+use braid_types::{Code, Time};
 
 use crate::data::{Place, URL_LIFETIME};
 use crate::rest::App;
@@ -44,6 +44,21 @@ pub(crate) async fn list(
     for item in items {
         results.push(match item {
             ListItem::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix.to_string()),
+            ListItem::Object(object)
+                if presign && object.entry.address.starts_with(braid_types::inline::PREFIX) =>
+            {
+                match caller
+                    .client
+                    .get_download_url(&request.repository, &request.reference, &object.path)
+                    .await
+                {
+                    Ok(download) => {
+                        ObjectStats::of(download.object, shown).presigned(download.url, download.expires_at)
+                    }
+                    Err(deleted) if deleted.code() == Code::ObjectNotFound => ObjectStats::of(object, shown),
+                    Err(error) => return Err(error.into()),
+                }
+            }
             ListItem::Object(object) if presign => presigned(&app, object, shown).await?,
             ListItem::Object(object) => ObjectStats::of(object, shown),
         });

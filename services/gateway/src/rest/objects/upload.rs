@@ -1,16 +1,20 @@
 //! Writing an object through the gateway.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use axum::Json;
 use axum::extract::{Extension, Request, State};
-use braid_client::{Client, DirectUpload, Link, Object, Upload, UploadTarget};
+use braid_client::{DirectUpload, Link, Upload, UploadTarget};
+use braid_objects::Source;
 use braid_types::ObjectPath;
+use futures::TryStreamExt;
 use http::header::{IF_MATCH, IF_NONE_MATCH};
 use http::{HeaderMap, StatusCode};
 
 use super::incoming::{Form, Incoming};
-use crate::data::Place;
+use crate::fresh::Fresh;
 use crate::rest::App;
 use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
@@ -46,20 +50,28 @@ pub(crate) async fn upload(
     refuse_storage_class(query.text("storageClass")?)?;
     let metadata = user_metadata(request.headers())?;
     let client = caller.client.with_extension(DirectUpload);
-    let upload = client.create_upload(&on.repository, &on.branch, target(on.path.clone())).await?;
-    let place = Place::at(&*app.parts.stores, &upload.physical_address)?;
-    let incoming = Incoming::of(request).await?;
+    let incoming = Incoming::of(request).await?.measured().await;
+    let target = UploadTarget { size: incoming.length, ..target(on.path.clone()) };
+    let mut fresh = Fresh::create(&*app.parts.stores, &client, &on.repository, &on.branch, target).await?;
     let stored_type = Some(incoming.content_type.clone()).filter(|kind| !kind.is_empty());
-    let written = place.write(incoming.body, incoming.length, stored_type, on.path.as_str()).await?;
+    let size = Arc::new(AtomicU64::new(0));
+    let counted = Arc::clone(&size);
+    let body = incoming.body.inspect_ok(move |chunk| {
+        counted.fetch_add(chunk.len() as u64, Ordering::Relaxed);
+    });
+    let checksum = fresh
+        .write(Source::new(body, incoming.length), stored_type)
+        .await
+        .map_err(|error| error.about(on.path.as_str()))?;
     let link = Link {
-        checksum: written.etag,
-        size: written.size,
+        checksum,
+        size: size.load(Ordering::Relaxed),
         content_type: incoming.content_type,
         metadata,
         if_absent,
-        ..unconditional(upload)
+        ..unconditional(fresh.upload.clone())
     };
-    let object = linked(&client, &on, link, &place).await?;
+    let object = fresh.link(&client, &on.repository, &on.branch, link).await?;
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
@@ -92,19 +104,6 @@ pub(crate) fn unconditional(upload: Upload) -> Link {
         if_absent: false,
         if_etag: None,
         if_generation: None,
-    }
-}
-
-/// Links what was written, or takes it away again if it certainly was not linked.
-async fn linked(client: &Client, on: &ObjectOn, link: Link, place: &Place) -> Result<Object, ApiError> {
-    match client.link_upload(&on.repository, &on.branch, link).await {
-        Ok(object) => Ok(object),
-        Err(error) => {
-            if !error.may_have_happened() {
-                place.discard().await;
-            }
-            Err(error.into())
-        }
     }
 }
 

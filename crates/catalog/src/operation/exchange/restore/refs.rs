@@ -42,6 +42,7 @@ impl Restore {
                 head: *head,
                 base: commit.metarange,
                 sealed: Vec::new(),
+                last_layer: 0,
                 open: context.fresh_layer(),
                 hidden: false,
             };

@@ -1,18 +1,19 @@
-//! Moving the change log of a dropped staging token to where it outlives the token.
+//! Moving the change log of a dropped staging token to where it outlives the token. Rows that the feed has taken are left out.
 //!
 //! Rows are copied in batches, in the order of their keys; each batch is one transaction under the lease, which also notes how
 //! far it got. The token is destroyed only after its last row was copied, so a run that dies anywhere loses nothing, and the
 //! next one goes on behind the last batch. A batch that is copied twice is the same rows under the same keys.
+
+use std::collections::BTreeMap;
 
 use braid_kv::{ScanOptions, Transaction};
 use braid_types::{Result, StagingToken};
 use bytes::Bytes;
 
 use super::Run;
-use crate::record;
 use crate::record::moved_change::{Origin, Owner};
-use crate::record::path_change;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
+use crate::record::{self, path_change};
 
 /// Rows of a batch.
 const BATCH_ROWS: usize = 256;
@@ -41,11 +42,9 @@ impl Run<'_> {
                 return Ok(count);
             }
             dropped.moved = Some(last.clone());
-            count += rows.len();
-            for (key, value) in rows {
-                let (lane, number) = path_change::parse_key(&token, &key)?;
-                let stamp = path_change::stamp(&value)?;
-                txn.put(owner.key(stamp, Origin { token, lane, number }), value);
+            for (key, value) in not_in_feed(&*txn, &owner, token, rows).await? {
+                txn.put(key, value);
+                count += 1;
             }
             txn.put(PendingDeletion::Token(token).key(), dropped.encode());
             self.commit(txn).await?;
@@ -76,4 +75,31 @@ async fn next_rows(
     let fitting = rows.iter().take_while(fits).count();
     rows.truncate(fitting.max(1));
     Ok(rows)
+}
+
+/// The rows that the feed has not taken, under their new keys.
+async fn not_in_feed(
+    txn: &dyn Transaction,
+    owner: &Owner,
+    token: StagingToken,
+    rows: Vec<(Bytes, Bytes)>,
+) -> Result<Vec<(Bytes, Bytes)>> {
+    let (mut moved, mut queued) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    for (key, value) in rows {
+        let (lane, number) = path_change::parse_key(&token, &key)?;
+        let path_change::PathChange { stamp, pending, .. } = path_change::PathChange::decode(&value)?;
+        let row = (owner.key(stamp, Origin { token, lane, number }), value);
+        match pending {
+            None => moved.push(row),
+            Some(number) => queued
+                .entry(record::pending_changes::key(&owner.repository, stamp, Origin { token, lane, number }))
+                .or_default()
+                .push(row),
+        }
+    }
+    let pending = txn.get_many(&queued.keys().cloned().collect::<Vec<_>>()).await?;
+    moved.extend(
+        queued.into_values().zip(pending).filter(|(_, pending)| pending.is_some()).flat_map(|(rows, _)| rows),
+    );
+    Ok(moved)
 }

@@ -1,7 +1,8 @@
 //! What must hold of a path for a transaction to be done.
 
+use braid_search::Query;
 use braid_tree::Value;
-use braid_types::{Entry, Result};
+use braid_types::{Entry, ObjectPath, Result};
 
 /// What must hold of a path.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -15,6 +16,8 @@ pub enum Condition {
     IfEtag(String),
     /// There is exactly this version of an object, by its [generation](braid_types::Entry::generation); 0 is no object.
     IfGeneration(u64),
+    /// There is an object that matches the query. The path is the object's own.
+    IfMatches(ObjectPath, Query),
 }
 
 impl Condition {
@@ -43,6 +46,12 @@ impl Condition {
             (Self::IfAbsent | Self::IfGeneration(0), Some(_)) => {
                 Some(format!("there is an object at {place} already"))
             }
+            (Self::IfMatches(..), None) => Some(format!("there is no object at {place}")),
+            (Self::IfMatches(path, query), Some(found)) => {
+                let is_match =
+                    Value::of(found).entry_view().is_ok_and(|entry| query.matches(path.as_bytes(), &entry));
+                (!is_match).then(|| format!("the object at {place} does not match '{}'", query.text()))
+            }
             (Self::IfEtag(etag), None) => {
                 Some(format!("there is no object at {place}, so none with etag '{etag}'"))
             }
@@ -67,6 +76,7 @@ impl Condition {
             Self::IfAbsent => "if absent",
             Self::IfEtag(_) => "if etag",
             Self::IfGeneration(_) => "if generation",
+            Self::IfMatches(..) => "if matches",
         }
     }
 }

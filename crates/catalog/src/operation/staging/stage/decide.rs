@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use braid_tree::Value;
-use braid_types::{Code, Error, ObjectPath, Result, limits};
+use braid_types::{AttributeEdit, Code, Entry, Error, ObjectPath, Result, check_metadata, limits};
 use bytes::Bytes;
 
 use super::condition::unreadable;
@@ -88,6 +88,10 @@ impl<'a> Deciding<'a> {
                 self.change(on, path, PathState::Deleted);
                 Ok(Applied::Deleted)
             }
+            StagedOperation::Edit { path, edit, marker, condition } => {
+                self.demand(on, path, condition, what)?;
+                self.edit(on, path, edit, marker.as_ref()).map(Applied::Copied)
+            }
             StagedOperation::Move { source, destination, overwrite } => {
                 self.move_object(on, source, destination, *overwrite)
             }
@@ -108,6 +112,31 @@ impl<'a> Deciding<'a> {
                 Ok(Applied::Copied(entry))
             }
         }
+    }
+
+    fn edit(
+        &mut self,
+        on: usize,
+        path: &'a ObjectPath,
+        edit: &AttributeEdit,
+        marker: Option<&Entry>,
+    ) -> Result<Entry> {
+        let place = self.job.place(on, path);
+        let found =
+            self.value(on, path).map(Value::entry).transpose().map_err(|error| unreadable(&place, &error))?;
+        let mut entry = found.as_ref().or(marker).cloned().ok_or_else(|| {
+            Error::new(Code::ObjectNotFound, path.as_str(), format!("there is no object {place}"))
+        })?;
+        edit.apply(&mut entry.metadata);
+        check_metadata(path.as_str(), &entry.metadata)?;
+        let value = Value::of(&entry);
+        self.weigh(path, &value)?;
+        if found.as_ref() == Some(&entry) {
+            self.rely(on, path);
+        } else {
+            self.change(on, path, PathState::Put(value));
+        }
+        Ok(entry)
     }
 
     fn move_object(

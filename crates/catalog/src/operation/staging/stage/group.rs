@@ -218,6 +218,9 @@ fn weight(job: &Job) -> usize {
             path.as_str().len() + entry.address.len() + metadata
         }
         StagedOperation::Delete { path, .. } => path.as_str().len(),
+        StagedOperation::Edit { path, edit, .. } => {
+            path.as_str().len() + MOVED_ENTRY_BYTES + edit.set.values().map(String::len).sum::<usize>()
+        }
         StagedOperation::Move { source, destination, .. } => {
             source.as_str().len() + destination.as_str().len() + MOVED_ENTRY_BYTES
         }

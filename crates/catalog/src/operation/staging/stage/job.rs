@@ -143,7 +143,7 @@ impl Job {
             StagedOperation::Move { .. } => Ok(Applied::Moved),
             StagedOperation::Delete { .. } if existed.get(index) == Some(&false) => Ok(Applied::Missing),
             StagedOperation::Delete { .. } => Ok(Applied::Deleted),
-            StagedOperation::Copy { path, .. } => {
+            StagedOperation::Copy { path, .. } | StagedOperation::Edit { path, .. } => {
                 let entry = copies.next().map(Value::entry).and_then(std::result::Result::ok);
                 entry.map(Applied::Copied).ok_or_else(|| {
                     let message = format!("the stored answer does not tell what was copied to '{path}'");
@@ -180,6 +180,7 @@ fn check<'a>(
     for operation in each {
         match operation {
             StagedOperation::Put { path, entry, .. } => entry.check(path.as_str())?,
+            StagedOperation::Edit { edit, .. } => edit.check()?,
             StagedOperation::Copy { path, metadata: Some(metadata), .. } => {
                 check_metadata(path.as_str(), metadata)?;
             }
@@ -200,6 +201,11 @@ fn operation_identity(hasher: IdentityHasher, operation: &StagedOperation) -> Id
             // One without a condition is hashed as it always was.
             if condition.needs_value() { condition_identity(hasher, condition) } else { hasher }
         }
+        // Each retry brings another marker.
+        StagedOperation::Edit { path, edit, condition, marker: _ } => condition_identity(
+            hasher.strings(&["edit", path.as_str()]).map(&edit.set).strings(&edit.remove),
+            condition,
+        ),
         StagedOperation::Move { source, destination, overwrite } => {
             let paths = [source.as_str(), destination.as_str()];
             hasher.string("move").strings(&paths).int64(i64::from(*overwrite))
@@ -223,5 +229,6 @@ fn condition_identity(hasher: IdentityHasher, condition: &Condition) -> Identity
         Condition::IfAbsent => hasher.int64(1),
         Condition::IfEtag(etag) => hasher.int64(2).string(etag),
         Condition::IfGeneration(generation) => hasher.int64(3).bytes(&generation.to_be_bytes()),
+        Condition::IfMatches(_, query) => hasher.int64(4).string(query.text()),
     }
 }

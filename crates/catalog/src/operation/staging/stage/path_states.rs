@@ -97,7 +97,9 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
                 StagedOperation::Put { path, condition, .. } => {
                     asked[placed.on].path(path.as_bytes(), condition.needs_value());
                 }
-                StagedOperation::Delete { path, .. } => asked[placed.on].path(path.as_bytes(), true),
+                StagedOperation::Delete { path, .. } | StagedOperation::Edit { path, .. } => {
+                    asked[placed.on].path(path.as_bytes(), true);
+                }
                 StagedOperation::Move { source, destination, overwrite } => {
                     asked[placed.on].path(source.as_bytes(), true);
                     asked[placed.on].path(destination.as_bytes(), !overwrite);

@@ -14,9 +14,11 @@ use crate::context::Context;
 use crate::fold_queue::FoldQueue;
 use crate::hints::Hint;
 use crate::load::{decode_branch, decode_writable};
-use crate::record::path_change::{self, PathChange};
+use crate::path_log::log_paths;
+use crate::record::path_change::PathChange;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::request_context::RequestContext;
+use crate::tails::Tails;
 use crate::view::Reads;
 
 /// A transaction that may write to the open layers of some branches. Nothing of it is committed but by
@@ -30,6 +32,7 @@ pub(crate) struct Staging {
     fold_queue: Arc<FoldQueue>,
     /// Much is about so many entries.
     fold_entries: u64,
+    tails: Tails,
 }
 
 /// A branch that the transaction writes to.
@@ -67,7 +70,7 @@ impl Context {
         }
         let log = branches.iter().map(|_| Vec::new()).collect();
         let (fold_queue, fold_entries) = (Arc::clone(self.hints().fold_queue()), self.settings.fold_entries);
-        Ok(Attempt::Done(Staging { txn, branches, log, fold_queue, fold_entries }))
+        Ok(Attempt::Done(Staging { txn, branches, log, fold_queue, fold_entries, tails: self.tails.clone() }))
     }
 
     /// What was last seen of these branches. Those not seen yet are read, to know their lanes.
@@ -138,6 +141,7 @@ impl Staging {
             path: step.path,
             old: step.old,
             new: step.new,
+            pending: None,
         });
     }
 
@@ -155,12 +159,15 @@ impl Staging {
         for index in order {
             self.pass(index).await?;
         }
-        finish(self.txn, subject).await
+        let ended = finish(self.txn, subject).await;
+        self.branches.iter().for_each(|branch| self.tails.wake(&branch.repository.id));
+        ended
     }
 
     /// Passes the fence of a branch, and numbers its rows in the change log as the fence says.
     pub(crate) async fn pass(&mut self, index: usize) -> Result<()> {
-        let StagingBranch { at, record: BranchRecord { open, .. }, lane, .. } = &self.branches[index];
+        let StagingBranch { at, repository, record: record @ BranchRecord { open, .. }, lane } =
+            &self.branches[index];
         let rows = std::mem::take(&mut self.log[index]);
         let count = rows.len() as u64;
         let pass = open.fence().shared_many(&mut *self.txn, lane.lane(), count).await?;
@@ -169,9 +176,7 @@ impl Staging {
         if (pass.number + count) / share > pass.number / share {
             self.fold_queue.note(at);
         }
-        for (number, row) in (pass.number..).zip(rows) {
-            self.txn.put(path_change::key(&open.token, pass.lane, number), row.encode());
-        }
+        log_paths(&mut *self.txn, &repository.id, &at.branch, record, pass, rows);
         Ok(())
     }
 }

@@ -1,0 +1,15 @@
+//! The change feed: one ordered stream of events for each repository.
+//!
+//! Writers queue each change in its own transaction, and never wait for each other to get a number. Any node *sequences*: one transaction takes
+//! changes out of the queues and appends them to the feed. The holder of a lease *seals* older events into segments in the object store.
+
+mod consumers;
+mod details;
+mod events;
+mod queues;
+mod read;
+mod seal;
+mod sequence;
+mod snapshot;
+pub(crate) mod watch;
+pub(crate) mod webhooks;

@@ -1,0 +1,80 @@
+//! Named consumers: positions that the catalog keeps.
+
+use braid_types::{Code, Consumer, ConsumerName, Error, Position, RepositoryName, Result};
+
+use super::read::check_position;
+use crate::attempt::{Attempt, finish, retry};
+use crate::context::Context;
+use crate::load::{load_repository, load_row};
+use crate::record::feed::{ConsumerRecord, FeedKey};
+use crate::record::request::Answer;
+use crate::record::{RepositoryRecord, Row};
+use crate::request_context::RequestContext;
+use crate::view::scan_all;
+
+impl Context {
+    /// Stores a consumer's position, or with `None` deletes the consumer. Works in read-only repositories too.
+    pub async fn set_consumer(
+        &self,
+        repository: &RepositoryName,
+        name: &ConsumerName,
+        position: Option<&Position>,
+        by: &RequestContext,
+    ) -> Result<()> {
+        let record = ConsumerRecord {
+            name: name.to_string(),
+            position: position.map(Position::to_string).unwrap_or_default(),
+        };
+        let request = by.of("set consumer", &[repository.as_str(), &record.name, &record.position]);
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            let repository = load_repository(&txn, repository).await?;
+            let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
+            match position {
+                Some(position) => {
+                    check_position(&txn, &repository, position).await?;
+                    txn.put(key, record.to_row());
+                }
+                None if txn.get(&key).await?.is_some() => txn.delete(key),
+                None => return Err(not_found(&repository, "consumer", name)),
+            }
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// The consumers of a repository, by name.
+    pub async fn consumers(&self, repository: &RepositoryRecord) -> Result<Vec<Consumer>> {
+        let end = self.catch_up(repository).await?;
+        scan_all(&self.snapshot().await?, FeedKey::Consumer.range(&repository.id), |_, row| {
+            let record = ConsumerRecord::from_row(row)?;
+            let position: Position = record.position.parse()?;
+            Ok(Consumer { name: record.name.parse()?, lag: end.saturating_sub(position.offset), position })
+        })
+        .await
+    }
+
+    pub(super) async fn consumer_position(
+        &self,
+        repository: &RepositoryRecord,
+        name: &ConsumerName,
+    ) -> Result<Option<Position>> {
+        let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
+        load_row::<ConsumerRecord>(&self.snapshot().await?, &key)
+            .await?
+            .map(|record| record.position.parse())
+            .transpose()
+    }
+}
+
+pub(super) fn not_found(repository: &RepositoryRecord, what: &str, name: &ConsumerName) -> Error {
+    Error::new(
+        Code::SettingNotFound,
+        name.as_str(),
+        format!("repository '{}' has no {what} '{name}'", repository.name),
+    )
+}

@@ -1,0 +1,103 @@
+//! Reading stored events.
+
+use std::collections::HashMap;
+
+use braid_events::{Batch, read_segment};
+use braid_kv::ScanOptions;
+use braid_types::{Code, CommitId, Error, Event, Position, RepositoryId, Result};
+
+use crate::context::Context;
+use crate::load::{load_feed_head, load_first, reload_repository};
+use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
+use crate::record::{RepositoryRecord, Row};
+use crate::storage::Folder;
+use crate::view::Reads;
+
+/// Batches that one request reads.
+pub(super) const BATCHES: usize = 64;
+
+/// The offset of the oldest event that is kept.
+pub(super) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
+    if let Some(segment) = load_first::<SegmentRecord>(reads, &FeedKey::Segment.range(id)).await? {
+        return Ok(segment.first);
+    }
+    match load_first::<Batch>(reads, &FeedKey::Batch.range(id)).await? {
+        Some(batch) => Ok(batch.first),
+        None => Ok(load_feed_head(reads, id).await?.end),
+    }
+}
+
+/// Refuses a position that this feed never had.
+pub(super) async fn check_position(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    position: &Position,
+) -> Result<()> {
+    let end = Position::before(&repository.id, load_feed_head(reads, &repository.id).await?.end);
+    if position.feed == end.feed && *position <= end {
+        return Ok(());
+    }
+    let message = format!(
+        "position '{position}' is not in the feed of repository '{}', which ends at '{end}'",
+        repository.name
+    );
+    Err(Error::new(Code::InvalidArgument, position.to_string(), message))
+}
+
+impl Context {
+    /// Reads some events, at least one, from an offset before the feed's end.
+    pub(super) async fn read_events(&self, repository: &RepositoryRecord, offset: u64) -> Result<Vec<Event>> {
+        let (id, snapshot) = (&repository.id, self.snapshot().await?);
+        let mut events = Vec::new();
+        for (_, row) in
+            snapshot.scan(&FeedKey::Batch.after(id, "", offset), ScanOptions::first(BATCHES)).await?
+        {
+            let batch = Batch::from_row(&row)?;
+            if events.is_empty() && batch.first > offset {
+                break;
+            }
+            events.extend(batch.events_from(offset)?);
+        }
+        if events.is_empty() {
+            events = self.read_sealed(&snapshot, repository, offset).await?;
+        }
+        add_commits(&snapshot, id, offset, &mut events).await?;
+        Ok(events)
+    }
+
+    async fn read_sealed(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        offset: u64,
+    ) -> Result<Vec<Event>> {
+        let segment =
+            load_first::<SegmentRecord>(reads, &FeedKey::Segment.after(&repository.id, "", offset)).await?;
+        let Some(segment) = segment.filter(|segment| segment.first <= offset) else {
+            let position = Position::before(&reload_repository(reads, repository).await?.id, offset);
+            let message = format!(
+                "the events after '{position}' are past their retention: watch from 'snapshot' or 'earliest'"
+            );
+            return Err(Error::new(Code::SnapshotExpired, position.to_string(), message));
+        };
+        read_segment(&*self.files(repository, Folder::Events)?, &segment.footer, offset - segment.first)
+            .await?
+            .events_from(offset)
+    }
+}
+
+/// Gives staged changes the commit that took them in.
+async fn add_commits(reads: &dyn Reads, id: &RepositoryId, first: u64, events: &mut [Event]) -> Result<()> {
+    let mut ends: HashMap<String, Option<LayerEnd>> = HashMap::new();
+    for (offset, event) in (first..).zip(events) {
+        let (Some(layer), None) = (event.layer, event.commit) else { continue };
+        let end = ends.entry(event.reference.clone()).or_insert_with(|| Some(LayerEnd::default()));
+        while let Some(passed) = end.take_if(|end| end.offset <= offset || end.layer < layer) {
+            *end =
+                load_first(reads, &FeedKey::LayerEnd.after(id, &event.reference, offset.max(passed.offset)))
+                    .await?;
+        }
+        event.commit = end.as_ref().and_then(|end| CommitId::from_slice(&end.commit));
+    }
+    Ok(())
+}

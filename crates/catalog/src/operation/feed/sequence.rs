@@ -1,0 +1,193 @@
+//! Sequencing: giving queued changes their places in the feed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_events::Batch;
+use braid_kv::{Snapshot, Timestamp};
+use braid_types::{Code, Event, EventKind, Result};
+use bytes::Bytes;
+use futures::{StreamExt, stream, try_join};
+
+use super::events::EventMaker;
+use super::queues::{BATCH_BYTES, Queued, QueuedChange, read_queues};
+use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
+use crate::context::Context;
+use crate::load::{load_feed_head, reload_repository};
+use crate::record::feed::{FeedHead, FeedKey, LayerEnd};
+use crate::record::{RepositoryRecord, Row};
+use crate::tails::{Newest, Tail};
+use crate::view::Reads;
+
+/// Queued rows whose entries are looked up at the same time.
+const LOOKUPS: usize = 16;
+/// Pauses between looks at the queues, which is how changes of other nodes are found. They double from the first to the busy one, and to the
+/// idle one once nothing has changed for a while.
+const FIRST_PAUSE: Duration = Duration::from_millis(1);
+const BUSY_PAUSE: Duration = Duration::from_millis(4);
+const IDLE_PAUSE: Duration = Duration::from_millis(100);
+const IDLE_AFTER: Duration = Duration::from_secs(5);
+
+/// What one transaction of the sequencer did.
+pub(super) struct Sequenced {
+    pub(super) newest: Newest,
+    /// The state that it read.
+    pub(super) snapshot: Arc<dyn Snapshot>,
+    /// The last stamp that it took, if it left some. If not, the feed ends exactly at that state.
+    pub(super) stopped_at: Option<Timestamp>,
+}
+
+impl Context {
+    /// Puts all that was acknowledged before the call into the feed. Returns the feed's end.
+    pub(crate) async fn catch_up(&self, repository: &RepositoryRecord) -> Result<u64> {
+        let mut done = self.sequence(repository).await?;
+        let begun = done.snapshot.timestamp();
+        while done.stopped_at.is_some_and(|stamp| stamp < begun) {
+            done = self.sequence(repository).await?;
+        }
+        Ok(done.newest.end)
+    }
+
+    pub(super) async fn sequence(&self, repository: &RepositoryRecord) -> Result<Sequenced> {
+        retry(self, || async {
+            match Box::pin(self.try_sequence(repository)).await {
+                Err(lost) if lost.code() == Code::Conflict => Ok(Attempt::LostRace(lost)),
+                attempt => repeatable(attempt),
+            }
+        })
+        .await
+    }
+
+    async fn try_sequence(&self, repository: &RepositoryRecord) -> Result<Attempt<Sequenced>> {
+        let (id, now) = (&repository.id, self.now());
+        let (floor, snapshot) = (self.tails.floor(id, now), self.snapshot().await?);
+        let (_, head, (queued, is_all)) = try_join!(
+            reload_repository(&snapshot, repository),
+            load_feed_head(&snapshot, id),
+            read_queues(&snapshot, id, floor, self.settings.feed_batch)
+        )?;
+        let taken = self.take(repository, &snapshot, queued).await?;
+        if !taken.keys.is_empty()
+            && let Attempt::LostRace(lost) = self.append(repository, head, &taken).await?
+        {
+            return Ok(Attempt::LostRace(lost));
+        }
+        let stopped_at = (!is_all || taken.bytes >= BATCH_BYTES).then_some(taken.stamp);
+        if stopped_at.is_none() && self.parts.kv.is_remote() {
+            self.tails.drained(id, floor, snapshot.timestamp(), now);
+        }
+        let newest = Newest { end: head.end + taken.events.len() as u64, events: taken.events };
+        Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }))
+    }
+
+    /// Makes events of as many queued rows as fit in a transaction.
+    async fn take(
+        &self,
+        repository: &RepositoryRecord,
+        reads: &dyn Reads,
+        queued: Vec<Queued>,
+    ) -> Result<Taken> {
+        let maker = &EventMaker { context: self, repository, reads, ranges: self.ranges(repository).await? };
+        let make = |Queued { stamp, keys, change }| async move {
+            (stamp, keys, matches!(change, QueuedChange::Ref(_)), maker.events(change).await)
+        };
+        let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
+        while taken.bytes < BATCH_BYTES
+            && let Some((stamp, keys, is_ref, events)) = made.next().await
+        {
+            for event in events? {
+                taken.bytes += weight(&event);
+                taken.events.push(event);
+            }
+            taken.keys.extend(keys);
+            taken.stamp = stamp;
+            taken.ref_changes += u64::from(is_ref);
+        }
+        Ok(taken)
+    }
+
+    /// Appends events if the feed still has this head.
+    async fn append(
+        &self,
+        repository: &RepositoryRecord,
+        head: FeedHead,
+        taken: &Taken,
+    ) -> Result<Attempt<()>> {
+        let (id, mut txn) = (&repository.id, self.begin().await?);
+        if try_join!(reload_repository(&txn, repository), load_feed_head(&txn, id))?.1 != head {
+            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+        }
+        taken.keys.iter().for_each(|key| txn.delete(key.clone()));
+        for (offset, event) in (head.end..).zip(&taken.events) {
+            if let Some(end) = layer_end(offset, event) {
+                txn.put(FeedKey::LayerEnd.key(id, &event.reference, offset), end.to_row());
+            }
+        }
+        for batch in Batch::split(head.end, taken.events.clone()) {
+            txn.put(FeedKey::Batch.key(id, "", batch.end()), batch.to_row());
+        }
+        let head = FeedHead {
+            end: head.end + taken.events.len() as u64,
+            ref_changes: head.ref_changes + taken.ref_changes,
+        };
+        txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
+        finish(txn, repository.name.as_str()).await
+    }
+
+    /// Sequences for the readers of a tail, until they are gone.
+    pub(super) async fn follow(self, repository: RepositoryRecord, tail: Arc<Tail>) {
+        let (mut pause, mut quiet, mut end) = (FIRST_PAUSE, Duration::ZERO, 0);
+        while !self.tails.retire(&repository.id, &tail) {
+            let done = self.sequence(&repository).await;
+            let is_drained = done.as_ref().is_ok_and(|done| done.stopped_at.is_none());
+            if !done
+                .as_ref()
+                .is_ok_and(|done| done.newest.end == std::mem::replace(&mut end, done.newest.end))
+            {
+                drop(tail.newest.send_replace(done.map(|done| Arc::new(done.newest))));
+                (pause, quiet) = (FIRST_PAUSE, Duration::ZERO);
+            }
+            (pause, quiet) = match is_drained
+                && tokio::time::timeout(pause, tail.written.notified()).await.is_err()
+            {
+                true => {
+                    ((2 * pause).min(if quiet < IDLE_AFTER { BUSY_PAUSE } else { IDLE_PAUSE }), quiet + pause)
+                }
+                false => (FIRST_PAUSE, Duration::ZERO),
+            };
+        }
+    }
+}
+
+/// Queued rows as events.
+#[derive(Default)]
+struct Taken {
+    events: Vec<Event>,
+    keys: Vec<Bytes>,
+    stamp: Timestamp,
+    ref_changes: u64,
+    bytes: u64,
+}
+
+/// The size of an event's parts that can be large.
+fn weight(event: &Event) -> u64 {
+    let pairs = |map: &BTreeMap<String, String>| {
+        map.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>()
+    };
+    let entries: usize =
+        event.old.iter().chain(&event.new).map(|entry| entry.address.len() + pairs(&entry.metadata)).sum();
+    (entries + event.message.len() + pairs(&event.attributes)) as u64
+}
+
+fn layer_end(offset: u64, event: &Event) -> Option<LayerEnd> {
+    match event.kind {
+        EventKind::BranchCommitted => {
+            Some(LayerEnd { offset, layer: event.layer?, commit: event.commit?.as_bytes().to_vec() })
+        }
+        EventKind::BranchReset | EventKind::BranchDeleted => {
+            Some(LayerEnd { offset, layer: u64::MAX, commit: Vec::new() })
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,88 @@
+//! The listing with which a watch can begin.
+
+use std::sync::Arc;
+
+use async_stream::try_stream;
+use braid_tree::{Cursor, ListQuery, Listed, list_page};
+use braid_types::{Event, EventFilter, EventKind, ObjectPath, Position, RequestId, Result};
+use bytes::Bytes;
+use futures::stream::{self, BoxStream};
+use futures::{Stream, StreamExt};
+
+use super::details::PAGE_EVENTS;
+use super::sequence::Sequenced;
+use crate::context::Context;
+use crate::load::load_all_branches;
+use crate::record::RepositoryRecord;
+use crate::view::View;
+
+impl Context {
+    /// Returns an offset, and a listing of the state that the events before it lead to.
+    pub(super) async fn feed_snapshot(
+        &self,
+        repository: &RepositoryRecord,
+        filter: &EventFilter,
+    ) -> Result<(u64, BoxStream<'static, Result<Vec<Event>>>)> {
+        let Sequenced { newest, snapshot, .. } = loop {
+            let done = self.sequence(repository).await?;
+            if done.stopped_at.is_none() {
+                break done;
+            }
+        };
+        let (id, ranges, prefix) =
+            (repository.id, self.ranges(repository).await?, Bytes::copy_from_slice(filter.prefix.as_bytes()));
+        let mut branches = load_all_branches(&snapshot, &id).await?;
+        branches.retain(|(name, _)| filter.has_ref(name.as_str()));
+        let started = Event {
+            request_id: RequestId::random(self.random()).to_string(),
+            ..Event::new(EventKind::SnapshotStarted, self.now())
+        };
+        let finished = Event {
+            kind: EventKind::SnapshotFinished,
+            position: Some(Position::before(&id, newest.end)),
+            ..started.clone()
+        };
+        let listings = stream::iter(branches).flat_map({
+            let started = started.clone();
+            move |(name, branch)| {
+                let object =
+                    Event { kind: EventKind::ObjectListed, reference: name.to_string(), ..started.clone() };
+                let listed =
+                    Event { kind: EventKind::BranchListed, commit: Some(branch.head), ..object.clone() };
+                let cursor = View::staged(&branch, Arc::clone(&ranges)).cursor(&snapshot);
+                one(listed).chain(listing(cursor, prefix.clone(), object))
+            }
+        });
+        Ok((newest.end, one(started).chain(listings).chain(one(finished)).boxed()))
+    }
+}
+
+pub(super) fn one(event: Event) -> impl Stream<Item = Result<Vec<Event>>> {
+    stream::iter([Ok(vec![event])])
+}
+
+fn listing(
+    mut cursor: Box<dyn Cursor>,
+    prefix: Bytes,
+    template: Event,
+) -> impl Stream<Item = Result<Vec<Event>>> {
+    let mut query = ListQuery { prefix, limit: PAGE_EVENTS, ..ListQuery::default() };
+    let event = move |listed: Listed| -> Result<Event> {
+        let Listed::Record(record) = listed else { unreachable!("no delimiter was given") };
+        Ok(Event {
+            path: ObjectPath::from_key(&record.key)?.into(),
+            new: Some(record.entry()?),
+            ..template.clone()
+        })
+    };
+    try_stream! {
+        loop {
+            let page = list_page(&mut *cursor, &query).await?;
+            yield page.items.into_iter().map(&event).collect::<Result<_>>()?;
+            query.after = page.next_after;
+            if query.after.is_none() {
+                break;
+            }
+        }
+    }
+}

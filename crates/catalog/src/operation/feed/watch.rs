@@ -1,0 +1,191 @@
+//! Watching a feed.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use braid_types::{ConsumerName, Event, EventFilter, EventKind, Position, Result, WatchFrom};
+use futures::StreamExt;
+use futures::stream::{self, BoxStream};
+use tokio::sync::watch::Receiver;
+
+use super::details::{Details, PAGE_EVENTS, has_details};
+use super::read::{check_position, earliest};
+use super::snapshot::one;
+use crate::context::Context;
+use crate::record::RepositoryRecord;
+use crate::tails::Followed;
+
+/// A watch without events tells its position so often, which also shows that it is alive.
+const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// What to watch.
+#[derive(Debug, Clone, Default)]
+pub struct WatchRequest {
+    /// Which events.
+    pub filter: EventFilter,
+    /// Where to begin.
+    pub from: WatchFrom,
+    /// Begins at this consumer's position instead, if it has one.
+    pub consumer: Option<ConsumerName>,
+    /// Ends once the changes before the call have been told.
+    pub until_now: bool,
+}
+
+impl Context {
+    /// Returns events in pages, each as soon as it is there. A watch begins with a checkpoint or a snapshot.
+    ///
+    /// # Errors
+    /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) where events are past their retention.
+    pub async fn watch(
+        &self,
+        repository: RepositoryRecord,
+        request: WatchRequest,
+    ) -> Result<BoxStream<'static, Result<Vec<Event>>>> {
+        let WatchRequest { filter, mut from, consumer, until_now } = request;
+        filter.check()?;
+        if let Some(name) = consumer
+            && let Some(position) = self.consumer_position(&repository, &name).await?
+        {
+            from = WatchFrom::After(position);
+        }
+        let (position, first) = match self.start_position(&repository, from).await? {
+            Some(position) => (position.clone(), one(checkpoint(self, position)).boxed()),
+            None => {
+                let (offset, listing) = self.feed_snapshot(&repository, &filter).await?;
+                (Position::before(&repository.id, offset), listing)
+            }
+        };
+        let end = match until_now {
+            true => End::At(self.catch_up(&repository).await?),
+            false => End::Followed(self.tails.subscribe(repository.id, |tail| {
+                drop(tokio::spawn(self.clone().follow(repository.clone(), tail)));
+            })),
+        };
+        let reader = Reader {
+            context: self.clone(),
+            repository,
+            filter,
+            position,
+            end,
+            stored: VecDeque::new(),
+            details: None,
+        };
+        let rest = stream::try_unfold(Box::new(reader), |mut reader| async move {
+            Ok(reader.next_page().await?.map(|page| (page, reader)))
+        });
+        Ok(first.chain(rest).boxed())
+    }
+
+    /// The position that `from` stands for now; none for a snapshot.
+    pub(super) async fn start_position(
+        &self,
+        repository: &RepositoryRecord,
+        from: WatchFrom,
+    ) -> Result<Option<Position>> {
+        let offset = match from {
+            WatchFrom::Snapshot => return Ok(None),
+            WatchFrom::After(position) => {
+                return check_position(&self.snapshot().await?, repository, &position)
+                    .await
+                    .map(|()| Some(position));
+            }
+            WatchFrom::Earliest => earliest(&self.snapshot().await?, &repository.id).await?,
+            WatchFrom::Latest => self.catch_up(repository).await?,
+        };
+        Ok(Some(Position::before(&repository.id, offset)))
+    }
+}
+
+fn checkpoint(context: &Context, position: Position) -> Event {
+    Event { position: Some(position), ..Event::new(EventKind::FeedCheckpoint, context.now()) }
+}
+
+enum End {
+    At(u64),
+    Followed(Receiver<Followed>),
+}
+
+struct Reader {
+    context: Context,
+    repository: RepositoryRecord,
+    filter: EventFilter,
+    position: Position,
+    end: End,
+    /// Events from `position` on.
+    stored: VecDeque<Event>,
+    /// What is left of those that follow the event before.
+    details: Option<Details>,
+}
+
+impl Reader {
+    async fn next_page(&mut self) -> Result<Option<Vec<Event>>> {
+        let mut page = Vec::new();
+        if self.details.is_none() {
+            if matches!(self.end, End::At(end) if self.position.offset >= end) {
+                return Ok(None);
+            }
+            if self.stored.is_empty() {
+                self.stored = self.read().await?.into();
+            }
+            while self.details.is_none()
+                && let Some(event) = self.stored.pop_front()
+            {
+                page.extend(self.pass(event).await?);
+            }
+        }
+        if let Some(details) = &mut self.details {
+            let found = details.next_page().await?;
+            if found.len() < PAGE_EVENTS {
+                self.details = None;
+            }
+            page.extend(found);
+        }
+        if self.details.is_none()
+            && page.last().and_then(|event| event.position.as_ref()) != Some(&self.position)
+        {
+            page.push(checkpoint(&self.context, self.position.clone()));
+        }
+        Ok(Some(page))
+    }
+
+    /// Moves past a stored event. Returns it if it is wanted and was not told before.
+    async fn pass(&mut self, mut event: Event) -> Result<Option<Event>> {
+        let before = self.position.clone();
+        self.position = Position::before(&self.repository.id, before.offset + 1);
+        if !self.filter.matches(&event) {
+            return Ok(None);
+        }
+        event.position = Some(self.position.clone());
+        if has_details(event.kind, &self.filter) {
+            event.position = Some(Position { after: Some(String::new()), ..before });
+            let after = before.after.as_deref().unwrap_or_default();
+            self.details = Some(
+                Details::open(
+                    &self.context,
+                    &self.repository,
+                    event.clone(),
+                    self.filter.prefix.as_str(),
+                    after,
+                )
+                .await?,
+            );
+        }
+        Ok(before.after.is_none().then_some(event))
+    }
+
+    /// Returns the next stored events; none if it is time for a checkpoint.
+    async fn read(&mut self) -> Result<Vec<Event>> {
+        let offset = self.position.offset;
+        if let End::Followed(tail) = &mut self.end {
+            let waiting = tail.wait_for(|newest| !newest.as_ref().is_ok_and(|newest| newest.end <= offset));
+            let Ok(newest) = tokio::time::timeout(CHECKPOINT_INTERVAL, waiting).await else {
+                return Ok(Vec::new());
+            };
+            let newest = newest.expect("a tail with readers ends only after an error").clone()?;
+            if let Some(skipped) = newest.events.len().checked_sub((newest.end - offset) as usize) {
+                return Ok(newest.events[skipped..].to_vec());
+            }
+        }
+        self.context.read_events(&self.repository, offset).await
+    }
+}

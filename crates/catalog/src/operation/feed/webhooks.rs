@@ -1,0 +1,266 @@
+//! The state of webhooks. Sending is the caller's: it holds a lease of the webhook meanwhile.
+
+use std::time::Duration;
+
+use braid_kv::{ScanOptions, Transaction};
+use braid_types::{
+    Code, ConsumerName, DeadLetter, Error, IdentityHasher, Position, RepositoryName, Result, Time, WatchFrom,
+    Webhook, WebhookStatus, limits,
+};
+use bytes::Bytes;
+
+use super::consumers::not_found;
+use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
+use crate::context::Context;
+use crate::load::{load_first, load_repository, load_row, reload_repository};
+use crate::record::feed::{DeadLetterRecord, FeedKey};
+use crate::record::request::Answer;
+use crate::record::webhook::{self, WebhookRecord};
+use crate::record::{RepositoryRecord, Row};
+use crate::request_context::RequestContext;
+use crate::view::scan_all;
+
+/// How long a process keeps a webhook after it last stored its progress.
+const LEASE: Duration = Duration::from_secs(60);
+
+/// A webhook as it was read.
+#[derive(Clone)]
+pub struct WebhookHandle {
+    context: Context,
+    record: WebhookRecord,
+    /// Its repository.
+    pub repository: RepositoryRecord,
+    /// Its settings.
+    pub webhook: Webhook,
+}
+
+impl Context {
+    /// Creates a webhook.
+    pub async fn create_webhook(
+        &self,
+        repository: &RepositoryRecord,
+        webhook: &Webhook,
+        from: WatchFrom,
+        by: &RequestContext,
+    ) -> Result<()> {
+        let Webhook { name, url, filter, attempts } = webhook.clone();
+        filter.check()?;
+        let mut record = WebhookRecord {
+            repository: repository.name.to_string(),
+            name: name.to_string(),
+            url,
+            refs: filter.refs,
+            prefix: filter.prefix.to_string(),
+            list_branches: filter.list_branches,
+            attempts,
+            from: from.to_string(),
+            ..WebhookRecord::default()
+        };
+        let request = by.with(IdentityHasher::new().string("create webhook").bytes(&record.to_row()));
+        record.id = hex::encode(self.random().bytes::<16>());
+        record.from = self
+            .start_position(repository, from)
+            .await?
+            .map_or(WatchFrom::Snapshot, WatchFrom::After)
+            .to_string();
+        retry(self, || async {
+            let (mut txn, key) = (self.begin().await?, webhook::key(&repository.id, &name));
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            reload_repository(&txn, repository).await?;
+            txn.lock(crate::record::repository::key(&repository.name));
+            let others =
+                scan_all(&txn, webhook::range(Some(&repository.id)), |key, _| Ok(key.clone())).await?;
+            let refuse = |code, has: String| {
+                Err(Error::new(
+                    code,
+                    name.as_str(),
+                    format!("repository '{}' has {has} already", repository.name),
+                ))
+            };
+            if others.contains(&key) {
+                return refuse(Code::PreconditionFailed, format!("a webhook '{name}'"));
+            }
+            if others.len() >= limits::WEBHOOKS {
+                return refuse(Code::LimitExceeded, format!("the limit of {} webhooks", limits::WEBHOOKS));
+            }
+            txn.put(key, record.to_row());
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// Deletes a webhook and its dead letters.
+    pub async fn delete_webhook(
+        &self,
+        repository: &RepositoryRecord,
+        name: &ConsumerName,
+        by: &RequestContext,
+    ) -> Result<()> {
+        let request = by.of("delete webhook", &[repository.name.as_str(), name.as_str()]);
+        retry(self, || async {
+            let (mut txn, key) = (self.begin().await?, webhook::key(&repository.id, name));
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            txn.get(&key).await?.ok_or_else(|| not_found(repository, "webhook", name))?;
+            txn.delete(key);
+            for (key, _) in txn
+                .scan(
+                    &FeedKey::DeadLetter.after(&repository.id, name.as_str(), 0),
+                    ScanOptions::first(limits::DEAD_LETTERS).keys_only(),
+                )
+                .await?
+            {
+                txn.delete(key);
+            }
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// The webhooks of a repository, by name.
+    pub async fn webhooks(&self, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
+        let end = self.catch_up(repository).await?;
+        scan_all(&self.snapshot().await?, webhook::range(Some(&repository.id)), |_, row| {
+            let record = WebhookRecord::from_row(row)?;
+            let lag = end.saturating_sub(record.from.parse().map_or(0, |position: Position| position.offset));
+            Ok(WebhookStatus {
+                webhook: record.webhook()?,
+                lag,
+                dead_letters: record.dead_letters,
+                error: record.error,
+            })
+        })
+        .await
+    }
+
+    /// One webhook.
+    pub async fn webhook(&self, repository: &RepositoryName, name: &ConsumerName) -> Result<WebhookHandle> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, repository).await?;
+        let record: WebhookRecord = load_row(&snapshot, &webhook::key(&repository.id, name))
+            .await?
+            .ok_or_else(|| not_found(&repository, "webhook", name))?;
+        Ok(WebhookHandle { context: self.clone(), webhook: record.webhook()?, record, repository })
+    }
+
+    /// The webhooks of all repositories that no process has a lease of.
+    pub async fn idle_webhooks(&self) -> Result<Vec<(RepositoryName, ConsumerName)>> {
+        let mut all =
+            scan_all(&self.snapshot().await?, webhook::range(None), |_, row| WebhookRecord::from_row(row))
+                .await?;
+        all.retain(|record| record.leased_until <= self.now().seconds);
+        all.into_iter()
+            .map(|record| Ok((RepositoryName::new(record.repository)?, record.name.parse()?)))
+            .collect()
+    }
+}
+
+impl WebhookHandle {
+    /// Tells it from all other webhooks, also later ones of its name.
+    pub fn id(&self) -> &str {
+        &self.record.id
+    }
+
+    /// Takes the lease, unless another process has it. Returns where delivery resumes.
+    pub async fn claim(&mut self) -> Result<Option<WatchFrom>> {
+        if self.record.leased_until > self.context.now().seconds {
+            return Ok(None);
+        }
+        let holder = u64::from_be_bytes(self.context.random().bytes());
+        self.record = self.change(|_, record| record.holder = holder).await?;
+        self.record.from.parse().map(Some)
+    }
+
+    /// Renews the lease, and stores the progress and the last attempt's error.
+    pub async fn save(&self, from: &WatchFrom, error: Option<String>) -> Result<()> {
+        self.change(|_, record| (record.from, record.error) = (from.to_string(), error.clone()))
+            .await
+            .map(drop)
+    }
+
+    /// Stores the progress, and gives the lease back.
+    pub async fn release(&self, from: &WatchFrom) -> Result<()> {
+        self.change(|_, record| (record.from, record.leased_until) = (from.to_string(), 0)).await.map(drop)
+    }
+
+    /// Stores a dead letter together with the progress after it. Returns `false` if there is no room for it.
+    pub async fn give_up(&mut self, letter: &DeadLetter, from: &WatchFrom) -> Result<bool> {
+        let (DeadLetter { id, time, error, body }, number) =
+            (letter.clone(), self.record.last_dead_letter + 1);
+        let row = DeadLetterRecord { number, id, time: time.seconds, error, body }.to_row();
+        self.record = self
+            .change(|txn, record| {
+                if record.dead_letters < limits::DEAD_LETTERS as u64 {
+                    txn.put(self.letter_key(number), row.clone());
+                    (record.from, record.error, record.last_dead_letter) =
+                        (from.to_string(), letter.error.clone(), number);
+                    record.dead_letters += 1;
+                }
+            })
+            .await?;
+        Ok(self.record.last_dead_letter == number)
+    }
+
+    /// The first dead letter with a greater number, and its number.
+    pub async fn dead_letter_after(&self, number: u64) -> Result<Option<(u64, DeadLetter)>> {
+        let range = FeedKey::DeadLetter.after(&self.repository.id, &self.record.name, number);
+        let found = load_first(&self.context.snapshot().await?, &range).await?;
+        Ok(found.map(|DeadLetterRecord { number, id, time, error, body }| {
+            (number, DeadLetter { id, time: Time::from_seconds(time), error, body })
+        }))
+    }
+
+    /// Removes a dead letter, if it is there. Needs no lease.
+    pub async fn remove_dead_letter(&self, number: u64) -> Result<()> {
+        retry(&self.context, || async {
+            let (mut txn, mut record) = self.begin().await?;
+            record.dead_letters -= u64::from(txn.get(&self.letter_key(number)).await?.is_some());
+            txn.delete(self.letter_key(number));
+            repeatable(self.finish(txn, &record).await)
+        })
+        .await
+    }
+
+    fn letter_key(&self, number: u64) -> Bytes {
+        FeedKey::DeadLetter.key(&self.repository.id, &self.record.name, number)
+    }
+
+    /// Changes the record and renews the lease, unless that has passed to another process.
+    async fn change(
+        &self,
+        change: impl Fn(&mut dyn Transaction, &mut WebhookRecord),
+    ) -> Result<WebhookRecord> {
+        retry(&self.context, || async {
+            let (mut txn, mut record) = self.begin().await?;
+            if record.holder != self.record.holder {
+                return Err(lost_race(&record.name));
+            }
+            record.leased_until = self.context.now().plus(LEASE).seconds;
+            change(&mut *txn, &mut record);
+            Ok(self.finish(txn, &record).await?.map(|()| record))
+        })
+        .await
+    }
+
+    async fn begin(&self) -> Result<(Box<dyn Transaction>, WebhookRecord)> {
+        let txn = self.context.begin().await?;
+        let record =
+            load_row::<WebhookRecord>(&txn, &webhook::key(&self.repository.id, &self.webhook.name)).await?;
+        Ok((
+            txn,
+            record
+                .filter(|record| record.id == self.record.id)
+                .ok_or_else(|| not_found(&self.repository, "webhook", &self.webhook.name))?,
+        ))
+    }
+
+    async fn finish(&self, mut txn: Box<dyn Transaction>, record: &WebhookRecord) -> Result<Attempt<()>> {
+        txn.put(webhook::key(&self.repository.id, &self.webhook.name), record.to_row());
+        finish(txn, &record.name).await
+    }
+}

@@ -1,0 +1,205 @@
+//! Search: ranges are searched by their indexes, and what is uncommitted entry by entry.
+
+use std::sync::Arc;
+
+use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results};
+use braid_tree::{Change, RangeDescriptor, Record, open_tree, visit_entries};
+use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, SearchOrder};
+use bytes::Bytes;
+use futures::TryStreamExt;
+use futures::stream::FuturesUnordered;
+
+use super::stat::objects_at;
+use crate::context::Context;
+use crate::load::load_repository;
+use crate::page::{Page, PageRequest, PageStart, invalid_token};
+use crate::record::{RepositoryRecord, RepositoryState};
+use crate::storage::Folder;
+use crate::view::{Changes, Object, View};
+
+/// Ranges that are searched at the same time.
+const AT_ONCE: usize = 64;
+
+/// What to search for.
+#[derive(Debug, Clone)]
+pub struct SearchRequest {
+    /// Only paths that begin with it.
+    pub prefix: PathPrefix,
+    /// What must match.
+    pub query: Query,
+    /// The order of the results.
+    pub order: SearchOrder,
+}
+
+impl Context {
+    /// Returns one page of the objects that match, and the number of all. All pages show one state.
+    pub async fn search(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        request: &SearchRequest,
+        page: &PageRequest,
+    ) -> Result<(Page<Object>, u64)> {
+        let SearchRequest { prefix, query, order } = request;
+        let start = PageStart::open(
+            self,
+            page,
+            &[
+                "search",
+                repository.as_str(),
+                reference.text(),
+                prefix.as_str(),
+                query.text(),
+                &format!("{order:?}"),
+            ],
+        )
+        .await?;
+        let (total, after) = start
+            .after
+            .as_deref()
+            .map(|key| parse_cursor(key).ok_or_else(|| invalid_token(&page.token)))
+            .transpose()?
+            .unzip();
+        let repository = load_repository(&start.snapshot, repository).await?;
+        let (view, query) =
+            (self.view(&start.snapshot, &repository, reference).await?, query.under(prefix.as_str()));
+        // The first page has counted, so later ones in the order of paths read only their own part.
+        let resumed = after.clone().filter(|_| *order == SearchOrder::Path).map(|after| after.path);
+        let from = resumed.as_deref().unwrap_or(query.prefix().as_bytes());
+        let mut search = Search {
+            query: &query,
+            changes: view.changes(&start.snapshot, from),
+            next_change: None,
+            results: Results::new(*order, after, page.limit() + 1),
+            is_counted: resumed.is_some(),
+        };
+        search.run(self, &repository, &view, from).await?;
+
+        let (mut hits, counted) = search.results.finish();
+        let (total, has_more) = (total.unwrap_or(counted), hits.len() > page.limit());
+        hits.truncate(page.limit());
+        let next_token = hits
+            .last()
+            .filter(|_| has_more)
+            .map(|last| start.token_after(&cursor(total, last)))
+            .unwrap_or_default();
+        let paths = hits.iter().map(|hit| ObjectPath::from_key(&hit.path)).collect::<Result<Vec<_>>>()?;
+        let items =
+            objects_at(&view, start.snapshot, &repository, &paths).await?.into_iter().flatten().collect();
+        Ok((Page { items, next_token }, total))
+    }
+
+    async fn search_range(
+        &self,
+        repository: &RepositoryRecord,
+        range: &RangeDescriptor,
+        query: Query,
+        hidden: Vec<Bytes>,
+    ) -> Result<Matches> {
+        let index = self
+            .indexes
+            .try_get_with(range.id, Box::pin(self.load_index(repository, range)))
+            .await
+            .map_err(Arc::unwrap_or_clone)?;
+        self.pool().run(move || index.search(&query, &hidden)).await
+    }
+
+    /// Reads the index of a range. One that is missing or damaged is built, and stored for all nodes.
+    async fn load_index(&self, repository: &RepositoryRecord, range: &RangeDescriptor) -> Result<Arc<Index>> {
+        let (id, store, name) =
+            (range.id, self.files(repository, Folder::Search)?, Index::file_name(&range.id));
+        if let Some(index) = Index::decode(range, &store.read(&name, 0..u32::MAX.into()).await?) {
+            return Ok(Arc::new(index));
+        }
+        let (table, mut builder) =
+            (self.ranges(repository).await?.range(&id).await?, IndexBuilder::default());
+        let index = self
+            .pool()
+            .run(move || {
+                visit_entries(&id, &table, |path, entry| builder.add(path, entry)).map(|()| builder.finish())
+            })
+            .await?;
+        if repository.state == RepositoryState::Active
+            && let Err(error) = store.write(&name, index.encode(&id)).await
+        {
+            tracing::warn!(repository = %repository.name, %error, "a search index was not stored");
+        }
+        Ok(Arc::new(index))
+    }
+}
+
+struct Search<'a> {
+    query: &'a Query,
+    changes: Changes,
+    next_change: Option<Change>,
+    results: Results,
+    /// Whether it can stop at a full page.
+    is_counted: bool,
+}
+
+impl Search<'_> {
+    async fn run(
+        &mut self,
+        context: &Context,
+        repository: &RepositoryRecord,
+        view: &View,
+        from: &[u8],
+    ) -> Result<()> {
+        let (tree, mut running) = (open_tree(&*view.ranges, view.stack.base).await?, FuturesUnordered::new());
+        self.next_change = self.changes.try_next().await?;
+        for (number, range) in tree.ranges()[tree.position(from)..].iter().enumerate() {
+            if self.is_past(&range.min_key) {
+                break;
+            }
+            let hidden = self.add_changes(Some(range)).await?;
+            running.push(context.search_range(repository, range, self.query.clone(), hidden));
+            let at_once = if self.is_counted { AT_ONCE.min(number / 2) } else { AT_ONCE };
+            if running.len() >= at_once
+                && let Some(matches) = running.try_next().await?
+            {
+                self.results.add_range(&matches)?;
+            }
+        }
+        while let Some(matches) = running.try_next().await? {
+            self.results.add_range(&matches)?;
+        }
+        self.add_changes(None).await.map(drop)
+    }
+
+    /// Searches the uncommitted entries up to the end of a range, or all that are left. Returns their paths in the range.
+    async fn add_changes(&mut self, range: Option<&RangeDescriptor>) -> Result<Vec<Bytes>> {
+        let mut paths = Vec::new();
+        while let Some(Change { key, value }) =
+            self.next_change.take_if(|change| range.is_none_or(|range| change.key <= range.max_key))
+            && !self.is_past(&key)
+        {
+            if range.is_some_and(|range| key >= range.min_key) {
+                paths.push(key.clone());
+            }
+            if let Some(record) = value.map(|value| Record { key, value }) {
+                let entry = record.entry_view()?;
+                if self.query.matches(&record.key, &entry) {
+                    self.results.add_entry(&record.key, &entry);
+                }
+            }
+            self.next_change = self.changes.try_next().await?;
+        }
+        Ok(paths)
+    }
+
+    /// Returns whether nothing from this path on matters.
+    fn is_past(&self, path: &[u8]) -> bool {
+        let prefix = self.query.prefix().as_bytes();
+        (path > prefix && !path.starts_with(prefix)) || (self.is_counted && !self.results.has_room(0, path))
+    }
+}
+
+fn cursor(total: u64, last: &Hit) -> Vec<u8> {
+    [&total.to_be_bytes()[..], &last.rank.to_be_bytes(), &last.path].concat()
+}
+
+fn parse_cursor(cursor: &[u8]) -> Option<(u64, Hit)> {
+    let (total, rest) = cursor.split_first_chunk()?;
+    let (rank, path) = rest.split_first_chunk()?;
+    Some((u64::from_be_bytes(*total), Hit { rank: i64::from_be_bytes(*rank), path: path.to_vec() }))
+}

@@ -1,0 +1,97 @@
+//! Attributes of branches and commits. They take effect at once, and the feed has their history.
+
+use std::collections::BTreeMap;
+
+use braid_types::{
+    AttributeEdit, IdentityHasher, RefExpression, RepositoryName, Result, View, check_metadata,
+};
+use bytes::Bytes;
+
+use crate::attempt::{Attempt, finish, retry};
+use crate::context::Context;
+use crate::load::{load_repository, load_row, load_writable};
+use crate::record::attributes::{self, AttributesRecord};
+use crate::record::ref_change::{RefEvent, RefMove};
+use crate::record::request::Answer;
+use crate::record::{RepositoryRecord, Row};
+use crate::request_context::RequestContext;
+use crate::resolve::resolve;
+use crate::view::Reads;
+
+/// A branch if the expression is its bare name, else a commit.
+struct Subject {
+    key: Bytes,
+
+    /// The change to log, with the current attributes.
+    change: RefMove,
+}
+
+impl Context {
+    /// The attributes of a branch if `reference` is its bare name, else of the commit.
+    pub async fn ref_attributes(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+    ) -> Result<BTreeMap<String, String>> {
+        let snapshot = self.snapshot().await?;
+        Ok(self
+            .subject(&snapshot, &load_repository(&snapshot, repository).await?, reference)
+            .await?
+            .change
+            .attributes)
+    }
+
+    /// Changes those attributes, and returns all.
+    pub async fn edit_ref_attributes(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        edit: &AttributeEdit,
+        by: &RequestContext,
+    ) -> Result<BTreeMap<String, String>> {
+        edit.check()?;
+        let request = by.with(
+            IdentityHasher::new()
+                .strings(&["edit attributes", repository.as_str(), reference.text()])
+                .map(&edit.set)
+                .strings(&edit.remove),
+        );
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            let repository = load_writable(&txn, repository).await?;
+            let Subject { key, mut change } = self.subject(&txn, &repository, reference).await?;
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(change.attributes));
+            }
+            edit.apply(&mut change.attributes);
+            check_metadata(reference.text(), &change.attributes)?;
+            let record = AttributesRecord { values: change.attributes.clone() };
+            // Whoever deletes the branch meanwhile deletes this key, and conflicts.
+            txn.put(key, record.to_row());
+            request.log(self, &mut *txn, &repository.id, change);
+            request.record(self, &mut *txn, Answer::Done);
+            Ok(finish(txn, reference.text()).await?.map(|()| record.values))
+        })
+        .await
+    }
+
+    async fn subject(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        reference: &RefExpression,
+    ) -> Result<Subject> {
+        let (id, resolved) = (&repository.id, resolve(self, reads, repository, reference).await?);
+        let (key, event, name) = match &resolved.branch {
+            Some((name, _)) if resolved.view != View::Committed => {
+                (attributes::branch_key(id, name), RefEvent::BranchAttributesChanged, name.as_str())
+            }
+            _ => (attributes::commit_key(id, &resolved.commit), RefEvent::CommitAttributesChanged, ""),
+        };
+        let attributes = load_row::<AttributesRecord>(reads, &key).await?.unwrap_or_default().values;
+        Ok(Subject {
+            key,
+            change: RefMove { attributes, ..RefMove::new(event, name, None, Some(resolved.commit)) },
+        })
+    }
+}

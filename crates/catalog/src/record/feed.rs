@@ -1,0 +1,135 @@
+//! The change feed of a repository: `e | repository id | kind | name | 00 | number`.
+
+use braid_events::Batch;
+use braid_files::Part;
+use braid_kv::KeyRange;
+use braid_types::RepositoryId;
+use bytes::Bytes;
+use prost::Message;
+
+use super::key::{self, Table};
+use super::value::Row;
+
+/// A kind of row. Where it has no name, that is empty; where no number, 0.
+#[derive(Debug, Clone, Copy)]
+#[repr(u8)]
+pub(crate) enum FeedKey {
+    /// The offset after its last event → [`Batch`].
+    Batch = b'b',
+    /// Name → [`ConsumerRecord`].
+    Consumer = b'c',
+    /// Webhook and number → [`DeadLetterRecord`].
+    DeadLetter = b'd',
+    /// [`FeedHead`].
+    Head = b'h',
+    /// The [`SegmentRecord`] whose file is being written.
+    Intent = b'i',
+    /// Branch and offset → [`LayerEnd`].
+    LayerEnd = b'l',
+    /// The offset after its last event → [`SegmentRecord`].
+    Segment = b's',
+}
+
+impl FeedKey {
+    pub(crate) fn key(self, repository: &RepositoryId, name: &str, number: u64) -> Bytes {
+        key::key(
+            Table::Feed,
+            &[repository.as_bytes(), &[self as u8], name.as_bytes(), &[0], &number.to_be_bytes()],
+        )
+    }
+
+    /// The rows of a name with greater numbers.
+    pub(crate) fn after(self, repository: &RepositoryId, name: &str, number: u64) -> KeyRange {
+        KeyRange::new(self.key(repository, name, number + 1), self.key(repository, name, u64::MAX))
+    }
+
+    pub(crate) fn range(self, repository: &RepositoryId) -> KeyRange {
+        KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes(), &[self as u8]]))
+    }
+}
+
+/// All rows of a repository.
+pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+    KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes()]))
+}
+
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(crate) struct FeedHead {
+    /// The offset of the next event.
+    #[prost(uint64, tag = "1")]
+    pub(crate) end: u64,
+    /// How many changes of refs the feed has taken.
+    #[prost(uint64, tag = "2")]
+    pub(crate) ref_changes: u64,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct SegmentRecord {
+    #[prost(uint64, tag = "1")]
+    pub(crate) first: u64,
+    #[prost(uint64, tag = "2")]
+    pub(crate) end: u64,
+    /// Of its newest event, in Unix seconds.
+    #[prost(int64, tag = "3")]
+    pub(crate) time: i64,
+    #[prost(message, required, tag = "4")]
+    pub(crate) footer: Part,
+}
+
+/// That a branch's layers up to one were committed or dropped.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct LayerEnd {
+    #[prost(uint64, tag = "1")]
+    pub(crate) offset: u64,
+    #[prost(uint64, tag = "2")]
+    pub(crate) layer: u64,
+    /// Empty if they were dropped.
+    #[prost(bytes = "vec", tag = "3")]
+    pub(crate) commit: Vec<u8>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct ConsumerRecord {
+    #[prost(string, tag = "1")]
+    pub(crate) name: String,
+    #[prost(string, tag = "2")]
+    pub(crate) position: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct DeadLetterRecord {
+    #[prost(uint64, tag = "1")]
+    pub(crate) number: u64,
+    #[prost(string, tag = "2")]
+    pub(crate) id: String,
+    #[prost(int64, tag = "3")]
+    pub(crate) time: i64,
+    #[prost(string, optional, tag = "4")]
+    pub(crate) error: Option<String>,
+    #[prost(string, tag = "5")]
+    pub(crate) body: String,
+}
+
+impl Row for Batch {
+    const WHAT: &str = "batch of events";
+}
+
+impl Row for FeedHead {
+    const WHAT: &str = "head of a feed";
+}
+
+impl Row for SegmentRecord {
+    const WHAT: &str = "record of a segment";
+}
+
+impl Row for LayerEnd {
+    const WHAT: &str = "end of a layer";
+}
+
+impl Row for ConsumerRecord {
+    const WHAT: &str = "record of a consumer";
+}
+
+impl Row for DeadLetterRecord {
+    const WHAT: &str = "dead letter";
+}

@@ -1,0 +1,47 @@
+//! Staged changes that are not in the feed yet: `y | repository id | stamp | token | lane | n` → whose they are, and how many.
+//!
+//! A row stands for consecutive rows of a [token's log](super::path_change), and is written in their transaction.
+
+use braid_kv::{KeyRange, Timestamp};
+use braid_types::{RepositoryId, Result};
+use bytes::Bytes;
+use prost::Message;
+
+use super::key::{self, Table};
+use super::moved_change::Origin;
+use super::value::Row;
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct PendingChanges {
+    #[prost(string, tag = "1")]
+    pub(crate) branch: String,
+    #[prost(uint64, tag = "2")]
+    pub(crate) layer: u64,
+    #[prost(uint64, tag = "3")]
+    pub(crate) count: u64,
+    /// The size of the rows.
+    #[prost(uint64, tag = "4")]
+    pub(crate) bytes: u64,
+}
+
+impl Row for PendingChanges {
+    const WHAT: &str = "record of pending changes";
+}
+
+pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, first: Origin) -> Bytes {
+    key::key(Table::PendingChanges, &[repository.as_bytes(), &first.fields(stamp)])
+}
+
+pub(crate) fn parse_key(repository: &RepositoryId, key: &[u8]) -> Result<(Timestamp, Origin)> {
+    Origin::parse(key::rest(key, Table::PendingChanges, repository.as_bytes()))
+}
+
+pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+    KeyRange::prefix(&key::key(Table::PendingChanges, &[repository.as_bytes()]))
+}
+
+/// The rows with this stamp or a later one.
+pub(crate) fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
+    range(repository)
+        .after(&key::key(Table::PendingChanges, &[repository.as_bytes(), &u64::from(stamp).to_be_bytes()]))
+}

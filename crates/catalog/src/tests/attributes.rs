@@ -1,0 +1,107 @@
+//! Attributes of objects, branches and commits.
+
+use std::collections::BTreeMap;
+
+use braid_tree::Strategy;
+use braid_types::{AttributeEdit, Code, DiffMode, limits};
+
+use super::lake::{Lake, branch, delete, expr, path, put, repo};
+use crate::{Condition, Query, StagedOperation};
+
+pub(super) fn pairs(text: &str) -> BTreeMap<String, String> {
+    text.split(' ')
+        .filter_map(|pair| pair.split_once('='))
+        .map(|(key, value)| (key.into(), value.into()))
+        .collect()
+}
+
+/// Sets `name=value`, and removes what is only named.
+fn change(text: &str) -> AttributeEdit {
+    AttributeEdit {
+        set: pairs(text),
+        remove: text.split(' ').filter(|word| !word.contains('=')).map(Into::into).collect(),
+    }
+}
+
+pub(super) fn edit(at: &str, text: &str) -> StagedOperation {
+    StagedOperation::Edit { path: path(at), edit: change(text), marker: None, condition: Condition::Always }
+}
+
+async fn attributes(lake: &Lake, at: &str) -> BTreeMap<String, String> {
+    lake.catalog.stat(&repo(), &expr(at), &path("a")).await.unwrap().entry.metadata
+}
+
+#[tokio::test]
+async fn attributes_merge_one_by_one_and_previews_agree() {
+    for (theirs, merged) in [
+        (edit("a", "y=1 z"), Some("x=1 y=1")),
+        (edit("a", "x=2"), None),
+        (put("a", "2"), None),
+        (delete("a"), None),
+    ] {
+        let lake = Lake::new().await;
+        lake.stage("main", &[put("a", "1"), edit("a", "z=0")]).await.unwrap();
+        lake.commit("main").await;
+        lake.branch("side", "main").await;
+        lake.stage("main", &[edit("a", "x=1")]).await.unwrap();
+        lake.commit("main").await;
+        lake.stage("side", &[theirs]).await.unwrap();
+        let preview = [if merged.is_some() { "~a" } else { "!a" }];
+        assert_eq!(lake.diff("main", "side$", DiffMode::ThreeDot).await, preview);
+        lake.commit("side").await;
+        assert_eq!(lake.diff("main", "side", DiffMode::ThreeDot).await, preview);
+        assert_eq!(lake.try_merge("side", "main", Strategy::Refuse).await.is_ok(), merged.is_some());
+        assert_eq!(attributes(&lake, "main").await, pairs(merged.unwrap_or("x=1 z=0")));
+    }
+}
+
+#[tokio::test]
+async fn of_two_claims_one_wins_and_the_other_leaves_nothing() {
+    let lake = Lake::new().await;
+    lake.put("main", "a", "1").await;
+    let (other, free): (_, Query) = (lake.restarted(), "-owner:*".parse().unwrap());
+    let claim = |text| StagedOperation::Edit {
+        path: path("a"),
+        edit: change(text),
+        marker: None,
+        condition: Condition::IfMatches(path("a"), free.clone()),
+    };
+    let theirs = claim("owner=other");
+    lake.world.interrupt(move || async move { drop(other.stage("main", &[theirs]).await.unwrap()) });
+    assert_eq!(
+        lake.stage("main", &[put("b", "1"), claim("owner=we")]).await.unwrap_err().code(),
+        Code::PreconditionFailed
+    );
+    assert_eq!((attributes(&lake, "main").await, lake.get("main", "b").await), (pairs("owner=other"), None));
+}
+
+#[tokio::test]
+async fn edits_cannot_add_up_to_more_than_the_limit() {
+    let (lake, half) = (Lake::new().await, "v".repeat(limits::ENTRY_METADATA_BYTES / 2));
+    lake.stage("main", &[put("a", "1"), edit("a", &format!("x={half}"))]).await.unwrap();
+    assert_eq!(
+        lake.stage("main", &[edit("a", &format!("y={half}"))]).await.unwrap_err().code(),
+        Code::LimitExceeded
+    );
+}
+
+#[tokio::test]
+async fn attributes_go_with_their_branch_and_stay_with_their_commit() {
+    let lake = Lake::new().await;
+    let head = lake.branch("side", "main").await.to_hex();
+    let set = async |at, text| {
+        lake.catalog.edit_ref_attributes(&repo(), &expr(at), &change(text), &lake.by()).await
+    };
+    let get = async |at| lake.catalog.ref_attributes(&repo(), &expr(at)).await.unwrap();
+    set("side", "a=1").await.unwrap();
+    set("side@", "b=1").await.unwrap();
+    assert_eq!((get("side").await, get("main").await), (pairs("a=1"), pairs("")));
+
+    let other = lake.restarted();
+    lake.world.interrupt(move || async move {
+        other.catalog.delete_branch(&repo(), &branch("side"), &other.by()).await.unwrap();
+    });
+    assert_eq!(set("side", "late=1").await.unwrap_err().code(), Code::RefNotFound);
+    lake.branch("side", "main").await;
+    assert_eq!((get("side").await, get(&head).await), (pairs(""), pairs("b=1")));
+}

@@ -1,0 +1,75 @@
+//! Segments: crashes of the sealer, and retention.
+
+use braid_types::{Code, EventFilter, RepositoryOptions};
+
+use super::{DAY, after, merged, rows_in};
+use crate::storage::Folder;
+use crate::tests::backend::Backend;
+use crate::tests::lake::{Lake, repo};
+
+fn files(lake: &Lake) -> usize {
+    lake.world.ranges.folder(Folder::Events).files.lock().len()
+}
+
+#[tokio::test]
+async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
+    for step in (1..).step_by(if Backend::chosen() == Backend::Memory { 1 } else { 9 }) {
+        let lake = merged().await;
+        lake.world.clock.advance(DAY);
+        lake.world.fuse.set(step);
+        if lake.catalog.seal_feeds().await.is_ok() {
+            return assert!(step > 20);
+        }
+        let next = lake.restarted();
+        let written = next.world.ranges.folder(Folder::Events).files.lock().clone();
+        next.put("main", "later", "1").await;
+        let events = next.events().await;
+        assert_eq!(events.len(), 11, "step {step}");
+        next.world.clock.advance(DAY);
+        assert!(next.catalog.seal_feeds().await.unwrap());
+        assert_eq!(next.events().await, events, "step {step}");
+        let folder = next.world.ranges.folder(Folder::Events);
+        assert!(
+            folder.take_reads() > 0 && written.iter().all(|(name, file)| folder.files.lock()[name] == *file),
+            "step {step}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_sealer_that_has_lost_its_lease_changes_nothing() {
+    let lake = merged().await;
+    lake.events().await;
+    lake.world.clock.advance(DAY);
+    let other = lake.restarted();
+    lake.world.interrupt(move || async move {
+        other.world.clone().interrupt_begin(move || async move {
+            other.put("main", "later", "1").await;
+            other.world.clock.advance(DAY);
+            assert!(other.catalog.seal_feeds().await.unwrap());
+        });
+    });
+    assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Conflict);
+    assert_eq!(lake.events().await.len(), 11);
+}
+
+#[tokio::test]
+async fn events_go_after_their_retention_and_a_reader_that_needs_them_is_told() {
+    let lake = merged().await;
+    let events = lake.events().await;
+    for (days, refusal) in [(None, None), (Some(0), None), (Some(100), Some(Code::SnapshotExpired))] {
+        lake.catalog
+            .update_options(
+                &repo(),
+                RepositoryOptions { event_retention_days: days, inline_limit: None },
+                &lake.by(),
+            )
+            .await
+            .unwrap();
+        lake.world.clock.advance(89 * DAY);
+        lake.catalog.seal_feeds().await.unwrap();
+        let read = lake.try_events(after(&events[0]), EventFilter::default()).await;
+        assert_eq!(read.err().map(|error| error.code()), refusal);
+    }
+    assert_eq!((lake.events().await.len(), files(&lake), rows_in(&lake, b"e").await), (1, 1, 2));
+}

@@ -1,0 +1,42 @@
+//! The lease of a webhook.
+
+use braid_types::{Code, DeadLetter, EventFilter, Time, WatchFrom, Webhook};
+
+use super::{DAY, rows_in};
+use crate::tests::lake::{Lake, repo};
+
+#[tokio::test]
+async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
+    let lake = Lake::new().await;
+    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let webhook = Webhook {
+        name: "hook".parse().unwrap(),
+        url: "unused".into(),
+        filter: EventFilter::default(),
+        attempts: None,
+    };
+    let create =
+        async || lake.catalog.create_webhook(&repository, &webhook, WatchFrom::Snapshot, &lake.by()).await;
+    let open = async || lake.catalog.webhook(&repo(), &webhook.name).await.unwrap();
+    create().await.unwrap();
+    assert_eq!(create().await.unwrap_err().code(), Code::PreconditionFailed);
+
+    let mut first = open().await;
+    assert_eq!((first.claim().await, open().await.claim().await), (Ok(Some(WatchFrom::Snapshot)), Ok(None)));
+    let (letter, next) = (
+        DeadLetter { id: "1".into(), time: Time::default(), error: None, body: "{}".into() },
+        super::after(&lake.events().await[0]),
+    );
+    assert!(first.give_up(&letter, &next).await.unwrap());
+    assert!(lake.catalog.idle_webhooks().await.unwrap().is_empty());
+    lake.world.clock.advance(DAY);
+    let mut second = open().await;
+    assert_eq!(second.claim().await, Ok(Some(next.clone())));
+    assert_eq!(first.save(&next, None).await.unwrap_err().code(), Code::Conflict);
+
+    lake.catalog.delete_webhook(&repository, &webhook.name, &lake.by()).await.unwrap();
+    assert_eq!(rows_in(&lake, b"h").await, 0);
+    create().await.unwrap();
+    assert_eq!(second.save(&next, None).await.unwrap_err().code(), Code::SettingNotFound);
+    assert_eq!(open().await.dead_letter_after(0).await, Ok(None));
+}

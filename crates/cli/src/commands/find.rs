@@ -1,0 +1,101 @@
+//! `find`: search.
+
+use std::fmt;
+use std::num::NonZeroU32;
+
+use braid_client::{ListItem, Search, SearchHit};
+use braid_types::SearchOrder;
+use clap::Args;
+
+use serde::Serialize;
+
+use crate::address::TreeAddress;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::text::Count;
+use crate::view::ListLine;
+
+/// Search objects by path, attributes, size, time and content type
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  braid find braid://lake/main 'label:cat size>1MB path:images/2026/'
+  braid find braid://lake/v1.0 '(label:cat OR label:dog) -reviewed:*' --count
+  braid find braid://lake/main/logs/ 'time<2026-01-01' --sort largest --limit 10
+
+A word is looked for in paths. NAME:VALUE, NAME:PREFIX*, NAME!=VALUE and <, <=, >, >= test an
+attribute, or `path` (by prefix), `size`, `time` or `type`. All conditions must hold; there are also
+OR, parentheses, and - or NOT. A branch is searched with its uncommitted changes.")]
+pub struct Find {
+    /// Where to search: braid://repository/ref/prefix
+    tree: TreeAddress,
+    /// What to search for; '' for everything
+    #[arg(allow_hyphen_values = true)]
+    query: String,
+    /// Order: path, smallest, largest, oldest or newest
+    #[arg(long, value_name = "ORDER", default_value = "path")]
+    sort: SearchOrder,
+    /// Print at most so many objects
+    #[arg(long, value_name = "N")]
+    limit: Option<NonZeroU32>,
+    /// Print only the number of objects
+    #[arg(long, conflicts_with_all = ["limit", "presign"])]
+    count: bool,
+    /// Add a presigned URL to each object
+    #[arg(long)]
+    presign: bool,
+}
+
+#[derive(Serialize)]
+struct Hit {
+    #[serde(flatten)]
+    line: ListLine,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    url: Option<String>,
+}
+
+impl fmt::Display for Hit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.line.fmt(f)?;
+        self.url.iter().try_for_each(|url| write!(f, "  {url}"))
+    }
+}
+
+impl Find {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let TreeAddress { repository, reference, path: prefix } = self.tree;
+        let page_size = if self.count { Some(1) } else { self.limit.map(u32::from) };
+        let mut request = Search {
+            repository,
+            reference,
+            prefix,
+            query: self.query,
+            order: self.sort,
+            presign: self.presign,
+            page_size,
+            page_token: None,
+        };
+        let mut shown = 0;
+        loop {
+            let page = session.client.search(request.clone()).await?;
+            if self.count {
+                session.console.show(&page.total).await?;
+                return Ok(Exit::Done);
+            }
+            shown += page.hits.len();
+            request.page_size = request.page_size.map(|left| left.saturating_sub(page.hits.len() as u32));
+            request.page_token = page.next_page_token;
+            for SearchHit { object, url, .. } in page.hits {
+                session
+                    .console
+                    .show(&Hit { line: ListLine::new(ListItem::Object(object), false), url })
+                    .await?;
+            }
+            if request.page_token.is_none() || request.page_size == Some(0) {
+                session.console.flush().await?;
+                session.console.note(format_args!("{shown} of {}", Count(page.total, "match")));
+                return Ok(Exit::Done);
+            }
+        }
+    }
+}

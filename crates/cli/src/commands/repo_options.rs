@@ -1,0 +1,71 @@
+//! `repo options`: inline objects and the retention of events.
+
+use std::fmt;
+
+use braid_client::{GetOptions, UpdateOptions};
+use braid_types::{RepositoryOptions, parse_size};
+use clap::Args;
+use serde::Serialize;
+
+use crate::address::RepositoryAddress;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::text::{Count, Size};
+
+#[derive(Debug, Args)]
+pub(super) struct Options {
+    /// The repository
+    repository: RepositoryAddress,
+    /// Keep new objects of up to this size in their entries: 4KiB without a value, at most 16KiB, 0 for none. Programs that read
+    /// physical addresses from the bucket themselves cannot read such objects
+    #[arg(long, value_name = "SIZE", num_args = 0..=1, default_missing_value = "4KiB", value_parser = size)]
+    inline_limit: Option<u64>,
+    /// Keep events of the change feed for so many days; 0 for ever
+    #[arg(long, value_name = "DAYS")]
+    event_retention: Option<u64>,
+}
+
+fn size(text: &str) -> Result<u64, &'static str> {
+    parse_size(text).ok_or("it must be a size such as 512 or 4KiB")
+}
+
+#[derive(Serialize)]
+struct OptionsView {
+    inline_limit: u64,
+    event_retention_days: u64,
+}
+
+impl fmt::Display for OptionsView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.inline_limit {
+            0 => writeln!(f, "inline limit:     off")?,
+            limit => writeln!(f, "inline limit:     {}", Size(limit))?,
+        }
+        match self.event_retention_days {
+            0 => write!(f, "event retention:  for ever"),
+            days => write!(f, "event retention:  {}", Count(days, "day")),
+        }
+    }
+}
+
+impl Options {
+    pub(super) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let (repository, options) = (
+            self.repository.0,
+            RepositoryOptions { inline_limit: self.inline_limit, event_retention_days: self.event_retention },
+        );
+        let options = match options == RepositoryOptions::default() {
+            true => session.client.get_options(GetOptions { repository }).await?,
+            false => session.client.update_options(UpdateOptions { repository, options }).await?,
+        };
+        session
+            .console
+            .show(&OptionsView {
+                inline_limit: options.inline_limit.unwrap_or(0),
+                event_retention_days: options.event_days(),
+            })
+            .await?;
+        Ok(Exit::Done)
+    }
+}

@@ -1,0 +1,64 @@
+//! The arguments that choose events.
+
+use braid_client::RefKind;
+use braid_types::{Code, EventFilter, PathPrefix, RefExpression, RepositoryName, TagName, WatchFrom};
+use clap::Args;
+
+use crate::address::{Address, AddressError, RepositoryAddress};
+use crate::session::Session;
+
+#[derive(Debug, Args)]
+pub(super) struct Watched {
+    /// A repository, or one of its refs with a prefix: braid://repository/ref/prefix
+    #[arg(value_parser = address)]
+    address: (RepositoryName, EventFilter),
+    /// Only this branch or tag; may be repeated
+    #[arg(long = "ref", value_name = "NAME", allow_hyphen_values = true)]
+    refs: Vec<String>,
+    /// Only objects whose paths begin with it
+    #[arg(long, allow_hyphen_values = true, value_parser = |text: &str| PathPrefix::new(text))]
+    prefix: Option<PathPrefix>,
+    /// Where to begin: latest, earliest, snapshot (a listing first), or the position of an event
+    #[arg(long, value_name = "START", default_value = "latest")]
+    from: WatchFrom,
+    /// List a branch's objects whenever it is created or reset
+    #[arg(long)]
+    list_branches: bool,
+}
+
+fn address(text: &str) -> Result<(RepositoryName, EventFilter), AddressError> {
+    match text.parse() {
+        Err(AddressError::MoreThanRepository { .. }) => {
+            let Address::<TagName, PathPrefix> { repository, reference, path } = text.parse()?;
+            Ok((
+                repository,
+                EventFilter { refs: vec![reference.to_string()], prefix: path, list_branches: false },
+            ))
+        }
+        repository => repository.map(|RepositoryAddress(name)| (name, EventFilter::default())),
+    }
+}
+
+impl Watched {
+    /// Notes refs that do not exist: they may be created later, or be mistyped.
+    pub(super) async fn resolve(self, session: &mut Session<'_>) -> (RepositoryName, EventFilter, WatchFrom) {
+        let (repository, EventFilter { refs, prefix, .. }) = self.address;
+        let filter = EventFilter {
+            refs: [refs, self.refs].concat(),
+            prefix: self.prefix.unwrap_or(prefix),
+            list_branches: self.list_branches,
+        };
+        for reference in filter.refs.iter().filter_map(|name| RefExpression::parse(name).ok()) {
+            let is_missing = match session.client.resolve_ref(&repository, &reference).await {
+                Ok(found) => {
+                    found.kind == RefKind::Commit || (found.kind == RefKind::Branch && !reference.is_plain())
+                }
+                Err(error) => error.code() == Code::RefNotFound,
+            };
+            if is_missing {
+                session.console.note(format_args!("there is no branch or tag '{reference}' now"));
+            }
+        }
+        (repository, filter, self.from)
+    }
+}

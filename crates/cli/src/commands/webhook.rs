@@ -1,0 +1,210 @@
+//! `webhook`: HTTP endpoints that are sent the change feed.
+
+use std::fmt;
+
+use braid_client::{CreateWebhook, DeleteWebhook, GetWebhookSecret, ListWebhooks, ReadDeadLetters};
+use braid_types::{ConsumerName, DeadLetter, WebhookStatus};
+use clap::{Args, Subcommand};
+use futures::TryStreamExt;
+use serde::Serialize;
+
+use super::watched::Watched;
+use crate::address::RepositoryAddress;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::text::{Count, Plain};
+
+/// Send changes to HTTP endpoints
+#[derive(Debug, Args)]
+pub struct Webhook {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Create a webhook, and print the secret of its signatures. The server must allow the host by --webhook-hosts
+    #[command(after_help = "Example:
+  braid webhook create braid://lake/main/images/ thumbnails https://hooks.example.com/braid")]
+    Create {
+        #[command(flatten)]
+        watched: Watched,
+        /// Its name
+        name: ConsumerName,
+        /// Where each event is posted, as a CloudEvent
+        url: String,
+        /// Attempts before an event becomes a dead letter; 12 by default, over about half an hour
+        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+        attempts: Option<u32>,
+    },
+    /// List webhooks and their progress
+    #[command(after_help = "Example:
+  braid webhook list lake")]
+    List {
+        /// The repository
+        repository: RepositoryAddress,
+    },
+    /// Print the secret of a webhook
+    #[command(after_help = "Example:
+  braid webhook secret lake thumbnails")]
+    Secret {
+        /// The repository
+        repository: RepositoryAddress,
+        /// Its name
+        name: ConsumerName,
+    },
+    /// List, redeliver or discard the events that a webhook gave up on
+    #[command(after_help = "Example:
+  braid webhook dead-letters lake thumbnails --redeliver")]
+    DeadLetters {
+        /// The repository
+        repository: RepositoryAddress,
+        /// Its name
+        name: ConsumerName,
+        /// Send each once more, and remove those that arrive
+        #[arg(long)]
+        redeliver: bool,
+        /// Remove them
+        #[arg(long)]
+        discard: bool,
+    },
+    /// Delete a webhook and its dead letters
+    #[command(after_help = "Example:
+  braid webhook delete lake thumbnails")]
+    Delete {
+        /// The repository
+        repository: RepositoryAddress,
+        /// Its name
+        name: ConsumerName,
+    },
+}
+
+#[derive(Serialize)]
+struct SecretLine {
+    secret: String,
+}
+
+impl fmt::Display for SecretLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.secret)
+    }
+}
+
+#[derive(Serialize)]
+struct WebhookLine {
+    name: String,
+    url: String,
+    refs: Vec<String>,
+    prefix: String,
+    lag: u64,
+    dead_letters: u64,
+    error: Option<String>,
+}
+
+impl From<WebhookStatus> for WebhookLine {
+    fn from(WebhookStatus { webhook, lag, dead_letters, error }: WebhookStatus) -> Self {
+        Self {
+            name: webhook.name.to_string(),
+            url: webhook.url,
+            refs: webhook.filter.refs,
+            prefix: webhook.filter.prefix.to_string(),
+            lag,
+            dead_letters,
+            error,
+        }
+    }
+}
+
+impl fmt::Display for WebhookLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{}  {}  {} behind  {}",
+            self.name,
+            Plain(&self.url),
+            Count(self.lag, "event"),
+            Count(self.dead_letters, "dead letter")
+        )?;
+        self.error.iter().try_for_each(|error| write!(f, "  {}", Plain(error)))
+    }
+}
+
+#[derive(Serialize)]
+struct LetterLine {
+    id: String,
+    time: String,
+    error: Option<String>,
+    event: serde_json::Value,
+}
+
+impl fmt::Display for LetterLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [kind, subject] =
+            ["type", "subject"].map(|name| Plain(self.event[name].as_str().unwrap_or_default()));
+        write!(f, "{}  {kind}  {subject}  {}", self.time, Plain(self.error.as_deref().unwrap_or("delivered")))
+    }
+}
+
+impl Webhook {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let client = session.client.clone();
+        match self.action {
+            Action::Create { watched, name, url, attempts } => {
+                let (repository, filter, from) = watched.resolve(&mut session).await;
+                let secret = client
+                    .create_webhook(CreateWebhook {
+                        repository,
+                        webhook: braid_types::Webhook { name, url, filter, attempts },
+                        from,
+                    })
+                    .await?
+                    .secret;
+                session.console.show(&SecretLine { secret }).await?;
+            }
+            Action::List { repository } => {
+                let mut webhooks = client.list_webhooks(ListWebhooks { repository: repository.0 });
+                while let Some(status) = webhooks.try_next().await? {
+                    session.console.show(&WebhookLine::from(status)).await?;
+                }
+            }
+            Action::Secret { repository, name } => {
+                let secret = client
+                    .get_webhook_secret(GetWebhookSecret { repository: repository.0, name })
+                    .await?
+                    .secret;
+                session.console.show(&SecretLine { secret }).await?;
+            }
+            Action::DeadLetters { repository, name, redeliver, discard } => {
+                return dead_letters(
+                    ReadDeadLetters { repository: repository.0, name, redeliver, discard },
+                    session,
+                )
+                .await;
+            }
+            Action::Delete { repository, name } => {
+                client.delete_webhook(DeleteWebhook { repository: repository.0, name }).await?;
+            }
+        }
+        Ok(Exit::Done)
+    }
+}
+
+async fn dead_letters(request: ReadDeadLetters, session: Session<'_>) -> Result<Exit, Failure> {
+    let (mut letters, mut exit) = (session.client.read_dead_letters(request.clone()), Exit::Done);
+    while let Some(DeadLetter { id, time, error, body }) = letters.try_next().await? {
+        if request.redeliver && error.is_some() {
+            exit = Exit::Refused;
+        }
+        session
+            .console
+            .show(&LetterLine {
+                id,
+                time: time.to_string(),
+                error,
+                event: serde_json::from_str(&body).unwrap_or_default(),
+            })
+            .await?;
+    }
+    Ok(exit)
+}

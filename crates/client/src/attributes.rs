@@ -1,0 +1,58 @@
+//! Attributes of objects, directories, branches and commits. Those of an object are its metadata.
+
+use braid_types::Error;
+use braid_wire::{
+    Apply, ApplyResult, ApplyStep, ApplyWithAttributes, EditAttributes, EditRefAttributes, GetRefAttributes,
+    Object, ObjectMetadata, proto,
+};
+
+use crate::Client;
+use crate::call::{answer, as_many, done, malformed};
+
+impl Client {
+    /// Changes attributes of one object or directory, and returns it.
+    pub async fn edit_attributes(&self, edit: EditAttributes) -> Result<Object, Error> {
+        let request = ApplyWithAttributes {
+            preconditions: Vec::new(),
+            conditions: Vec::new(),
+            steps: vec![ApplyStep::Attributes(edit)],
+        };
+        match self.apply_with_attributes(request).await?.pop() {
+            Some(ApplyResult::Put(object)) => Ok(object),
+            _ => Err(malformed("it has no object").that_may_have_happened()),
+        }
+    }
+
+    /// Runs one transaction as `Apply` does, which may also change attributes and depend on them.
+    pub async fn apply_with_attributes(
+        &self,
+        request: ApplyWithAttributes,
+    ) -> Result<Vec<ApplyResult>, Error> {
+        // What needs no attributes also works on older servers.
+        let plain = |step: &ApplyStep| match step {
+            ApplyStep::Object(operation) => Some(operation.clone()),
+            ApplyStep::Attributes(_) => None,
+        };
+        if request.conditions.is_empty()
+            && let Some(operations) = request.steps.iter().map(plain).collect()
+        {
+            return self.apply(Apply { preconditions: request.preconditions, operations }).await;
+        }
+        let call = |request| async { self.attribute_service().apply_with_attributes(request).await };
+        let asked = request.steps.len();
+        as_many(asked, done(self.mutate(proto::ApplyWithAttributesRequest::from(request), call).await?)?)
+            .map_err(Error::that_may_have_happened)
+    }
+
+    /// Returns the attributes of a branch or a commit.
+    pub async fn get_ref_attributes(&self, request: GetRefAttributes) -> Result<ObjectMetadata, Error> {
+        let call = |request| async { self.attribute_service().get_ref_attributes(request).await };
+        answer(self.read(proto::GetRefAttributesRequest::from(request), call).await?)
+    }
+
+    /// Changes attributes of a branch or a commit, and returns all.
+    pub async fn edit_ref_attributes(&self, request: EditRefAttributes) -> Result<ObjectMetadata, Error> {
+        let call = |request| async { self.attribute_service().edit_ref_attributes(request).await };
+        done(self.mutate(proto::EditRefAttributesRequest::from(request), call).await?)
+    }
+}

@@ -1,0 +1,184 @@
+//! What queries match, with and without an index.
+
+use std::sync::Arc;
+
+use braid_tree::{RangeDescriptor, Record};
+use braid_types::{AddressType, Entry, RangeId, SearchOrder, Time};
+use bytes::Bytes;
+use proptest::proptest;
+
+use crate::builder::IndexBuilder;
+use crate::index::Index;
+use crate::query::Query;
+use crate::results::Results;
+
+fn records() -> Vec<Record> {
+    let record = |path: &'static str, size, time, content_type: &str, metadata: &[(&str, &str)]| {
+        let (metadata, mtime) = (
+            metadata.iter().map(|(key, value)| (key.to_string(), value.to_string())).collect(),
+            Time::parse_rfc3339(time).unwrap(),
+        );
+        Record::new(
+            path,
+            &Entry {
+                address: "a".into(),
+                address_type: AddressType::Relative,
+                size,
+                checksum: "c".into(),
+                content_type: content_type.into(),
+                metadata,
+                mtime,
+            },
+        )
+    };
+    vec![
+        record(
+            "a/Cat_01.PNG",
+            1_000_000,
+            "2026-01-01T00:00:00Z",
+            "image/png",
+            &[("label", "cat"), ("score.number", "0.50"), ("id.number", "9007199254740993")],
+        ),
+        record(
+            "b/Größe.txt",
+            1 << 20,
+            "2026-01-01T23:59:59Z",
+            "Text/Plain; charset=utf-8",
+            &[("X-Amz-Meta-Label", "big \"cat\""), ("score", "10"), ("size", "XL")],
+        ),
+        record(
+            "c/cats.png",
+            0,
+            "2026-01-02T00:00:00Z",
+            "",
+            &[
+                ("seen.time", "2026-03-01T01:00:00+01:00"),
+                ("box.json", r#"{"w": 3, "tags": ["x", "y"], "ok": true}"#),
+            ],
+        ),
+    ]
+}
+
+fn index() -> Index {
+    let mut builder = IndexBuilder::default();
+    records().iter().for_each(|record| builder.add(&record.key, &record.entry_view().unwrap()));
+    builder.finish()
+}
+
+/// The first letters of the matching paths.
+fn found(query: &Query) -> String {
+    let mut results = Results::new(SearchOrder::Path, None, 10);
+    results.add_range(&Arc::new(index()).search(query, &[]).unwrap()).unwrap();
+    let indexed: String = results.finish().0.iter().map(|hit| char::from(hit.path[0])).collect();
+    let scanned =
+        records().into_iter().filter(|record| query.matches(&record.key, &record.entry_view().unwrap()));
+    assert_eq!(
+        indexed,
+        scanned.map(|record| char::from(record.key[0])).collect::<String>(),
+        "{}",
+        query.text()
+    );
+    indexed
+}
+
+#[test]
+fn queries_match_what_the_manual_says() {
+    for (expected, queries) in [
+        ("abc", &["", "*", "-missing:*"][..]),
+        ("", &["label:Cat", "ca", "id=9007199254740992", "score>x", "path:a/ path:b/"]),
+        (
+            "a",
+            &[
+                "cat",
+                "cat_01.png",
+                "label == cat",
+                "score:0.5",
+                "id>9007199254740992",
+                "size:1MB",
+                "type:image/*",
+                "png AND NOT cats",
+            ],
+        ),
+        (
+            "b",
+            &[
+                "größe",
+                r#"label:"big \"cat\"""#,
+                r#"label:"big "*"#,
+                "score>9",
+                "size:>1mb",
+                "size=1MiB",
+                "attr.size:XL",
+                "type:text/plain",
+            ],
+        ),
+        (
+            "c",
+            &[
+                "time>2026-01-01",
+                "seen:2026-03-01",
+                "seen<2026-03-02",
+                "box.w<=3 box.tags:y box.ok:true",
+                "box:*",
+                "-(path:a OR path:b)",
+            ],
+        ),
+        ("ab", &["time:2026-01-01", "label:*", "score.number>-1", "size>=0.5KB"]),
+        ("ac", &["cat*", "label:cat size>0 OR size:0", "score!=10"]),
+    ] {
+        for query in queries {
+            assert_eq!(found(&query.parse().unwrap()), expected, "{query}");
+        }
+    }
+}
+
+#[test]
+fn malformed_queries_are_refused_with_the_reason() {
+    for (query, reason) in [
+        ("label:", "a value is missing"),
+        ("(a", "')' is missing"),
+        ("--count", "no operator"),
+        ("a)", "has no '('"),
+        ("a OR", "a word or a condition"),
+        ("a:\"b", "closing quote"),
+        ("size>big", "not a size"),
+        ("time>now", "2026-01-31"),
+        ("*.png", "only at the end"),
+        (&"(".repeat(9_000), "nested"),
+        (&"a ".repeat(9_000), "the limit"),
+    ] {
+        let error = query.parse::<Query>().unwrap_err();
+        assert!(error.message().contains(reason), "{query:.20}: {error}");
+    }
+}
+
+#[test]
+fn a_damaged_file_and_that_of_another_range_are_not_read() {
+    let range = RangeDescriptor {
+        id: RangeId::from_bytes([1; 32]),
+        count: 3,
+        min_key: Bytes::new(),
+        max_key: Bytes::new(),
+        size: 0,
+        data_bytes: None,
+    };
+    let file = index().encode(&range.id);
+    assert!(Index::decode(&range, &file).is_some());
+    assert!(Index::decode(&range, &index().encode(&RangeId::from_bytes([2; 32]))).is_none());
+    for at in 0..file.len() {
+        let mut flipped = file.to_vec();
+        flipped[at] ^= 1;
+        assert!(Index::decode(&range, &flipped).or(Index::decode(&range, &file[..at])).is_none());
+    }
+}
+
+proptest! {
+    #[test]
+    fn any_text_is_refused_or_has_one_answer(
+        text in r#"(label:|size>|score<|path:|cat|png|1|a| | | OR |[-()*"\\ö]){0,7}"#
+    ) {
+        if let Ok(query) = text.parse() {
+            found(&query);
+        }
+    }
+}

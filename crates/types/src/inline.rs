@@ -1,0 +1,17 @@
+//! Inline objects: the physical address is a `data:` URI (RFC 2397) with the data itself.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+
+/// The beginning of each inline address. Alone, it is the place of an upload that is to be inline.
+pub const PREFIX: &str = "data:;base64,";
+
+/// Returns the address that holds `data`.
+pub fn address(data: &[u8]) -> String {
+    [PREFIX, &STANDARD.encode(data)].concat()
+}
+
+/// Returns the data in an address; `None` for any other kind of address.
+pub fn data(address: &str) -> Option<Vec<u8>> {
+    STANDARD.decode(address.strip_prefix(PREFIX)?).ok()
+}

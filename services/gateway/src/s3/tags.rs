@@ -1,0 +1,113 @@
+//! Object tags: the tag `KEY` is the attribute `tag.KEY`.
+
+use std::collections::BTreeMap;
+
+use braid_client::{Client, EditAttributes};
+use braid_types::AttributeEdit;
+use http::{HeaderMap, HeaderValue};
+use s3s::dto::{
+    DeleteObjectTaggingInput, DeleteObjectTaggingOutput, GetObjectTaggingInput, GetObjectTaggingOutput,
+    PutObjectTaggingInput, PutObjectTaggingOutput, Tag,
+};
+use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
+
+use super::LakeS3;
+use super::address::{WriteAddress, write_address};
+use super::error::write_error;
+use super::read::find;
+
+const PREFIX: &str = "tag.";
+/// S3's limits.
+const MOST: usize = 10;
+const KEY_CHARS: usize = 128;
+const VALUE_CHARS: usize = 256;
+
+type Metadata = BTreeMap<String, String>;
+
+impl LakeS3 {
+    pub(super) async fn tags(
+        &self,
+        request: S3Request<GetObjectTaggingInput>,
+    ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
+        let found = find(&self.client(&request), &request.input.bucket, &request.input.key).await?;
+        let tag = |(key, value): (String, String)| {
+            Some(Tag { key: Some(key.strip_prefix(PREFIX)?.to_owned()), value: Some(value) })
+        };
+        Ok(S3Response::new(GetObjectTaggingOutput {
+            tag_set: found.object.entry.metadata.into_iter().filter_map(tag).collect(),
+            version_id: None,
+        }))
+    }
+
+    pub(super) async fn put_tags(
+        &self,
+        request: S3Request<PutObjectTaggingInput>,
+    ) -> S3Result<S3Response<PutObjectTaggingOutput>> {
+        let (client, input) = (self.client(&request), request.input);
+        let tags = input
+            .tagging
+            .tag_set
+            .into_iter()
+            .map(|tag| (tag.key.unwrap_or_default(), tag.value.unwrap_or_default()));
+        replace(&client, &input.bucket, &input.key, checked(tags)?).await
+    }
+
+    pub(super) async fn delete_tags(
+        &self,
+        request: S3Request<DeleteObjectTaggingInput>,
+    ) -> S3Result<S3Response<DeleteObjectTaggingOutput>> {
+        replace(&self.client(&request), &request.input.bucket, &request.input.key, Metadata::new()).await
+    }
+}
+
+async fn replace<T: Default>(
+    client: &Client,
+    bucket: &str,
+    key: &str,
+    set: Metadata,
+) -> S3Result<S3Response<T>> {
+    let WriteAddress { repository, branch, path } = write_address(bucket, key)?;
+    // A directory is no object in S3, unless it has a marker.
+    if key.ends_with('/') {
+        find(client, bucket, key).await?;
+    }
+    let edit = AttributeEdit { set, remove: vec![format!("{PREFIX}*")] };
+    client
+        .edit_attributes(EditAttributes { repository, branch, path, edit, if_matches: None })
+        .await
+        .map_err(|error| write_error(&error))?;
+    Ok(S3Response::new(T::default()))
+}
+
+/// The tags that a write asks for.
+pub(super) fn in_headers(headers: &HeaderMap) -> S3Result<Metadata> {
+    checked(
+        form_urlencoded::parse(headers.get("x-amz-tagging").map_or(&[], HeaderValue::as_bytes)).into_owned(),
+    )
+}
+
+/// Gives `metadata` the tags that `source` has.
+pub(super) fn copy(source: &Metadata, metadata: &mut Metadata) {
+    metadata.retain(|key, _| !key.starts_with(PREFIX));
+    metadata.extend(source.clone().into_iter().filter(|(key, _)| key.starts_with(PREFIX)));
+}
+
+pub(super) fn count(metadata: &Metadata) -> Option<i32> {
+    Some(metadata.keys().filter(|key| key.starts_with(PREFIX)).count() as i32).filter(|count| *count > 0)
+}
+
+fn checked(tags: impl Iterator<Item = (String, String)>) -> S3Result<Metadata> {
+    let mut kept = Metadata::new();
+    for (key, value) in tags {
+        if !(1..=KEY_CHARS).contains(&key.chars().count()) || value.chars().count() > VALUE_CHARS {
+            return Err(refuse!(
+                InvalidTag,
+                "a tag has a key of 1 to {KEY_CHARS} characters and a value of up to {VALUE_CHARS}"
+            ));
+        }
+        if kept.insert(format!("{PREFIX}{key}"), value).is_some() || kept.len() > MOST {
+            return Err(refuse!(InvalidTag, "an object has at most {MOST} tags, each key once"));
+        }
+    }
+    Ok(kept)
+}

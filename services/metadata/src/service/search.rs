@@ -1,0 +1,61 @@
+//! Search by path, attributes, size, time and content type.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use async_trait::async_trait;
+use braid_catalog::SearchRequest;
+use braid_types::Error;
+use braid_wire as wire;
+use braid_wire::proto;
+use braid_wire::proto::search_service_server::SearchService;
+use futures::{StreamExt, TryStreamExt, stream};
+use tonic::Request;
+
+use super::Core;
+use crate::call_handler::{Answer, span};
+use crate::convert;
+use crate::downloads::READ_AHEAD;
+use crate::stream::light_page;
+
+#[async_trait]
+impl SearchService for Core {
+    async fn search(&self, request: Request<proto::SearchRequest>) -> Answer<proto::SearchResults> {
+        let span = span!("grpc.search.search", request.get_ref().repository);
+        let handle = |asked: wire::Search| async move { self.search_page(asked).await };
+        self.calls.read(span, request, handle).await
+    }
+}
+
+impl Core {
+    async fn search_page(&self, asked: wire::Search) -> Result<wire::SearchResults, Error> {
+        let (request, total) = (
+            &SearchRequest { prefix: asked.prefix, query: asked.query.parse()?, order: asked.order },
+            &AtomicU64::new(0),
+        );
+        let (repository, reference) = (&asked.repository, &asked.reference);
+        let read = |page| async move {
+            let (page, count) = self.catalog.search(repository, reference, request, &page).await?;
+            total.store(count, Ordering::Relaxed);
+            let hits = stream::iter(page.items)
+                .map(|object| self.hit(object, asked.presign))
+                .buffered(READ_AHEAD)
+                .try_collect()
+                .await?;
+            convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
+        };
+        let page = light_page(convert::page_request(asked.page_size, asked.page_token), read).await?;
+        Ok(wire::SearchResults {
+            hits: page.items,
+            total: total.load(Ordering::Relaxed),
+            next_page_token: page.next_page_token,
+        })
+    }
+
+    async fn hit(&self, object: braid_catalog::Object, presign: bool) -> Result<wire::SearchHit, Error> {
+        if !presign {
+            return Ok(wire::SearchHit { object: convert::object(object), url: None, expires_at: None });
+        }
+        let wire::Download { object, url, expires_at } = self.downloads(false).download(object).await?;
+        Ok(wire::SearchHit { object, url: Some(url), expires_at: Some(expires_at) })
+    }
+}

@@ -1,0 +1,73 @@
+//! Webhooks: each is delivered by the one process that has its lease, event by event, at least once.
+
+mod delivery;
+mod sender;
+
+use std::sync::Arc;
+
+use braid_catalog::WebhookHandle;
+use braid_types::{Code, DeadLetter, Error, Result};
+use braid_wire::ReadDeadLetters;
+use futures::{Stream, TryFutureExt};
+
+use self::delivery::Delivery;
+use crate::service::Core;
+
+pub(crate) use sender::WebhookSender;
+
+impl Core {
+    /// Delivers a webhook in the background, unless another process does, or this one may not reach its host.
+    pub(crate) fn spawn_delivery(&self, handle: WebhookHandle) {
+        if self.webhooks.check(&handle.webhook.url).is_err() {
+            return;
+        }
+        let (repository, webhook) = (handle.repository.name.clone(), handle.webhook.name.clone());
+        let delivery = Delivery::new(handle, Arc::clone(&self.webhooks))
+            .run(self.catalog.clone(), self.calls.shutdown().draining.clone());
+        let delivery = Box::pin(delivery).map_err(move |error| {
+            if !is_deleted(&error) {
+                tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it goes on in a minute");
+            }
+        });
+        self.webhooks.deliveries.spawn(delivery);
+    }
+
+    /// Delivers the webhooks that no process does.
+    pub(crate) async fn resume_webhooks(&self) -> Result<()> {
+        if self.settings.webhook_hosts.is_empty() {
+            return Ok(());
+        }
+        for (repository, name) in self.catalog.idle_webhooks().await? {
+            match self.catalog.webhook(&repository, &name).await {
+                Err(error) if is_deleted(&error) => {}
+                handle => self.spawn_delivery(handle?),
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_deleted(error: &Error) -> bool {
+    matches!(error.code(), Code::SettingNotFound | Code::RepositoryNotFound)
+}
+
+/// The dead letters of a webhook, each after what was asked has been done with it.
+pub(crate) fn dead_letters(
+    sender: Arc<WebhookSender>,
+    handle: WebhookHandle,
+    &ReadDeadLetters { redeliver, discard, .. }: &ReadDeadLetters,
+) -> impl Stream<Item = Result<DeadLetter>> + use<> {
+    async_stream::try_stream! {
+        let mut last = 0;
+        while let Some((number, mut letter)) = handle.dead_letter_after(last).await? {
+            if redeliver {
+                letter.error = sender.send(&handle, &letter.id, &letter.body).await.err();
+            }
+            if discard || letter.error.is_none() {
+                handle.remove_dead_letter(number).await?;
+            }
+            last = number;
+            yield letter;
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Webhooks, sent to an endpoint of the test's.
+
+use std::sync::Arc;
+
+use axum::http::{HeaderMap, StatusCode};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use hmac::{Hmac, KeyInit, Mac};
+use serde_json::Value;
+use sha2::Sha256;
+use tokio::net::TcpListener;
+use tokio::sync::mpsc;
+
+use super::server::Server;
+use crate::lake::{create_lake, write};
+
+/// Answers the first requests with these statuses, and all others with 200.
+async fn endpoint(statuses: &'static [u16]) -> (String, mpsc::UnboundedReceiver<(HeaderMap, String)>) {
+    let ((sender, requests), statuses) =
+        (mpsc::unbounded_channel(), Arc::new(std::sync::Mutex::new(statuses.iter())));
+    let receive = move |headers, body| async move {
+        sender.send((headers, body)).unwrap();
+        (
+            StatusCode::from_u16(*statuses.lock().unwrap().next().unwrap_or(&200)).unwrap(),
+            [("location", "/elsewhere")],
+        )
+    };
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let host = listener.local_addr().unwrap().to_string();
+    tokio::spawn(axum::serve(listener, axum::Router::new().fallback(receive)).into_future());
+    (host, requests)
+}
+
+/// The subject of an event whose signature is right.
+fn verified(secret: &str, (headers, body): (HeaderMap, String)) -> Value {
+    let header = |name: &str| headers[name].to_str().unwrap();
+    let mut mac = Hmac::<Sha256>::new_from_slice(
+        &STANDARD.decode(secret.trim().strip_prefix("whsec_").unwrap()).unwrap(),
+    )
+    .unwrap();
+    mac.update([header("webhook-id"), header("webhook-timestamp"), &body].join(".").as_bytes());
+    mac.verify_slice(&STANDARD.decode(header("webhook-signature").strip_prefix("v1,").unwrap()).unwrap())
+        .unwrap();
+    serde_json::from_str::<Value>(&body).unwrap()["subject"].take()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn events_are_signed_retried_given_up_and_redelivered() {
+    let ((host, mut requests), (other, _)) = (endpoint(&[500, 307]).await, endpoint(&[]).await);
+    let (data, options) = (tempfile::tempdir().unwrap(), ["--webhook-hosts", &host]);
+    let mut server = Server::start_with(data.path(), &options, &[]).await;
+    let key = server.key().await;
+    let client = key.client(&server);
+    create_lake(&client).await;
+    let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
+    run(&format!("webhook create lake hook http://{other}/")).refused(1, &["--webhook-hosts"]);
+    run(&format!("webhook create lake hook http://{host}@{other}/")).refused(1, &["without user"]);
+    let secret = run(&format!("webhook create braid://lake/main/d/ hook http://{host}/ --attempts 2")).ok();
+    assert_eq!(run("webhook secret lake hook").ok(), secret);
+    let mut next = async || verified(&secret, requests.recv().await.unwrap());
+
+    for name in ["d/a", "other", "d/b"] {
+        write(&client, "main", name, "1").await;
+    }
+    for subject in ["main/d/a", "main/d/a", "main/d/b"] {
+        assert_eq!(next().await, subject);
+    }
+    assert!(run("webhook dead-letters lake hook").ok().contains("main/d/a  the endpoint answered 307"));
+    run("webhook dead-letters lake hook --redeliver").ok();
+    assert_eq!(next().await, "main/d/a");
+    assert_eq!(run("webhook list lake -o json").json()[0]["dead_letters"], 0);
+
+    server.terminate().await;
+    let server = Server::start_with(data.path(), &options, &[]).await;
+    write(&key.client(&server), "main", "d/c", "1").await;
+    assert_eq!(next().await, "main/d/c");
+    key.run(&server, &["webhook", "delete", "lake", "hook"]).ok();
+}
