@@ -1,7 +1,9 @@
 //! Garbage collection: what goes, and when.
 
+mod beside;
 mod bucket;
 mod races;
+mod roots;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

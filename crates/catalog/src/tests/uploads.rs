@@ -6,7 +6,7 @@ use braid_types::{Code, RepositoryId, Time};
 use super::lake::*;
 use crate::*;
 
-fn record(started: Time) -> UploadRecord {
+pub(super) fn record(started: Time) -> UploadRecord {
     UploadRecord {
         namespace: "mem://lake".to_owned(),
         address: "data/1".to_owned(),

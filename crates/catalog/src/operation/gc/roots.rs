@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use braid_gc::{Address, Graph, Node, Policy, Progress, TreeState};
 use braid_kv::Snapshot;
-use braid_tree::{LabelledReader, Record};
+use braid_tree::{FileId, LabelledReader, Record};
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
 use futures::TryStreamExt;
 
 use crate::context::Context;
-use crate::load::reload_repository;
+use crate::load::{load_all_branches, reload_repository};
 use crate::record::gc::{self, Expiry, GcKey};
+use crate::record::pending_copy::PendingCopy;
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::upload::UploadRecord;
 use crate::record::{self, BranchRecord, ImportRecord, ImportState, RepositoryRecord, Row, staged};
@@ -25,6 +26,7 @@ pub(super) struct Roots {
     pub(super) graph: Graph,
     pub(super) expired: HashMap<CommitId, Expiry>,
     pub(super) imports: Vec<ImportRecord>,
+    pending: HashSet<FileId>,
     branches: Vec<(BranchName, BranchRecord)>,
     id: RepositoryId,
 }
@@ -34,6 +36,14 @@ pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result
         ImportRecord::decode(record::import::parse_key(key)?.1, row)
     })
     .await
+}
+
+/// Files that are not durable yet. Their copying would fail for ever without them.
+pub(super) async fn load_pending(reads: &dyn Reads, id: &RepositoryId) -> Result<HashSet<FileId>> {
+    let files =
+        scan_all(reads, record::pending_copy::range(Some(id)), |_, row| Ok(PendingCopy::decode(row)?.files))
+            .await?;
+    Ok(files.into_iter().flatten().collect())
 }
 
 pub(super) async fn load_expired(reads: &dyn Reads, id: &RepositoryId) -> Result<HashMap<CommitId, Expiry>> {
@@ -52,14 +62,13 @@ impl Roots {
             let Commit { parents, generation, time, metarange, .. } = record::commit::decode(&id, row)?;
             Ok((id, Node { parents, generation, time: time.seconds, tree: metarange }))
         });
-        let branches = scan_all(&snapshot, record::branch::range(&id, ""), |key, row| {
-            Ok((record::branch::parse_key(&id, key)?, BranchRecord::decode(row)?))
-        });
+
         Ok(Self {
             graph: commits.await?.into_iter().collect(),
-            branches: branches.await?,
+            branches: load_all_branches(&snapshot, &id).await?,
             expired: load_expired(&snapshot, &id).await?,
             imports: load_imports(&snapshot, &id).await?,
+            pending: load_pending(&snapshot, &id).await?,
             snapshot,
             id,
         })
@@ -130,8 +139,15 @@ impl Roots {
     /// All trees but those of commits that have expired for good.
     pub(super) fn trees(&self) -> HashMap<MetarangeId, TreeState> {
         let bases = self.branches.iter().filter_map(|(_, branch)| branch.base);
-        let mut trees: HashMap<_, _> =
-            bases.chain(self.uncommitted_trees()).map(|tree| (tree, TreeState::Live)).collect();
+        let pending = self.pending.iter().filter_map(|file| match file {
+            FileId::Metarange(tree) => Some(*tree),
+            FileId::Range(_) => None,
+        });
+        let mut trees: HashMap<_, _> = bases
+            .chain(pending)
+            .chain(self.uncommitted_trees())
+            .map(|tree| (tree, TreeState::Live))
+            .collect();
         for (id, node) in &self.graph {
             let state = match self.expired.get(id) {
                 None => TreeState::Live,

@@ -1,9 +1,9 @@
 //! Deleting: metaranges, then ranges, then data, so that a tree that can be opened is whole.
 
-use std::collections::HashSet;
 use std::time::Duration;
 
 use braid_gc::{Condemned, Ledger, Progress};
+use braid_search::Index;
 use braid_tree::FileId;
 use braid_types::{Code, Error, Result, Time};
 use bytes::Bytes;
@@ -11,11 +11,12 @@ use bytes::Bytes;
 use super::GcStore;
 use super::job::Job;
 use super::mark::TREES;
+use super::roots::load_pending;
 use crate::load::reload_repository;
+use crate::record::Row;
 use crate::record::gc::{Condemnation, GcKey};
 use crate::record::gc_run::GcRun;
-use crate::record::pending_copy::PendingCopy;
-use crate::record::{self, Row};
+use crate::storage::Folder;
 use crate::view::scan_all;
 
 /// The most deletions between two checks of the lease.
@@ -88,12 +89,7 @@ impl Sweep<'_> {
 
     async fn delete_files(&mut self) -> Result<()> {
         let (job, mut deleted) = (self.job, Vec::new());
-        // The copying of a file that is not durable yet would fail for ever.
-        let pending = record::pending_copy::range(Some(&job.repository.id));
-        let pending =
-            scan_all(&job.context.snapshot().await?, pending, |_, row| Ok(PendingCopy::decode(row)?.files))
-                .await?;
-        let pending: HashSet<FileId> = pending.into_iter().flatten().collect();
+        let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
         let mut due = self.ledger.due_files(self.cutoff).await?;
         due.retain(|file| !pending.contains(&file.id));
         let (metaranges, ranges): (Vec<_>, Vec<_>) =
@@ -160,5 +156,9 @@ impl Sweep<'_> {
 
 /// The objects that go with a file.
 fn keys_of(file: FileId) -> Vec<String> {
-    vec![format!("{TREES}{}", file.to_hex())]
+    let mut keys = vec![format!("{TREES}{}", file.to_hex())];
+    if let FileId::Range(id) = file {
+        keys.push([Folder::Search.key(), &Index::file_name(&id)].concat());
+    }
+    keys
 }

@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use braid_types::{GcOptions, GcState, GcStatus, RangeId, Result, Time, xid};
+use braid_types::{Code, Error, GcOptions, GcState, GcStatus, RangeId, Result, Time, xid};
 use parking_lot::Mutex;
 
-use crate::tests::lake::{Lake, repo};
-use crate::{DataStore, ImportSource, ImportStore, Importable, RetentionRules, StoredObject};
+use crate::storage::Folder;
+use crate::tests::lake::{Lake, branch, path, repo};
+use crate::{DataStore, ImportRequest, ImportSource, ImportStore, Importable, RetentionRules, StoredObject};
 
 pub(super) const DAY: Duration = Duration::from_secs(24 * 3600);
 const NAMESPACE: &str = "mem://lake/";
@@ -25,7 +26,7 @@ pub(super) struct Bucket {
 impl Bucket {
     /// With rules that keep no old commits.
     pub(super) async fn new() -> Arc<Self> {
-        let lake = Lake::new().await;
+        let lake = Lake::with_fast_imports().await;
         lake.catalog.set_retention(&repo(), Some(&RetentionRules::default()), &lake.by()).await.unwrap();
         Arc::new(Self {
             created: lake.catalog.now(),
@@ -97,6 +98,19 @@ impl Bucket {
         assert!(addresses.is_subset(&self.stored()), "data of '{at}' is lost");
         Ok(addresses)
     }
+
+    /// Imports one object without a commit. If it is gone, the import fails and changes nothing.
+    pub(super) async fn import(self: &Arc<Self>, on: &str, uri: String, at: &str) -> Result<()> {
+        let import = ImportRequest {
+            branch: branch(on),
+            sources: vec![ImportSource::Object { uri, destination: path(at) }],
+            commit: None,
+            allow_empty: false,
+        };
+        let store: Arc<dyn ImportStore> = self.clone();
+        let id = self.lake.catalog.start_import(&repo(), &import, &*store, &self.lake.by()).await?;
+        Box::pin(self.lake.catalog.run_import(&repo(), id, &store)).await.map(drop)
+    }
 }
 
 #[async_trait]
@@ -117,6 +131,9 @@ impl DataStore for Bucket {
         for key in keys {
             self.lake.world.fuse.step()?;
             self.objects.lock().remove(&key);
+            if let Some(name) = key.strip_prefix(Folder::Search.key()) {
+                self.lake.world.ranges.folder(Folder::Search).files.lock().remove(name);
+            }
             if let Some(id) = key.strip_prefix("_lakefs/") {
                 self.lake.world.ranges.remove(id.parse::<RangeId>()?.as_bytes());
             }
@@ -151,16 +168,19 @@ impl ImportStore for Bucket {
         Ok(all
             .into_iter()
             .map(|(address, mtime)| Importable {
+                etag: address[NAMESPACE.len() + "data/".len()..].to_owned(),
                 address,
                 mtime,
                 size: 1,
-                etag: "1".into(),
                 content_type: String::new(),
             })
             .collect())
     }
 
     async fn find(&self, uri: &str) -> Result<Importable> {
-        Ok(self.list(uri, None).await?.remove(0))
+        self.list(uri, None)
+            .await?
+            .pop()
+            .ok_or_else(|| Error::new(Code::DataNotFound, uri, "there is no such object"))
     }
 }

@@ -1,21 +1,27 @@
 //! Collections that crash, and collections beside writers.
 
+use std::future::Future;
 use std::panic;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_types::{Code, CommitId, GcState, TagName};
+use braid_types::{Code, GcState, Result, TagName};
+use futures::future::BoxFuture;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use super::bucket::{Bucket, DAY};
 use super::copy_from;
 use crate::attempt::finish;
+use crate::commit_text::CommitText;
 use crate::gc_guards::Admission;
+use crate::operation::heads::commit_set::{SetAction, SetMember};
+use crate::operation::heads::commit_tree::CommitTree;
 use crate::record::gc::{Condemnation, GcKey};
 use crate::record::{self, Row};
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Lake, branch, expr, repo};
+use crate::tests::refs_dump::{dumped, made_again, request, restored};
 use crate::tests::world::World;
 
 /// Every step in memory; some of them on the slower stores.
@@ -48,11 +54,11 @@ async fn a_crash_at_any_step_loses_nothing_and_leaves_nothing() {
 
 #[tokio::test]
 async fn a_writer_that_a_collection_overtakes_cannot_use_the_expired_commit() {
-    for writer in ["branch", "tag", "copy", "reset", "revert"] {
+    for writer in ["branch", "tag", "copy", "reset", "revert", "tag in a set"] {
         let (bucket, old) = Bucket::with_garbage().await;
         let (lake, by, collector) = (&bucket.lake, bucket.lake.by(), bucket.clone());
         match writer {
-            "reset" | "revert" => lake.world.interrupt_begin(|| collect_now(collector)),
+            "reset" | "revert" | "tag in a set" => lake.world.interrupt_begin(|| collect_now(collector)),
             _ => lake.world.interrupt(|| collect_now(collector)),
         }
         let refused = match writer {
@@ -62,6 +68,10 @@ async fn a_writer_that_a_collection_overtakes_cannot_use_the_expired_commit() {
             }
             "copy" => lake.stage("main", &[copy_from(&old, "a", "c")]).await.err(),
             "reset" => lake.catalog.hard_reset(&repo(), &branch("main"), &expr(&old), &by).await.err(),
+            "tag in a set" => {
+                let action = SetAction::Tag { name: TagName::new("late").unwrap(), reference: expr(&old) };
+                lake.catalog.commit_set(&[SetMember { repository: repo(), action }], &by).await.err()
+            }
             _ => lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &by).await.err(),
         };
         assert_eq!(refused.map(|error| error.code()), Some(Code::DataNotFound), "{writer}");
@@ -79,32 +89,56 @@ async fn a_commit_whose_files_are_deleted_before_it_is_published_writes_them_aga
     assert_eq!(bucket.read("main").await.unwrap().len(), 1);
 }
 
-/// Commits before the transaction with this number. The commit may have to wait for the collection.
-fn commit_before(transaction: i64, bucket: Arc<Bucket>, begun: oneshot::Sender<JoinHandle<CommitId>>) {
-    bucket.lake.world.clone().interrupt_begin(move || async move {
+/// Begins some work before a transaction of the collection, which waits a moment for its end.
+fn begin_before(
+    transaction: i64,
+    world: World,
+    work: BoxFuture<'static, ()>,
+    begun: oneshot::Sender<JoinHandle<()>>,
+) {
+    world.clone().interrupt_begin(move || async move {
         if transaction > 1 {
-            return commit_before(transaction - 1, bucket, begun);
+            return begin_before(transaction - 1, world, work, begun);
         }
         let (running, ended) = oneshot::channel::<()>();
-        let commit = async move {
-            let _running = running;
-            bucket.lake.commit("main").await
-        };
-        begun.send(tokio::spawn(commit)).unwrap();
+        begun
+            .send(tokio::spawn(async move {
+                let _running = running;
+                work.await;
+            }))
+            .unwrap();
         let _ = tokio::time::timeout(Duration::from_millis(200), ended).await;
     });
+}
+
+/// Runs a collection, and from one of its steps on some work. Returns how it ended; `None` if it has fewer steps.
+async fn collect_beside(
+    bucket: &Bucket,
+    step: i64,
+    work: impl Future<Output = ()> + Send + 'static,
+) -> Option<Result<GcState>> {
+    let (begun, mut running) = oneshot::channel();
+    bucket.start(Duration::ZERO).await;
+    begin_before(step, bucket.lake.world.clone(), Box::pin(work), begun);
+    let ended = bucket.run().await.map(|status| status.state);
+    running.try_recv().inspect_err(|_| assert!(step > 10)).ok()?.await.unwrap();
+    Some(ended)
 }
 
 #[tokio::test]
 async fn a_commit_at_any_step_keeps_the_dead_tree_that_it_makes_again() {
     for step in steps(7) {
-        let ((bucket, _), (begun, mut commit)) = (Bucket::with_history().await, oneshot::channel());
+        let (bucket, _) = Bucket::with_history().await;
+        let writer = bucket.clone();
         bucket.lake.delete("main", "b").await;
-        bucket.start(Duration::ZERO).await;
-        commit_before(step, bucket.clone(), begun);
-        assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
-        let Ok(commit) = commit.try_recv() else { return assert!(step > 10) };
-        commit.await.unwrap();
+        let Some(ended) = collect_beside(&bucket, step, async move {
+            writer.lake.commit("main").await;
+        })
+        .await
+        else {
+            return;
+        };
+        assert_eq!(ended, Ok(GcState::Finished), "step {step}");
         assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(1), "step {step}");
     }
     panic!("the collection never ended");
@@ -179,4 +213,105 @@ async fn the_release_of_a_deleted_file_stops_publishers_that_wrote_it_before() {
     let current = txn.get(&record::repository::key(&repo())).await.unwrap();
     let admission = catalog.admit_trees(&mut *txn, &planned, current.as_ref(), None, &[]).await.unwrap();
     assert!(matches!(admission, Admission::Outdated(_)));
+}
+
+#[tokio::test]
+async fn an_import_of_garbage_at_any_step_keeps_it_or_fails() {
+    for step in steps(11) {
+        let (bucket, old) = Bucket::with_garbage().await;
+        let (importer, uri) = (bucket.clone(), bucket.read(&old).await.unwrap().pop_first().unwrap());
+        let Some(ended) =
+            collect_beside(
+                &bucket,
+                step,
+                async move { importer.import("main", uri, "again").await.unwrap() },
+            )
+            .await
+        else {
+            return;
+        };
+        assert_eq!(ended, Ok(GcState::Finished), "step {step}");
+        assert_eq!(bucket.read("main").await.unwrap(), bucket.stored(), "step {step}");
+    }
+}
+
+#[tokio::test]
+async fn a_restore_at_any_step_has_all_that_its_refs_name() {
+    for step in steps(11) {
+        let (bucket, _) = Bucket::with_garbage().await;
+        dumped(&bucket.lake).await;
+        bucket.put("main", "b").await;
+        bucket.lake.commit("main").await;
+        let lake = bucket.lake.restarted();
+        let restore = async move {
+            made_again(&lake).await;
+            restored(&lake, request(None)).await.unwrap();
+        };
+        if collect_beside(&bucket, step, Box::pin(restore)).await.is_none() {
+            return;
+        }
+        assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(1), "step {step}");
+    }
+}
+
+#[tokio::test]
+async fn a_fold_whose_files_are_deleted_before_it_is_published_is_dropped() {
+    let (bucket, _) = Bucket::with_history().await;
+    let collector = bucket.clone();
+    bucket.lake.delete("main", "b").await;
+    bucket.lake.seal("main").await;
+    bucket.lake.world.interrupt_begin(|| collect_now(collector));
+    assert!(!bucket.lake.flatten("main").await);
+    assert_eq!(bucket.read("main").await.unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_dead_tree_that_is_committed_at_any_step_is_kept_or_refused() {
+    for step in steps(11) {
+        let (bucket, old) = Bucket::with_garbage().await;
+        let lake = bucket.lake.restarted();
+        let tree = lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+        let commit = async move {
+            let made = lake
+                .catalog
+                .commit_tree(
+                    &repo(),
+                    &CommitTree { branch: branch("main"), tree, text: CommitText::new("tester", "again") },
+                    &lake.by(),
+                )
+                .await;
+            assert!(matches!(
+                made.map_err(|error| error.code()),
+                Ok(_) | Err(Code::Busy | Code::MetarangeNotFound)
+            ));
+        };
+        if collect_beside(&bucket, step, commit).await.is_none() {
+            return;
+        }
+        assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(1), "step {step}");
+    }
+}
+
+#[tokio::test]
+async fn a_collection_at_any_step_of_an_import_leaves_what_it_imports() {
+    for step in 1..=5 {
+        let (bucket, old) = Bucket::with_garbage().await;
+        let (collector, uri) = (bucket.clone(), bucket.read(&old).await.unwrap().pop_first().unwrap());
+        let (begun, mut running) = oneshot::channel();
+        begin_before(
+            step,
+            bucket.lake.world.clone(),
+            Box::pin(async move { drop(collector.collect(Duration::ZERO).await) }),
+            begun,
+        );
+        bucket.import("main", uri, "again").await.unwrap();
+        if let Ok(collection) = running.try_recv() {
+            collection.await.unwrap();
+        }
+        let shown = bucket.read("main").await.unwrap().len();
+        assert!(
+            shown == 2 || step == 1,
+            "only a collection before the import deletes the object, not one at step {step}"
+        );
+    }
 }

@@ -1,0 +1,74 @@
+//! What a collection keeps for other parts of the catalog, and deletes for them.
+
+use std::time::Duration;
+
+use braid_types::{EventKind, SearchOrder};
+
+use super::bucket::{Bucket, DAY};
+use crate::attempt::finish;
+use crate::record::pending_copy::PendingCopy;
+use crate::record::upload::{UploadPlace, UploadRecord};
+use crate::storage::Folder;
+use crate::tests::lake::{branch, expr, path, repo};
+
+#[tokio::test]
+async fn an_upload_in_parts_stays_until_it_is_ended() {
+    let bucket = Bucket::new().await;
+    let catalog = &bucket.lake.catalog;
+    let place = UploadPlace {
+        repository: catalog.repository(&repo()).await.unwrap().id,
+        branch: branch("main"),
+        path: path("a"),
+        upload: "1".into(),
+    };
+    let record =
+        UploadRecord { address: bucket.upload().await, ..crate::tests::uploads::record(catalog.now()) };
+    catalog.put_upload(&place, &record).await.unwrap();
+    bucket.lake.world.clock.advance(2 * DAY);
+    assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 0);
+    catalog.remove_upload(&place).await.unwrap();
+    assert_eq!(bucket.collect(Duration::ZERO).await.deleted.objects, 1);
+}
+
+#[tokio::test]
+async fn a_tree_that_is_not_durable_yet_stays_whole() {
+    let (bucket, old) = Bucket::with_garbage().await;
+    let catalog = &bucket.lake.catalog;
+    let tree = catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+    let pending = PendingCopy {
+        namespace: "mem://lake".into(),
+        published: catalog.now(),
+        commits: Vec::new(),
+        files: vec![tree.into()],
+    };
+    let mut txn = catalog.begin().await.unwrap();
+    txn.put(pending.key(&catalog.repository(&repo()).await.unwrap().id, [0; 8]), pending.encode());
+    assert!(finish(txn, "test").await.unwrap().is_done());
+    assert_eq!(
+        (bucket.collect(Duration::ZERO).await.deleted.objects, bucket.lake.world.ranges.ids().len()),
+        (0, 4)
+    );
+    catalog.copy_committed().await.unwrap();
+    assert_eq!(
+        (bucket.collect(Duration::ZERO).await.deleted.objects, bucket.lake.world.ranges.ids().len()),
+        (1, 2)
+    );
+}
+
+#[tokio::test]
+async fn events_keep_their_old_entries_and_indexes_go_with_their_ranges() {
+    let (bucket, old) = Bucket::with_garbage().await;
+    for at in [&old, "main"] {
+        assert_eq!(bucket.lake.find(at, "", SearchOrder::Path).await.len(), 1);
+    }
+    bucket.collect(Duration::ZERO).await;
+    assert_eq!(bucket.lake.world.ranges.folder(Folder::Search).files.lock().len(), 1);
+    assert!(
+        bucket
+            .lake
+            .events()
+            .await
+            .iter()
+            .any(|event| event.kind == EventKind::ObjectDeleted && event.old.is_some())
+    );
+}
