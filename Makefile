@@ -1,6 +1,6 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: cluster help verify fix test test-quick test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history test-tikv test-tikv-go image test-chart test-kubernetes chart
+.PHONY: cluster help verify fix test test-quick test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
@@ -32,6 +32,10 @@ help:
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
 	@echo "make bench-cluster  benchmarks of nodes and workers as processes; ENTRIES=1000000 STAGED=100000 makes a short run"
 	@echo "make bench-history  benchmarks of a history of 100,000 commits, with and without packs"
+	@echo "make bench-gc       benchmarks of garbage collections over 10,000,000 objects"
+	@echo "make bench-feed     benchmarks of the change feed's lag and cost"
+	@echo "make bench-search   benchmarks of searches among 1,000,000 objects"
+	@echo "make bench-inline   benchmarks of inline objects beside stored ones"
 	@echo "make fuzz           fuzzes what reads stored bytes, for SECONDS=60 in all; needs Rust and a C++ compiler"
 	@echo "make soak           random faults in the middle of transfers and of work on a lake, SEEDS=1000 runs of each; FIRST_SEED=n SEEDS=1 does one again"
 	@echo "make cluster        a whole cluster on this machine, to try it: coordinators, workers, nodes and a gateway"
@@ -168,6 +172,12 @@ bench-cluster:
 
 bench-history:
 	ENTRIES=$${ENTRIES:-1000000} cargo bench -p braid-benches -- history
+
+bench-gc:
+	ENTRIES=$${ENTRIES:-10000000} cargo bench -p braid-benches -- gc
+
+bench-feed bench-search bench-inline:
+	ENTRIES=$${ENTRIES:-1000000} cargo bench -p braid-benches -- $(@:bench-%=%)
 
 SECONDS ?= 60
 

@@ -36,12 +36,18 @@ fn computed(clock: ClockId) -> Duration {
 
 /// Bytes of memory that this process has now.
 pub(crate) fn resident_bytes() -> anyhow::Result<u64> {
-    status("VmRSS:")
+    status("self", "VmRSS:")
 }
 
 /// The most bytes of memory that this process had at a time since [`forget_peak`], or its start.
 pub(crate) fn peak_bytes() -> anyhow::Result<u64> {
-    status("VmHWM:")
+    status("self", "VmHWM:")
+}
+
+/// The same of another process.
+#[cfg(feature = "service")]
+pub(crate) fn peak_bytes_of(process: u32) -> anyhow::Result<u64> {
+    status(&process.to_string(), "VmHWM:")
 }
 
 /// Lets the peak be what is resident now.
@@ -49,8 +55,9 @@ pub(crate) fn forget_peak() -> anyhow::Result<()> {
     std::fs::write("/proc/self/clear_refs", "5").context("to forget the peak of memory")
 }
 
-fn status(field: &str) -> anyhow::Result<u64> {
-    let status = std::fs::read_to_string("/proc/self/status").context("memory is measured on Linux")?;
+fn status(process: &str, field: &str) -> anyhow::Result<u64> {
+    let status =
+        std::fs::read_to_string(format!("/proc/{process}/status")).context("memory is measured on Linux")?;
     kib_of(&status, field).map(|kib| kib * 1024).with_context(|| format!("the kernel does not say '{field}'"))
 }
 

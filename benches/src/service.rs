@@ -7,15 +7,19 @@
 mod backend;
 mod cluster;
 mod express;
+mod feed;
 mod fleet;
 mod floor;
 mod gateway;
 mod history;
 mod http;
+mod inline;
 mod merging;
 mod mutations;
 mod pool;
 mod references;
+mod search;
+mod small_objects;
 mod staging;
 mod transactions;
 
@@ -41,44 +45,27 @@ const CHANGES: usize = 1000;
 /// Calls of a round that only reads.
 const STATS: usize = 20_000;
 
-/// Staging, reading and committing.
-pub(crate) fn measure(figures: &mut Figures) -> anyhow::Result<()> {
-    serve(async |_, fleet, folder| measure_server(figures, fleet, folder).await)
+/// Runs one suite.
+pub(crate) fn measure(figures: &mut Figures, suite: &str) -> anyhow::Result<()> {
+    match suite {
+        "service" => serve(async |_, fleet, folder| measure_server(figures, fleet, folder).await),
+        "merging" => serve(async |_, fleet, folder| merging::measure(figures, fleet, folder).await),
+        "gateway" => serve(async |server, fleet, _| gateway::measure(figures, server, fleet).await),
+        "references" => serve(async |_, fleet, _| references::measure(figures, fleet).await),
+        "txn" => block_on(transactions::measure(figures)),
+        "gc" => block_on(cluster::gc::measure(figures)),
+        "history" => block_on(history::measure(figures)),
+        "cluster" => block_on(cluster::measure(figures)),
+        "express" => block_on(express::measure(figures)),
+        "feed" => block_on(feed::measure(figures)),
+        "search" => block_on(search::measure(figures)),
+        "inline" => block_on(inline::measure(figures)),
+        _ => anyhow::bail!("there is no suite '{suite}'"),
+    }
 }
 
-/// Merging many branches into one.
-pub(crate) fn measure_merging(figures: &mut Figures) -> anyhow::Result<()> {
-    serve(async |_, fleet, folder| merging::measure(figures, fleet, folder).await)
-}
-
-/// The REST and S3 APIs beside gRPC.
-pub(crate) fn measure_gateway(figures: &mut Figures) -> anyhow::Result<()> {
-    serve(async |server, fleet, _| gateway::measure(figures, server, fleet).await)
-}
-
-/// Dumping and restoring references.
-pub(crate) fn measure_references(figures: &mut Figures) -> anyhow::Result<()> {
-    serve(async |_, fleet, _| references::measure(figures, fleet).await)
-}
-
-/// Transactions, on each backend.
-pub(crate) fn measure_transactions(figures: &mut Figures) -> anyhow::Result<()> {
-    tokio::runtime::Runtime::new()?.block_on(Box::pin(transactions::measure(figures)))
-}
-
-/// A long history, with and without packs.
-pub(crate) fn measure_history(figures: &mut Figures) -> anyhow::Result<()> {
-    tokio::runtime::Runtime::new()?.block_on(Box::pin(history::measure(figures)))
-}
-
-/// A cluster of processes.
-pub(crate) fn measure_cluster(figures: &mut Figures) -> anyhow::Result<()> {
-    tokio::runtime::Runtime::new()?.block_on(Box::pin(cluster::measure(figures)))
-}
-
-/// A repository in S3 Standard and in S3 Express.
-pub(crate) fn measure_express(figures: &mut Figures) -> anyhow::Result<()> {
-    tokio::runtime::Runtime::new()?.block_on(Box::pin(express::measure(figures)))
+fn block_on(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    tokio::runtime::Runtime::new()?.block_on(Box::pin(work))
 }
 
 /// Starts a server with its clients for `work`, which is given a folder on the disk of the server's data.

@@ -17,42 +17,33 @@ enum Suite {
     Range,
     /// Parts of trees in a local object store.
     Tree(Vec<Part>),
-    /// A server in this process, over gRPC.
-    Service,
-    /// The same server, merging many branches into one.
-    Merging,
-    /// The same server, dumping and restoring a long history.
-    References,
-    /// Transactions on servers of both backends.
-    Txn,
-    /// The same server by its REST and S3 APIs.
-    Gateway,
-    /// Nodes without anything in memory, over S3 Standard and S3 Express.
-    Express,
-    /// Nodes and workers as processes.
-    Cluster,
-    /// A long history, with and without packs.
-    History,
+    /// One of [`SERVERS`].
+    Service(&'static str),
     /// The client for TiKV against the protocol server of its tests.
     Tikv,
 }
 
 /// Those of whole servers.
-const SERVERS: [Suite; 8] = [
-    Suite::Service,
-    Suite::Merging,
-    Suite::References,
-    Suite::Txn,
-    Suite::Gateway,
-    Suite::Express,
-    Suite::Cluster,
-    Suite::History,
+const SERVERS: [&str; 12] = [
+    "service",
+    "merging",
+    "references",
+    "txn",
+    "gateway",
+    "express",
+    "cluster",
+    "history",
+    "gc",
+    "feed",
+    "search",
+    "inline",
 ];
 
 /// A suite was asked for that there is not.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "there is no suite '{name}'; there are range, tree, service, merging, references, txn, gateway, express, cluster, history and tikv, and tree/PART with {}",
+    "there is no suite '{name}'; there are range, tree, {} and tikv, and tree/PART with {}",
+    SERVERS.join(", "),
     parts()
 )]
 pub struct UnknownSuite {
@@ -86,14 +77,7 @@ pub fn run(names: &[String]) -> anyhow::Result<()> {
         match suite {
             Suite::Range => range::measure(&mut figures)?,
             Suite::Tree(parts) => tree::measure(&mut figures, &parts)?,
-            Suite::Service => service::measure(&mut figures)?,
-            Suite::Merging => service::measure_merging(&mut figures)?,
-            Suite::References => service::measure_references(&mut figures)?,
-            Suite::Txn => service::measure_transactions(&mut figures)?,
-            Suite::Gateway => service::measure_gateway(&mut figures)?,
-            Suite::Express => service::measure_express(&mut figures)?,
-            Suite::Cluster => service::measure_cluster(&mut figures)?,
-            Suite::History => service::measure_history(&mut figures)?,
+            Suite::Service(name) => service::measure(&mut figures, name)?,
             Suite::Tikv => tikv::measure(&mut figures)?,
         }
     }
@@ -103,7 +87,9 @@ pub fn run(names: &[String]) -> anyhow::Result<()> {
 fn chosen(names: &[String]) -> Result<Vec<Suite>, UnknownSuite> {
     if names.is_empty() {
         let trees = Suite::Tree(Part::MEASURED.to_vec());
-        return Ok([vec![Suite::Range, trees], SERVERS.to_vec(), vec![Suite::Tikv]].concat());
+        return Ok(
+            [vec![Suite::Range, trees], SERVERS.map(Suite::Service).to_vec(), vec![Suite::Tikv]].concat()
+        );
     }
     names.iter().map(|name| named(name)).collect()
 }
@@ -112,15 +98,9 @@ fn named(name: &str) -> Result<Suite, UnknownSuite> {
     match name {
         "range" => Ok(Suite::Range),
         "tree" => Ok(Suite::Tree(Part::MEASURED.to_vec())),
-        "service" => Ok(Suite::Service),
-        "merging" => Ok(Suite::Merging),
-        "references" => Ok(Suite::References),
-        "txn" => Ok(Suite::Txn),
-        "gateway" => Ok(Suite::Gateway),
-        "express" => Ok(Suite::Express),
-        "cluster" => Ok(Suite::Cluster),
-        "history" => Ok(Suite::History),
+
         "tikv" => Ok(Suite::Tikv),
+        _ if let Some(known) = SERVERS.into_iter().find(|known| *known == name) => Ok(Suite::Service(known)),
         _ => {
             let part = name.strip_prefix("tree/").and_then(Part::named);
             part.map(|part| Suite::Tree(vec![part])).ok_or_else(|| UnknownSuite { name: name.to_owned() })
@@ -140,9 +120,11 @@ mod tests {
     fn suites_are_chosen_by_name_and_all_without_one() {
         let chosen = |names: &[&str]| chosen(&names.iter().map(|&name| name.to_owned()).collect::<Vec<_>>());
         let trees = Suite::Tree(Part::MEASURED.to_vec());
-        let all = [vec![Suite::Range, trees.clone()], SERVERS.to_vec(), vec![Suite::Tikv]].concat();
+        let all =
+            [vec![Suite::Range, trees.clone()], SERVERS.map(Suite::Service).to_vec(), vec![Suite::Tikv]]
+                .concat();
         assert_eq!(chosen(&[]), Ok(all));
-        assert_eq!(chosen(&["service", "tree"]), Ok(vec![Suite::Service, trees]));
+        assert_eq!(chosen(&["service", "tree"]), Ok(vec![Suite::Service("service"), trees]));
         assert_eq!(chosen(&["tree/lookup"]), Ok(vec![Suite::Tree(vec![Part::Lookup])]));
         for unknown in ["trees", "tree/", "tree/looks", "here"] {
             assert_eq!(chosen(&["range", unknown]), Err(UnknownSuite { name: unknown.to_owned() }));

@@ -6,8 +6,10 @@
 //! processor time of each process, and what follows from it for machines of their own.
 
 mod commits;
+pub(super) mod gc;
 mod processes;
 mod reads;
+mod stores;
 
 use crate::figures::Figures;
 

@@ -19,8 +19,8 @@ use crate::figures::Figures;
 pub(super) use installation::Installation;
 pub(super) use lake::Lake;
 use operations::OPERATIONS;
-pub(super) use storage::STANDARD;
-use storage::{EXPRESS, FLOOR, Storage, WORKER};
+pub(super) use storage::{EXPRESS, FLOOR, STANDARD, stores};
+use storage::{Storage, WORKER};
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let express = medians(figures, &EXPRESS).await?;

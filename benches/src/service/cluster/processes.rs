@@ -44,6 +44,10 @@ impl Process {
     pub(super) fn computed(&self) -> anyhow::Result<Duration> {
         braid_bench::processor_time(self.child.id().context("the process runs")?)
     }
+
+    pub(super) fn peak_bytes(&self) -> anyhow::Result<u64> {
+        crate::machine::peak_bytes_of(self.child.id().context("the process runs")?)
+    }
 }
 
 /// Runs this process as `braid ROLE`.

@@ -116,8 +116,16 @@ impl Installation {
 
     /// The size of the first page of objects under a prefix of the repository's namespace.
     pub(in crate::service) async fn stored_bytes(&self, prefix: &str) -> anyhow::Result<u64> {
-        let page = self.unmeasured.open(&self.namespace.parse()?)?.list(prefix, None, MAX_PAGE).await?;
-        Ok(page.items.iter().map(|object| object.size).sum())
+        let (store, mut after, mut bytes) =
+            (self.unmeasured.open(&self.namespace.parse()?)?, None::<String>, 0);
+        loop {
+            let page = store.list(prefix, after.as_deref(), MAX_PAGE).await?;
+            bytes += page.items.iter().map(|object| object.size).sum::<u64>();
+            after = page.next;
+            if after.is_none() {
+                return Ok(bytes);
+            }
+        }
     }
 
     /// Lets the storage take its time from now on, or no longer.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use braid_client::{Client, CommitTree, CreateBranch, CreateRepository};
-use braid_tree::{Pool, RangeStore, TreeFormat, TreeId, build, fold, open_tree};
-use braid_types::{BranchName, RefExpression, RepositoryName};
+use braid_tree::{Pool, RangeStore, Record, TreeError, TreeFormat, TreeId, build, fold, open_tree};
+use braid_types::{BranchName, RefExpression, RepositoryName, Time};
 use futures::stream;
 
 use super::installation::Installation;
@@ -47,7 +47,9 @@ pub(in crate::service) struct Lake {
     pool: Pool,
     format: TreeFormat,
     /// What the branch `main` has.
-    base: TreeId,
+    pub(in crate::service) base: TreeId,
+    /// The date of commits; now if there is none.
+    pub(in crate::service) date: Option<Time>,
 }
 
 impl Where {
@@ -73,27 +75,42 @@ impl Where {
 }
 
 impl Lake {
-    /// Makes the repository in an installation.
+    /// Makes the repository, with the branches of the other side.
     pub(in crate::service) async fn make(installation: &Installation) -> anyhow::Result<Self> {
-        let (entries, client) = (entries()?, installation.unmeasured_node()?);
-        let create = CreateRepository {
-            name: RepositoryName::new("lake")?,
-            storage_namespace: Some(installation.namespace.clone()),
-            default_branch: Some(BranchName::new("main")?),
-        };
-        let repository = client.create_repository(create).await?.name;
-
-        let (trees, pool) = (installation.trees()?, Pool::new(2));
-        let format = TreeFormat::version(TreeFormat::LATEST).context("the latest version is one")?;
-        let records = stream::iter(data::records(1, entries, Addresses::Batched).map(Ok));
-        let base = build(&trees, &pool, &format, records).await?.tree;
-        let bytes = installation.take_counts().operations.iter().map(|count| count.bytes_in).sum();
-        let lake = Self { repository, entries, bytes, trees, pool, format, base };
-        lake.commit(&client, BranchName::new("main")?, base).await?;
+        let client = installation.unmeasured_node()?;
+        let mut lake = Self::build(&client, &installation.namespace, installation.trees()?, Ok).await?;
+        lake.bytes = installation.take_counts().operations.iter().map(|count| count.bytes_in).sum();
+        lake.commit(&client, BranchName::new("main")?, lake.base).await?;
         for place in [Where::Few, Where::All] {
             lake.change(&client, place.theirs(), place, Side::Theirs, 2).await?;
         }
         Ok(lake)
+    }
+
+    /// Makes the repository and its first tree, which is not committed. `adapt` may change each record.
+    pub(in crate::service) async fn build(
+        client: &Client,
+        namespace: &str,
+        trees: Arc<dyn RangeStore>,
+        adapt: fn(Record) -> Result<Record, TreeError>,
+    ) -> anyhow::Result<Self> {
+        let create = CreateRepository {
+            name: RepositoryName::new("lake")?,
+            storage_namespace: Some(namespace.to_owned()),
+            default_branch: Some(BranchName::new("main")?),
+        };
+        let (repository, entries, pool) =
+            (client.create_repository(create).await?.name, entries()?, Pool::new(2));
+        let format = TreeFormat::version(TreeFormat::LATEST).context("the latest version is one")?;
+        let base = build(
+            &trees,
+            &pool,
+            &format,
+            stream::iter(data::records(1, entries, Addresses::Batched).map(adapt)),
+        )
+        .await?
+        .tree;
+        Ok(Self { repository, entries, bytes: 0, trees, pool, format, base, date: None })
     }
 
     /// How many ranges the branch `main` has.
@@ -142,7 +159,7 @@ impl Lake {
             metarange_id: tree.context("the tree has entries")?,
             message: "a tree".to_owned(),
             metadata: BTreeMap::new(),
-            date: None,
+            date: self.date,
         };
         client.commit_tree(commit).await?;
         Ok(())

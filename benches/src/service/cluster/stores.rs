@@ -1,0 +1,79 @@
+//! The stores that the processes of a cluster share.
+
+use super::processes::Process;
+use braid_auth::{Keys, MasterKey};
+use braid_cache::{CacheOptions, RangeMemory};
+use braid_client::{Client, ClientConfig, Credentials};
+use braid_dev_s3::{ACCESS_KEY_ID, DevS3, Options, SECRET_ACCESS_KEY, Settings};
+use braid_kv::{Kv, Tikv, TikvSettings};
+use braid_metadata::{Metadata, Parts};
+use braid_objects::{S3Buckets, StoreSet};
+use braid_tikv::testing::TestCluster;
+use braid_types::{Clock, Random, SystemClock, SystemRandom};
+use std::sync::Arc;
+
+/// The stores of a cluster, and what prepares repositories there.
+pub(super) struct Cluster {
+    pub(super) s3: DevS3,
+    pub(super) metadata: Metadata,
+    client: ClientConfig,
+    pub(super) environment: Vec<(&'static str, String)>,
+    _tikv: TestCluster,
+}
+
+impl Cluster {
+    pub(super) async fn start() -> anyhow::Result<Self> {
+        let tikv = TestCluster::start(braid_tikv::testing::Options {
+            stores: 3,
+            split_above: Some(100_000),
+            ..braid_tikv::testing::Options::default()
+        });
+        let tikv = tikv.await?;
+        let buckets = vec!["lake".parse()?];
+        let options = Options { buckets, settings: Settings::default(), ..Options::default() };
+        let (clock, random): (Arc<dyn Clock>, Arc<dyn Random>) =
+            (Arc::new(SystemClock), Arc::new(SystemRandom));
+        let s3 = DevS3::start(options, Arc::clone(&clock), Arc::clone(&random)).await?;
+        let kv = format!("tikv://{}", tikv.endpoints().join(","));
+        let digits = "5".repeat(64);
+        let environment = vec![
+            ("BRAID_MASTER_KEY", digits.clone()),
+            ("BRAID_KV", kv.clone()),
+            ("BRAID_MVCC_RETENTION", "off".to_owned()),
+            ("BRAID_STORAGE", "s3://lake/braid".to_owned()),
+            ("BRAID_S3_ENDPOINT", s3.url()),
+            ("AWS_ACCESS_KEY_ID", ACCESS_KEY_ID.to_owned()),
+            ("AWS_SECRET_ACCESS_KEY", SECRET_ACCESS_KEY.to_owned()),
+            ("AWS_EC2_METADATA_DISABLED", "true".to_owned()),
+        ];
+        // The first node makes the installation.
+        Process::start("metadata", &environment).await?;
+        let uri = kv.parse()?;
+        let kv = Tikv::connect(&uri, TikvSettings::default(), Arc::clone(&clock), &*random).await?;
+        let kv: Arc<dyn Kv> = Arc::new(kv);
+        let master: MasterKey = digits.parse()?;
+        let keys = Keys::open(Arc::clone(&kv), &master, Arc::clone(&clock), Arc::clone(&random)).await?;
+        let key = keys.create("benchmark").await?;
+        let credentials = Some(Credentials::new(&key.id, key.secret.expose())?);
+        let buckets = S3Buckets::new(&s3.config(), Arc::clone(&clock), Arc::clone(&random));
+        let parts = Parts {
+            workers: None,
+            cluster: None,
+            kv,
+            stores: Arc::new(StoreSet::new(None, Some(Arc::new(buckets)))),
+            range_memory: Arc::new(RangeMemory::new(CacheOptions::none())),
+            keys: Arc::new(keys),
+            intent_key: master.derive_all("upload intents"),
+            clock,
+            random,
+        };
+        let metadata = Metadata::new(parts, braid_metadata::Settings::default())?;
+        let client = ClientConfig { credentials, ..ClientConfig::new("") };
+        Ok(Self { s3, metadata, client, environment, _tikv: tikv })
+    }
+
+    pub(super) fn client_of(&self, node: &Process) -> anyhow::Result<Client> {
+        let config = ClientConfig { endpoints: vec![format!("http://{}", node.grpc)], ..self.client.clone() };
+        Ok(Client::connect(&config, Arc::new(SystemRandom), Arc::new(SystemClock))?)
+    }
+}
