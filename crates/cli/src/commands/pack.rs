@@ -19,7 +19,8 @@ use crate::text::{Count, Size};
 #[command(after_help = "Example:
   braid pack lake
 
-Packs are Parquet files in the repository's storage. They speed up `log` by path, `blame`, `contains` and `merge-base`, and remember what expired commits changed. Servers make them in the background; this command packs all commits now.")]
+Packs are Parquet files in the repository's storage. They speed up `log` by path, `blame`, `contains` and `merge-base`, and remember
+what expired commits changed. Servers make them in the background; this command packs all commits now.")]
 pub struct Pack {
     /// braid://repository, or just its name
     repository: RepositoryAddress,

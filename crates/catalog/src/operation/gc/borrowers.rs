@@ -22,7 +22,7 @@ use crate::view::scan_rows;
 #[derive(Default)]
 pub(super) struct Borrowed {
     pub(super) pins: Pins,
-    /// A repository with a running import that the sweep could damage.
+    /// Another repository with a running import that the sweep could damage.
     pub(super) importer: Option<RepositoryName>,
     seen: HashMap<RepositoryId, HashSet<FileId>>,
 }
@@ -42,9 +42,11 @@ impl Borrowed {
             progress.step(0).await?;
             let (snapshot, is_owner) = (context.snapshot().await?, other.id == owner.id);
             let imports = load_imports(&snapshot, &other.id).await?;
-            if imports.iter().any(|import| {
-                import.is_running() && (is_owner || import.collectable_sources().into_iter().any(is_own))
-            }) {
+            if !is_owner
+                && imports
+                    .iter()
+                    .any(|import| import.is_running() && import.collectable_sources().into_iter().any(is_own))
+            {
                 self.importer = Some(other.name.clone());
             }
             let mut must_read = snapshot.get(&GcKey::BorrowedComplete.key(&other.id, &[])).await?.is_none();
