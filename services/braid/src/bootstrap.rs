@@ -31,15 +31,15 @@ enum KvPlace {
     Cluster(TikvUri),
 }
 
-/// A key-value store that was opened.
+/// An open key-value store.
 pub(crate) struct OpenKv {
     pub(crate) kv: Arc<dyn Kv>,
-    /// Which store it is, in words.
+    /// Human-readable identity of the store.
     pub(crate) home: String,
 }
 
 impl Bootstrap {
-    /// Finds the parts. An embedded store needs the folder; without `master_key` it is the folder's.
+    /// Locates the parts. An embedded store needs the folder; `master_key` defaults to the folder's key.
     pub(crate) fn open(
         folder: Option<DataFolder>,
         kv: &KvConfig,
@@ -60,13 +60,13 @@ impl Bootstrap {
         Ok(Self { folder, kv, cluster, master, clock: Arc::new(SystemClock), random })
     }
 
-    /// Sets how long a cluster keeps old states; `None` leaves its garbage to others.
+    /// Sets how long a cluster keeps old versions; `None` leaves garbage collection to another process.
     pub(crate) fn retaining(mut self, retention: Option<Duration>) -> Self {
         self.cluster.retention = retention;
         self
     }
 
-    /// Where the key-value store is looked for, in words.
+    /// Returns the human-readable location of the key-value store.
     pub(crate) fn kv_place(&self) -> String {
         match &self.kv {
             KvPlace::File(path) => path.display().to_string(),
@@ -74,14 +74,14 @@ impl Bootstrap {
         }
     }
 
-    /// Opens the key-value store and compares what it holds with what this version knows.
+    /// Opens the key-value store and checks its installation record.
     pub(crate) async fn open_kv(&self) -> Result<OpenKv, InstallationError> {
         let opened = self.connect_kv().await?;
         installation::claim(&*opened.kv, &opened.home).await?;
         Ok(opened)
     }
 
-    /// Opens the key-value store, whatever it holds.
+    /// Opens the key-value store without checking its contents.
     pub(crate) async fn connect_kv(&self) -> Result<OpenKv, InstallationError> {
         let clock = Arc::clone(&self.clock);
         Ok(match &self.kv {
@@ -98,13 +98,13 @@ impl Bootstrap {
         })
     }
 
-    /// The access keys in a store of this foundation.
+    /// Opens the access keys in `kv` with the master key.
     pub(crate) async fn keys(&self, kv: &Arc<dyn Kv>) -> anyhow::Result<Keys> {
         let (clock, random) = (Arc::clone(&self.clock), Arc::clone(&self.random));
         Ok(Keys::open(Arc::clone(kv), &self.master, clock, random).await?)
     }
 
-    /// The object store of the data folder, if there is one, as it is served at `http`.
+    /// Returns the data folder's object store, served at `http`, if there is a data folder.
     pub(crate) fn local_endpoint(
         &self,
         http: SocketAddr,

@@ -6,14 +6,14 @@ use anyhow::Context;
 use braid_cache::{FileCache, FileCacheOptions};
 use clap::Args;
 
-/// How much a worker keeps.
+/// Size and location of a worker's cache.
 #[derive(Debug, Args)]
 pub(crate) struct CacheOptions {
     /// Memory of the worker for trees, such as 4GiB
     #[arg(long, value_name = "SIZE", default_value = "1GiB", env = "BRAID_CACHE_MEMORY", value_parser = size)]
     cache_memory: usize,
 
-    /// Folder on a local disk for more trees; they are there again after a restart
+    /// Folder on a local disk for caching more trees; its contents survive a restart
     #[arg(long, value_name = "DIR", env = "BRAID_CACHE_DIR")]
     cache_dir: Option<PathBuf>,
 
@@ -30,7 +30,7 @@ impl CacheOptions {
     }
 }
 
-/// Opens the cache; a failure names its folder.
+/// Opens the cache. Errors name its folder.
 pub(crate) async fn open(options: FileCacheOptions) -> anyhow::Result<FileCache> {
     let failure = match &options.disk {
         Some((folder, _)) => format!("cannot use the cache in '{}'", folder.display()),

@@ -1,4 +1,4 @@
-//! The cluster that this process is part of, as administrators see and change it.
+//! Administration of the cluster that this process belongs to.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use braid_types::{Code, Error};
 use braid_worker::WorkerConnector;
 use futures::future::join_all;
 
-/// The workers that this process knows, and the coordinators that may know others.
+/// The workers known to this process, and the coordinators, which may know of others.
 pub(crate) struct KnownCluster {
     pub(crate) workers: Arc<Workers>,
     pub(crate) connector: WorkerConnector,
@@ -24,7 +24,7 @@ impl Cluster for KnownCluster {
         let (workers, doubt) = match &self.coordinators {
             None => (self.known(), None),
             Some(coordinators) => match coordinators.registered().await {
-                // The list of workers holds until one registers.
+                // The configured list applies until a worker registers.
                 Ok(registered) if registered == Registered::default() => (self.known(), None),
                 Ok(registered) => (listed(registered), None),
                 Err(error) => (self.known(), Some(error.to_string())),

@@ -25,12 +25,12 @@ pub struct Braid {
     /// Options of the client commands.
     #[command(flatten)]
     pub options: GlobalOptions,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// What to do.
+/// The subcommands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Start a server that keeps everything in one folder
@@ -39,19 +39,19 @@ pub enum Command {
     Metadata(metadata::MetadataNode),
     /// Start a gateway of a cluster, for lakeFS's REST API and the S3 API
     Gateway(gateway::GatewayNode),
-    /// Start a worker of a cluster, which keeps committed trees for all nodes
+    /// Start a worker of a cluster, which caches committed trees for all nodes
     Worker(worker::WorkerNode),
-    /// Start a coordinator of a cluster, which knows its workers
+    /// Start a coordinator of a cluster, which tracks its workers
     Coordinator(coordinator::CoordinatorNode),
     /// Start only the object store of a data folder, with the S3 API
     Store(store::Store),
-    /// Check the configuration file of servers, or show which options hold
+    /// Check the configuration file of servers, or show the effective options
     Config(config_command::Config),
     /// Check the storage of a server
     Storage(storage_check::Storage),
     /// Check what a cluster's key-value store holds
     Kv(kv_check::KvCommand),
-    /// Ask a server whether it runs
+    /// Check whether a server is running
     Health(health::Health),
     /// Create an access key without a server: the first of a cluster, or a new one if it was lost
     Key(key::Key),
@@ -59,14 +59,14 @@ pub enum Command {
     Demo(demo::Demo),
     /// Start a local S3 for tests and benchmarks, with directory buckets, latency and faults
     DevS3(dev_s3::DevS3Command),
-    /// What a client does.
+    /// The client commands.
     #[command(flatten)]
     Client(braid_cli::Command),
 }
 
 impl Braid {
-    /// The command line of this process. If it is wrong, this ends the process as clap does; where an argument is missing or
-    /// invalid, the command's examples show what it looks like.
+    /// Parses the command line of this process. On error, exits as clap does, and prints the command's
+    /// examples if an argument is missing or invalid.
     pub fn of_process() -> Self {
         let line = config_file::complete(std::env::args_os().collect(), &Self::command());
         let line = line.unwrap_or_else(|error| {
@@ -77,7 +77,7 @@ impl Braid {
             if !matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::ValueValidation) {
                 error.exit();
             }
-            // Nobody can be told if standard error is closed.
+            // The error cannot be reported if standard error is closed.
             let _ = error.print();
             eprintln!("\n{}", examples(&Self::command(), std::env::args().skip(1)));
             std::process::exit(error.exit_code())
@@ -85,7 +85,7 @@ impl Braid {
     }
 }
 
-/// The command that `words` call, below those that it is a part of.
+/// Returns the command that `words` invoke, preceded by its parent commands.
 fn called(root: &clap::Command, words: impl Iterator<Item = String>) -> Vec<&clap::Command> {
     words.fold(vec![root], |mut called, word| {
         called.extend(called[called.len() - 1].find_subcommand(word));
@@ -93,14 +93,14 @@ fn called(root: &clap::Command, words: impl Iterator<Item = String>) -> Vec<&cla
     })
 }
 
-/// The examples in the help of the command that `words` call.
+/// Returns the examples in the help of the command that `words` invoke.
 fn examples(root: &clap::Command, words: impl Iterator<Item = String>) -> String {
     let called = called(root, words).pop().unwrap_or(root);
     let help = called.get_after_help().map(ToString::to_string).unwrap_or_default();
     help.split("\n\n").next().unwrap_or_default().to_owned()
 }
 
-/// Runs a command to its exit code.
+/// Runs a command and returns its exit code.
 ///
 /// Not `async`: the caller's crate would compile all commands a second time.
 pub fn run(braid: Braid) -> ExitCode {
@@ -108,12 +108,12 @@ pub fn run(braid: Braid) -> ExitCode {
         tokio::runtime::Runtime::new().expect("the operating system gives threads to a starting process");
     let exit = runtime.block_on(Box::pin(run_command(braid)));
     runtime.block_on(traces::finish());
-    // A blocked read of standard input must not hold up the end.
+    // A blocked read of standard input must not delay the exit.
     runtime.shutdown_background();
     exit
 }
 
-/// Runs a command of a client, in a span of its own.
+/// Runs a client command in its own span.
 async fn run_client(command: braid_cli::Command, options: GlobalOptions) -> ExitCode {
     logging::start("braid", "warn");
     let root = Braid::command();
@@ -184,7 +184,7 @@ mod tests {
         std::iter::once(root).chain(root.get_subcommands().flat_map(all_commands)).collect()
     }
 
-    /// Values that never begin with a dash: for them, a forgotten value is better noticed.
+    /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
     const NO_TEXT: [&str; 17] = [
         "http",
         "endpoint",

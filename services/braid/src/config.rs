@@ -1,4 +1,4 @@
-//! What a server is told: what to serve, and where.
+//! Server configuration: services and their addresses.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -12,42 +12,42 @@ use braid_peers::PeerTls;
 
 use crate::storage::StorageConfig;
 
-/// What to serve, and where.
+/// Configuration of a server.
 #[derive(Debug, Clone)]
 pub struct ServerConfig {
-    /// The data folder; a node that keeps nothing has none.
+    /// The data folder; `None` for a stateless node.
     pub data: Option<PathBuf>,
-    /// Where mutable state is kept.
+    /// Location of mutable state.
     pub kv: KvConfig,
-    /// How long a cluster keeps old states; `None`: others collect its garbage.
+    /// Retention of old versions in a cluster; `None` leaves garbage collection to another process.
     pub mvcc_retention: Option<Duration>,
-    /// What stored secrets are sealed under; `None` is the data folder's.
+    /// Key that encrypts stored secrets; `None` uses the data folder's key.
     pub master_key: Option<MasterKey>,
-    /// Whether the first server of an installation makes the administrator's access key.
+    /// Whether the first server of an installation creates the administrator's access key.
     pub first_key: bool,
-    /// Where gRPC is served, if it is; port 0 takes a free one.
+    /// Address of the gRPC API, if it is served; port 0 picks a free port.
     pub grpc: Option<SocketAddr>,
-    /// Where health, the object store and the gateway are served; port 0 takes a free one.
+    /// Address for health checks, the object store and the gateway; port 0 picks a free port.
     pub http: SocketAddr,
     /// Whether the gateway is served.
     pub gateway: bool,
-    /// The domain by which the gateway's S3 API is reached; a host right below it names a bucket.
+    /// Domain of the gateway's S3 API; a direct subdomain names a bucket.
     pub s3_domain: Option<String>,
     /// Hosts that webhooks may be sent to.
     pub webhook_hosts: Vec<String>,
-    /// What gRPC proves itself with; without it, its connections are not encrypted.
+    /// TLS identity of the gRPC port; without it, connections are not encrypted.
     pub tls: Option<TlsIdentity>,
-    /// What presigned URLs of the local store begin with; `None` is the HTTP address.
+    /// Base of the local store's presigned URLs; `None` uses the HTTP address.
     pub public_url: Option<String>,
-    /// Where data and committed trees are kept.
+    /// Storage for data and committed trees.
     pub storage: StorageConfig,
-    /// Addresses of the workers that keep committed trees, each `host:port`.
+    /// Addresses of the workers that cache committed trees, each `host:port`.
     pub workers: Vec<String>,
-    /// Addresses of the coordinators that name the workers, each `host:port`.
+    /// Addresses of the coordinators that track the workers, each `host:port`.
     pub coordinators: Vec<String>,
-    /// The zone that this process runs in, whose workers it asks first.
+    /// Zone of this process. Workers in the same zone are preferred.
     pub zone: Option<String>,
-    /// What this process proves itself with to workers and coordinators; without it, those connections are not encrypted.
+    /// TLS identity for connections to workers and coordinators; without it, they are not encrypted.
     pub cluster_tls: Option<PeerTls>,
     /// The address under which this process is registered, if it is a worker.
     pub worker_name: Option<String>,
@@ -55,7 +55,7 @@ pub struct ServerConfig {
     pub local_worker: Option<FileCacheOptions>,
 }
 
-/// Where mutable state is kept.
+/// Location of mutable state.
 #[derive(Debug, Clone)]
 pub enum KvConfig {
     /// In the data folder.
@@ -65,7 +65,7 @@ pub enum KvConfig {
 }
 
 impl ServerConfig {
-    /// Everything in one data folder, served to this machine on free ports.
+    /// Returns a configuration that keeps everything in one data folder and listens on free loopback ports.
     pub fn in_folder(data: impl Into<PathBuf>) -> Self {
         let any_port = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
         Self {
@@ -91,7 +91,7 @@ impl ServerConfig {
         }
     }
 
-    /// A node that keeps nothing itself, served to this machine on free ports.
+    /// Returns the configuration of a stateless node that listens on free loopback ports.
     pub fn in_cluster(kv: TikvUri, master_key: MasterKey, storage: StorageConfig) -> Self {
         let (kv, master_key) = (KvConfig::Cluster(kv), Some(master_key));
         Self { data: None, kv, master_key, first_key: false, gateway: false, storage, ..Self::in_folder("") }

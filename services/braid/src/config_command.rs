@@ -1,4 +1,4 @@
-//! `braid config`: checks configuration files, and shows what holds for a server.
+//! `braid config`: checks configuration files and shows a server's effective options.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -12,7 +12,7 @@ use clap::{Args, Command, CommandFactory, Subcommand};
 use crate::Braid;
 use crate::config_file::{ConfigFile, SERVERS, complete};
 
-/// Checks the configuration file of servers, or shows which options hold.
+/// Checks the configuration file of servers, or shows the effective options.
 #[derive(Debug, Args)]
 pub struct Config {
     #[command(subcommand)]
@@ -27,7 +27,7 @@ enum ConfigCommand {
         #[arg(value_name = "FILE", default_value = "braid.toml")]
         file: PathBuf,
     },
-    /// Show the options of a server, and where each is from
+    /// Show the options of a server, and the source of each
     Show {
         /// Kind of server
         #[arg(value_name = "SERVER", value_parser = SERVERS)]
@@ -52,7 +52,7 @@ impl Config {
     }
 }
 
-/// Reads the options of a server as its command line would.
+/// Parses a server's options as if they were on its command line.
 fn check(root: &Command, file: &ConfigFile, server: &str) -> anyhow::Result<()> {
     for setting in file.of(root, server) {
         let argument = format!("--{}={}", setting.name, setting.value);
@@ -60,7 +60,7 @@ fn check(root: &Command, file: &ConfigFile, server: &str) -> anyhow::Result<()> 
         let is_wrong = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
         let named = error.get(ContextKind::InvalidArg);
         let is_named = matches!(named, Some(ContextValue::String(name)) if name.starts_with(&format!("--{}", setting.name)));
-        // Others may be missing: variables can have them.
+        // Other options may be missing: environment variables can supply them.
         if is_wrong && is_named {
             let said = error.to_string();
             let said = said.lines().next().unwrap_or_default().trim_start_matches("error: ");

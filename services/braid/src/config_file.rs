@@ -1,7 +1,8 @@
-//! `braid.toml`: options of the servers in a file. The command line and variables come before it.
+//! `braid.toml`: server options in a file. The command line and environment variables take precedence.
 //!
-//! Options at the top of the file are for every server that has them, those in a section for one kind of server. They are put on the
-//! command line where neither it nor a variable has them, so that they are read and checked like all others.
+//! Top-level options apply to every server that has them, options in a section to one kind of server. They
+//! are added to the command line unless it or a variable already sets them, so they are parsed and validated
+//! like all other options.
 
 use std::ffi::OsString;
 use std::fs;
@@ -15,26 +16,26 @@ use toml::de::{DeTable, DeValue};
 /// The commands whose options may be in the file.
 pub(crate) const SERVERS: [&str; 6] = ["up", "metadata", "gateway", "worker", "coordinator", "store"];
 
-/// Settings of clients, whose file `--config` names as well: servers pass them over.
+/// Client settings, which servers ignore: `--config` also names the clients' file.
 const CLIENTS: [&str; 5] =
     ["endpoint", "access_key_id", "secret_access_key", "secret_access_key_file", "ca_file"];
 
-/// The file that is read if no other is named.
+/// The default configuration file.
 const DEFAULT_FILE: &str = "braid.toml";
 
-/// Names the file where the command line does not: `BRAID_CONFIG` is the clients'.
+/// Variable that names the file if the command line does not. `BRAID_CONFIG` is for clients.
 const VARIABLE: &str = "BRAID_SERVER_CONFIG";
 
-/// Why a file cannot be used.
+/// An error in loading a configuration file.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConfigError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("cannot read the configuration file '{file}': {error}")]
     Unreadable { file: String, error: std::io::Error },
-    /// It is no TOML.
+    /// The file is not valid TOML.
     #[error("the configuration file '{file}' is not valid TOML: {reason}")]
     Syntax { file: String, reason: String },
-    /// A line says what is not known.
+    /// A line is invalid.
     #[error("{file}:{line}: {reason}")]
     Line { file: String, line: usize, reason: String },
 }
@@ -42,7 +43,7 @@ pub(crate) enum ConfigError {
 /// An option in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Setting {
-    /// The only server that it is for.
+    /// The server that the option is restricted to.
     server: Option<String>,
     pub(crate) name: String,
     pub(crate) value: String,
@@ -57,7 +58,7 @@ pub(crate) struct ConfigFile {
 }
 
 impl ConfigFile {
-    /// The file that is named, here or by the variable, or the default one if it is there.
+    /// Loads the file named by `named` or by the variable, or else the default file if it exists.
     pub(crate) fn find(named: Option<&Path>, root: &Command) -> Result<Option<Self>, ConfigError> {
         let named = named.map(PathBuf::from).or_else(|| std::env::var_os(VARIABLE).map(PathBuf::from));
         if named.is_none() && !Path::new(DEFAULT_FILE).exists() {
@@ -105,7 +106,7 @@ impl ConfigFile {
         Ok(Self { name: file, settings })
     }
 
-    /// The options for a server: what is in its section comes before what is for all.
+    /// Returns a server's options. Its own section takes precedence over top-level options.
     pub(crate) fn of<'a>(&'a self, root: &'a Command, server: &'a str) -> impl Iterator<Item = &'a Setting> {
         let own = |name: &str| {
             self.settings.iter().any(|other| other.server.as_deref() == Some(server) && other.name == name)
@@ -117,9 +118,9 @@ impl ConfigFile {
     }
 }
 
-/// The command line of a server with what its configuration file adds. Other command lines stay as they are.
+/// Adds the configuration file's options to a server's command line. Other command lines are unchanged.
 pub(crate) fn complete(line: Vec<OsString>, root: &Command) -> Result<Vec<OsString>, ConfigError> {
-    // What is wrong with the line is told when it is complete.
+    // Errors in the command line are reported once it is complete.
     let Ok(matches) = root.clone().ignore_errors(true).try_get_matches_from(&line) else { return Ok(line) };
     let Some((server, given)) = matches.subcommand().filter(|(name, _)| SERVERS.contains(name)) else {
         return Ok(line);
@@ -130,7 +131,7 @@ pub(crate) fn complete(line: Vec<OsString>, root: &Command) -> Result<Vec<OsStri
     Ok(line.iter().cloned().chain(added.map(OsString::from)).collect())
 }
 
-/// A setting as an argument, unless the line or a variable has it.
+/// Returns a setting as an argument, unless the command line or a variable already sets it.
 fn argument(root: &Command, server: &str, setting: &Setting, given: &ArgMatches) -> Option<String> {
     let option = option(root, server, &setting.name)?;
     let source = given.value_source(option.get_id().as_str());
@@ -144,13 +145,13 @@ fn argument(root: &Command, server: &str, setting: &Setting, given: &ArgMatches)
     }
 }
 
-/// The option of a server with this name.
+/// Returns the server's option with this name.
 fn option<'a>(root: &'a Command, server: &str, name: &str) -> Option<&'a Arg> {
     let command = root.find_subcommand(server)?;
     command.get_opts().find(|option| option.get_long() == Some(name))
 }
 
-/// A value as it is written on the command line: lists with commas.
+/// Formats a value for the command line. Lists are comma-separated.
 fn text_of(value: &DeValue<'_>) -> Option<String> {
     match value {
         DeValue::String(text) => Some(text.to_string()),

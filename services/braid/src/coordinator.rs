@@ -62,7 +62,7 @@ pub struct CoordinatorNode {
 }
 
 impl CoordinatorNode {
-    /// Serves until told to stop.
+    /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-coordinator", "info,openraft=off");
         self.metrics.apply();

@@ -1,4 +1,4 @@
-//! The data folder of an embedded installation: who holds it, which version wrote it, and its master key.
+//! The data folder of an embedded installation: its lock, format version and master key.
 //!
 //! ```text
 //! DATA/FORMAT       what this is, and the version of its layout
@@ -23,7 +23,7 @@ const FORMAT_TITLE: &str = "braid data folder";
 const LOCK_FILE: &str = "LOCK";
 const MASTER_KEY_FILE: &str = "master.key";
 
-/// Why a data folder cannot be used.
+/// An error in using a data folder.
 #[derive(Debug, thiserror::Error)]
 pub enum DataFolderError {
     /// Another process uses it.
@@ -43,27 +43,27 @@ pub enum DataFolderError {
         /// The version found.
         found: u32,
     },
-    /// It holds something else.
+    /// It is not a valid data folder.
     #[error("'{}' is not a Braid data folder: {reason}", folder.display())]
     Foreign {
         /// The folder.
         folder: PathBuf,
-        /// What is there or missing.
+        /// The unexpected or missing content.
         reason: String,
     },
-    /// The file system refused.
+    /// A file system operation failed.
     #[error("cannot {action} '{}': {cause}", path.display())]
     Io {
-        /// What was being done.
+        /// The operation.
         action: &'static str,
-        /// To which file.
+        /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         cause: std::io::Error,
     },
 }
 
-/// A data folder, held for this process until dropped.
+/// A data folder, locked by this process until dropped.
 #[derive(Debug)]
 pub struct DataFolder {
     path: PathBuf,
@@ -71,7 +71,7 @@ pub struct DataFolder {
 }
 
 impl DataFolder {
-    /// Opens the folder, or makes it if it is absent or empty.
+    /// Opens the folder, or creates it if it is absent or empty.
     pub fn open(path: &Path) -> Result<Self, DataFolderError> {
         make_folder(path)?;
         let found = read_optional(&path.join(FORMAT_FILE))?;
@@ -87,7 +87,7 @@ impl DataFolder {
         Ok(Self { path: path.to_owned(), _lock: lock })
     }
 
-    /// Opens a folder that was made before.
+    /// Opens an existing data folder.
     pub fn open_existing(path: &Path) -> Result<Self, DataFolderError> {
         if path.is_dir() {
             return Self::open(path);
@@ -96,22 +96,23 @@ impl DataFolder {
         Err(DataFolderError::Foreign { folder: path.to_owned(), reason })
     }
 
-    /// The file of the embedded key-value store.
+    /// Returns the file of the embedded key-value store.
     pub fn kv_file(&self) -> PathBuf {
         self.path.join("kv.redb")
     }
 
-    /// The folder of the local object store.
+    /// Returns the folder of the local object store.
     pub fn objects(&self) -> PathBuf {
         self.path.join("objects")
     }
 
-    /// The folder itself.
+    /// Returns the folder's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// The installation's master key; made when the folder has none yet and nothing that needs it.
+    /// Returns the installation's master key. Creates it if the folder has neither a key nor data that needs
+    /// one.
     pub fn master_key(&self, random: &dyn Random) -> Result<MasterKey, DataFolderError> {
         let file = self.path.join(MASTER_KEY_FILE);
         if let Some(text) = read_optional(&file)? {
@@ -162,7 +163,7 @@ fn check_format(folder: &Path, text: &str) -> Result<(), DataFolderError> {
     }
 }
 
-/// A folder that was made and never finished holds a lock file at most.
+/// Rejects a folder with foreign content. A partly initialized folder holds at most a lock file.
 fn refuse_foreign(folder: &Path) -> Result<(), DataFolderError> {
     for entry in std::fs::read_dir(folder).map_err(io("read", folder))? {
         let name = entry.map_err(io("read", folder))?.file_name();
@@ -196,7 +197,7 @@ fn read_optional(path: &Path) -> Result<Option<String>, DataFolderError> {
     Ok(Some(text))
 }
 
-/// Writes a file so that after a crash it is there whole or not at all.
+/// Writes a file atomically: after a crash it is either complete or absent.
 fn write_durably(folder: &Path, name: &str, content: &[u8], mode: u32) -> Result<(), DataFolderError> {
     let (path, new) = (folder.join(name), folder.join(temporary(name)));
     let mut file = OpenOptions::new()

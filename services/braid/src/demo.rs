@@ -1,4 +1,5 @@
-//! `braid demo`: the main job on real files, end to end, over the same gRPC and presigned URLs that any client uses.
+//! `braid demo`: the main workflow on real files, end to end, over the same gRPC and presigned URLs that any
+//! client uses.
 
 mod folder;
 mod lake;
@@ -49,19 +50,20 @@ pub struct Demo {
     parallel: u16,
 }
 
-/// What the story is told on.
+/// The service that the demonstration runs against.
 struct Stage {
     client: Client,
-    /// Where the client calls.
+    /// The endpoint that the client calls.
     place: String,
 }
 
 impl Demo {
-    /// Runs the demonstration; an interrupt ends it and clears the temporary folder away.
+    /// Runs the demonstration. An interrupt stops it and removes the temporary folder.
     pub(crate) async fn run(self, options: GlobalOptions) -> anyhow::Result<()> {
         logging::start("braid", "warn");
         let source = files(self.folder.as_deref())?;
-        // Only where it is asked for by the flag: a demonstration does not fill a server that other commands are set to.
+        // Only the flag counts: a demonstration must not write to the server that other commands are
+        // configured for.
         if options.endpoint.is_some() {
             anyhow::ensure!(
                 !self.keep && self.data.is_none(),
@@ -91,7 +93,7 @@ impl Demo {
         told.and(stopped)
     }
 
-    /// On the server of this process.
+    /// Runs against the in-process server.
     async fn here(&self, server: &Server, source: Files) -> anyhow::Result<()> {
         let stage = Stage { client: client_of(server).await?, place: server.grpc_address().to_string() };
         let lake = Box::pin(self.tell(&stage, source)).await?;
@@ -101,7 +103,7 @@ impl Demo {
         Ok(())
     }
 
-    /// On a service that others run.
+    /// Runs against an external service.
     async fn elsewhere(&self, stage: &Stage, source: Files) -> anyhow::Result<()> {
         let lake = Box::pin(self.tell(stage, source)).await?;
         let repository = lake.repository();

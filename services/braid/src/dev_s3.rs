@@ -70,7 +70,7 @@ fn rate(text: &str) -> Result<(Fault, f64), String> {
 }
 
 impl DevS3Command {
-    /// Serves until told to stop, then prints what was counted.
+    /// Serves until shutdown, then prints the counters.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-dev-s3", "info,s3s=off");
         let data = self.data.as_ref().map_or("in memory".to_owned(), |data| data.display().to_string());

@@ -1,4 +1,4 @@
-//! Which protocol a request on the HTTP port is for.
+//! Routing of requests on the HTTP port to their protocol.
 
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -18,10 +18,10 @@ use tracing::{Instrument, Span};
 
 use crate::{http_span, metrics};
 
-/// Paths of the REST API, and those beside it that its clients know.
+/// Paths of the REST API, and related paths that its clients use.
 const API: [&str; 3] = ["/api/v1", "/_health", "/openapi.json"];
 
-/// What answers a request.
+/// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Destination {
     /// The REST API.
@@ -30,22 +30,22 @@ enum Destination {
     S3,
     /// The local store's own endpoint.
     Store,
-    /// What the process counts.
+    /// The metrics of the process.
     Meters,
 }
 
-/// The local store as it is served, and the id of the one key that it takes.
+/// The local store's service, and the id of the only key that it accepts.
 #[derive(Debug, Clone)]
 pub(crate) struct ServedStore {
     pub(crate) endpoint: S3Endpoint,
     pub(crate) key_id: String,
 }
 
-/// The gateway of a process that may still be waiting for what the gateway needs.
+/// Slot for the gateway, empty until its dependencies are available.
 #[derive(Clone, Default)]
 pub(crate) struct GatewaySlot(Arc<OnceLock<Protocols>>);
 
-/// What a gateway speaks.
+/// The protocols of a gateway.
 #[derive(Clone)]
 struct Protocols {
     rest: Router,
@@ -59,13 +59,13 @@ impl GatewaySlot {
         assert!(self.0.set(protocols).is_ok(), "a process has one gateway");
     }
 
-    /// Whether a request comes by a host's name that is kept for the gateway's S3 API.
+    /// Returns whether the request's host name is reserved for the gateway's S3 API.
     fn has_host(&self, headers: &HeaderMap) -> bool {
         self.0.get().is_some_and(|protocols| protocols.s3.has_host(headers))
     }
 }
 
-/// Hands each request to what it is for.
+/// Routes each request to its service.
 #[derive(Clone)]
 pub(crate) struct Dispatch {
     store: Option<Arc<ServedStore>>,
@@ -73,7 +73,7 @@ pub(crate) struct Dispatch {
 }
 
 impl Dispatch {
-    /// A port with these services; what is for another one is not found.
+    /// Creates a router for these services. Requests for any other service get a 404.
     pub(crate) fn new(store: Option<ServedStore>, gateway: Option<GatewaySlot>) -> Self {
         Self { store: store.map(Arc::new), gateway }
     }
@@ -143,8 +143,8 @@ fn answered(result: Result<Response<Body>, Infallible>) -> Response<Body> {
     response
 }
 
-/// A signature decides before the path does: a bucket may be called as a path of the API is. With a gateway, the local
-/// store is only for those who have its own key; whoever else signs is a user.
+/// Routes by signature before path, because a bucket may have the same name as an API path. With a gateway,
+/// only requests signed with the local store's key go to that store; any other signer is a user.
 fn destination(
     uri: &Uri,
     headers: &HeaderMap,
@@ -162,7 +162,7 @@ fn destination(
     }
 }
 
-/// In Prometheus's text format.
+/// Returns the metrics in Prometheus's text format.
 async fn what_is_counted() -> Response<Body> {
     let Some(page) = metrics::page().await else { return StatusCode::NOT_FOUND.into_response() };
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page).into_response()
@@ -175,7 +175,7 @@ fn is_api(uri: &Uri) -> bool {
     API.iter().any(below)
 }
 
-/// The id of the access key that a request is signed with by one of AWS's signatures.
+/// Returns the access key id from a request's AWS signature.
 fn signer<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     presigned_by(uri).or_else(|| {
         let value = headers.get(AUTHORIZATION)?.to_str().ok()?;
@@ -192,8 +192,8 @@ fn presigned_by(uri: &Uri) -> Option<&str> {
     value.split(['/', '%']).next()
 }
 
-/// A presigned URL is all that its request needs. Clients that were redirected to one on the same host send along what
-/// they showed to the API, which would be a second signature here.
+/// Removes other credentials from a presigned request. Clients redirected to a presigned URL on the same host
+/// resend their API credentials, which would count as a second signature.
 fn forget_other_credentials(request: &mut Request<Body>) {
     if presigned_by(request.uri()).is_some() {
         request.headers_mut().remove(AUTHORIZATION);

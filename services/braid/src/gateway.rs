@@ -1,4 +1,4 @@
-//! `braid gateway`: the protocols of existing clients over a cluster, by a process that keeps nothing itself.
+//! `braid gateway`: a stateless process that serves the protocols of existing clients for a cluster.
 
 use std::net::SocketAddr;
 
@@ -51,7 +51,7 @@ pub struct GatewayNode {
 }
 
 impl GatewayNode {
-    /// Serves until told to stop.
+    /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-gateway", "info,s3s=off");
         self.metrics.apply();

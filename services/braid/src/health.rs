@@ -1,4 +1,4 @@
-//! `braid health`: whether a server runs, for containers whose images have no other program to ask with.
+//! `braid health`: a health check for container images that have no other HTTP client.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -11,13 +11,13 @@ use tokio::time::timeout;
 
 use crate::server::reachable;
 
-/// How long the server may take to answer.
+/// Timeout for the server's response.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Longest answer that is read.
+/// Maximum number of response bytes read.
 const ANSWER_BYTES: u64 = 64 * 1024;
 
-/// Asks a server whether it runs.
+/// Checks whether a server is running.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  braid health\n  braid health --ready --http 127.0.0.1:9000\n\n\
                         The exit code is 0 if the answer is yes, else 1.")]
@@ -26,7 +26,7 @@ pub struct Health {
     #[arg(long, value_name = "HOST:PORT", default_value = "127.0.0.1:8000", env = "BRAID_HTTP")]
     http: String,
 
-    /// Ask whether it can serve, too: whether it reaches the key-value store and the storage
+    /// Also check readiness: whether it reaches the key-value store and the storage
     #[arg(long)]
     ready: bool,
 }
@@ -35,7 +35,7 @@ impl Health {
     /// Runs the command.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         let path = if self.ready { "/readyz" } else { "/healthz" };
-        // The variable may name all interfaces, as the server listens on them.
+        // The variable may hold the wildcard address that the server listens on.
         let address =
             self.http.parse().map_or(self.http, |address: SocketAddr| reachable(address).to_string());
         let answer = timeout(PATIENCE, ask(&address, path)).await;
@@ -50,7 +50,7 @@ impl Health {
     }
 }
 
-/// The whole answer to a request; HTTP 1.0 has it end with the connection.
+/// Sends a request and returns the whole response. With HTTP 1.0, it ends when the connection closes.
 async fn ask(address: &str, path: &str) -> std::io::Result<String> {
     let mut connection = TcpStream::connect(address).await?;
     connection.write_all(format!("GET {path} HTTP/1.0\r\nhost: {address}\r\n\r\n").as_bytes()).await?;
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
     use crate::http;
 
-    /// A server that runs and is not ready, and its port.
+    /// Starts a server that is healthy but not ready, and returns its port.
     async fn server(stop: &CancellationToken) -> u16 {
         let listener = http::bind("127.0.0.1:0".parse().unwrap(), "HTTP").await.unwrap();
         let port = listener.local_addr().unwrap().port();

@@ -1,4 +1,4 @@
-//! The HTTP port: health, readiness, and what [`dispatch`](crate::dispatch) finds for everything else.
+//! The HTTP port: health and readiness checks. [`dispatch`](crate::dispatch) routes everything else.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -17,7 +17,7 @@ use crate::dispatch::ServedStore;
 use crate::readiness::Readiness;
 use crate::storage::LOCAL_BUCKET;
 
-/// Takes an address to listen on.
+/// Binds a listener to `address`.
 pub(crate) async fn bind(address: SocketAddr, what: &str) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address).await.map_err(|error| {
         let hint = match error.kind() {
@@ -30,12 +30,12 @@ pub(crate) async fn bind(address: SocketAddr, what: &str) -> anyhow::Result<TcpL
     })
 }
 
-/// Answers `/healthz`: this process runs.
+/// Serves `/healthz`: the process is running.
 pub(crate) fn health() -> Router {
     Router::new().route("/healthz", get(|| async { "ok\n" }))
 }
 
-/// Answers `/readyz`: this process has all that it needs, or what is missing.
+/// Serves `/readyz`: whether the process's dependencies are available, and which are missing.
 pub(crate) fn ready(readiness: Arc<Readiness>) -> Router {
     let answer = move || {
         let readiness = Arc::clone(&readiness);
@@ -50,19 +50,19 @@ async fn say(readiness: &Readiness) -> Response {
     (status, Json(report)).into_response()
 }
 
-/// The local store, to be served.
+/// Wraps the local store as a service.
 pub(crate) fn served(store: Arc<LocalStore>, key: &InternalKey) -> ServedStore {
     let endpoint = s3_endpoint(store, key, [LOCAL_BUCKET.to_owned()]);
     ServedStore { endpoint, key_id: key.access_key_id.clone() }
 }
 
-/// Serves until `stop`; transfers under way end first.
+/// Serves until `stop`, then waits for transfers in flight.
 pub(crate) async fn serve(
     listener: TcpListener,
     router: Router,
     stop: CancellationToken,
 ) -> std::io::Result<()> {
-    // A connection that cannot be tuned still serves.
+    // The connection still works if the option cannot be set.
     let listener = listener.tap_io(|connection| drop(connection.set_nodelay(true)));
     axum::serve(listener, router).with_graceful_shutdown(stop.cancelled_owned()).await
 }

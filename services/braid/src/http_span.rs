@@ -5,7 +5,8 @@ use axum::http::{Request, StatusCode};
 use tracing::field::Empty;
 use tracing::{Span, info_span};
 
-/// Begins the span of a request, in the trace of its caller. Who answers the request records its id, and a better name.
+/// Begins the span of a request, in the caller's trace. The handler records the request id and a more
+/// specific name.
 pub(crate) fn begin(request: &Request<Body>) -> Span {
     let span = info_span!(
         "http",
@@ -23,7 +24,7 @@ pub(crate) fn begin(request: &Request<Body>) -> Span {
     span
 }
 
-/// Notes how a request was answered.
+/// Records the response status.
 pub(crate) fn finish(span: &Span, status: StatusCode) {
     span.record("http.response.status_code", status.as_u16());
     tracing::debug!(parent: span, "answered");

@@ -1,6 +1,7 @@
-//! The record of an installation: what lies in a key-value store, and which store it was written into.
+//! The installation record: the data format of a key-value store, and the identity of the store it was
+//! written to.
 //!
-//! The first process that opens a store writes it, all others compare. Its key is `v`; its value is
+//! The first process to open a store writes the record; all others check it. Its key is `v`; its value is
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
 use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot};
@@ -9,19 +10,19 @@ use bytes::{BufMut, Bytes, BytesMut};
 const KEY: &[u8] = b"v";
 const RECORD_FORMAT: u8 = 1;
 
-/// The format of all records together: the one written by this version, and the newest that it reads.
+/// The overall data format that this version writes, and the newest that it reads.
 pub(crate) const DATA_FORMAT: u32 = 1;
 
-/// What a store says of itself.
+/// The installation record of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Installation {
-    /// The format of all records together.
+    /// The overall data format.
     data_format: u32,
-    /// Which store the records were written into, in words.
+    /// Human-readable identity of the store that the records were written to.
     home: String,
 }
 
-/// Why a store cannot be used.
+/// An error in opening or checking a store.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum InstallationError {
     /// A newer version wrote it.
@@ -31,7 +32,7 @@ pub(crate) enum InstallationError {
     Newer {
         /// The store.
         home: String,
-        /// The format met.
+        /// The format found.
         found: u32,
     },
     /// The records were written into another store: this is a copy, or the wrong keyspace.
@@ -44,7 +45,7 @@ pub(crate) enum InstallationError {
         /// The store that they belong to.
         recorded: String,
     },
-    /// The record is none.
+    /// The record is malformed.
     #[error("the record of the installation in {home} cannot be read")]
     Unreadable {
         /// The store.
@@ -62,13 +63,13 @@ pub(crate) enum InstallationError {
 }
 
 impl InstallationError {
-    /// Whether the same may succeed a little later.
+    /// Returns whether a retry may succeed.
     pub(crate) fn may_pass(&self) -> bool {
         matches!(self, Self::Kv(error) if error.is_retryable())
     }
 }
 
-/// Compares the record with what this version knows and with the store that holds it; writes it if there is none.
+/// Checks the record against this version and the store that holds it. Writes the record if it is absent.
 pub(crate) async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
     loop {
         match check(&*kv.snapshot().await?, home).await {
@@ -79,14 +80,15 @@ pub(crate) async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationErr
         let record = Installation { data_format: DATA_FORMAT, home: home.to_owned() };
         txn.insert(Bytes::from_static(KEY), record.encode());
         match txn.commit().await {
-            // Whoever wrote it, it is there to be compared; a lost answer is settled by looking again.
+            // Read the record again, regardless of which process wrote it. That also resolves an unknown
+            // outcome.
             Outcome::Committed(_) | Outcome::Conflict(_) | Outcome::Unknown(_) => {}
             Outcome::Refused(error) => return Err(error.into()),
         }
     }
 }
 
-/// Compares the record, which must be there.
+/// Checks the record, which must exist.
 pub(crate) async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), InstallationError> {
     match snapshot.get(KEY).await? {
         None => Err(InstallationError::Absent { home: home.to_owned() }),

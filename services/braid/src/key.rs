@@ -1,4 +1,4 @@
-//! `braid key`: access keys made beside the servers, or without one.
+//! `braid key`: management of access keys directly in the store, with or without running servers.
 
 use std::path::PathBuf;
 
@@ -84,7 +84,7 @@ async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
     with_keys(&create.store, async |keys| keys.create(&create.user).await).await
 }
 
-/// Opens the store, does `work`, and closes it.
+/// Opens the store, runs `work`, and closes the store.
 async fn with_keys<T>(
     store: &Store,
     work: impl AsyncFnOnce(Keys) -> Result<T, AuthError>,

@@ -1,4 +1,4 @@
-//! `braid kv`: whether a cluster's records can be used by this version, before its servers are replaced.
+//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade.
 
 use braid_auth::MasterKey;
 use braid_kv::TikvUri;
@@ -51,7 +51,7 @@ impl KvCommand {
     }
 }
 
-/// Whether there is something in the cluster; an error if this version cannot use it with this key.
+/// Returns whether the cluster has records. Fails if this version cannot use them with this key.
 async fn has_records(kv: &TikvUri, master_key: MasterKey) -> anyhow::Result<bool> {
     let bootstrap = Bootstrap::open(None, &KvConfig::Cluster(kv.clone()), Some(master_key))?;
     let OpenKv { kv, home } = bootstrap.connect_kv().await?;
@@ -76,7 +76,7 @@ mod tests {
         digit.repeat(64).parse().unwrap()
     }
 
-    /// The cluster as a server opens it.
+    /// Opens the cluster as a server does.
     async fn served(place: &TestPlace) -> std::sync::Arc<dyn Kv> {
         let place = KvConfig::Cluster(place.uri().clone());
         let bootstrap = Bootstrap::open(None, &place, Some(key("5"))).unwrap();

@@ -18,7 +18,7 @@ use crate::config::ServerConfig;
 use crate::worker_jobs::WorkerJobs;
 use crate::{cache_options, http, metrics, ring};
 
-/// Both roles, while they run.
+/// The running coordinator and worker.
 pub(crate) struct LocalCluster {
     pub(crate) jobs: Arc<WorkerJobs>,
     stop: CancellationToken,
@@ -44,9 +44,9 @@ impl LocalCluster {
         Ok(Some(cluster))
     }
 
-    /// Returns its address.
+    /// Starts the coordinator and returns its address.
     async fn start_coordinator(&mut self, data: &Path, bootstrap: &Bootstrap) -> anyhow::Result<String> {
-        // The log of an earlier run holds nothing but that run's ports.
+        // The log of an earlier run holds only that run's ports.
         if let Err(error) = tokio::fs::remove_dir_all(data).await
             && error.kind() != ErrorKind::NotFound
         {
@@ -71,7 +71,7 @@ impl LocalCluster {
         Ok(address)
     }
 
-    /// Returns its address.
+    /// Starts the worker and returns its address.
     async fn start_worker(
         &mut self,
         server: WorkerServer,

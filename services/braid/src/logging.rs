@@ -15,12 +15,12 @@ use tracing_subscriber::{EnvFilter, Layer, fmt, registry};
 
 use crate::traces;
 
-/// What is logged.
+/// Variable that sets the log filter.
 const FILTER: &str = "BRAID_LOG";
-/// What a line looks like.
+/// Variable that sets the log format.
 const FORMAT: &str = "BRAID_LOG_FORMAT";
 
-/// What a line looks like.
+/// Format of a log line.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Format {
     #[default]
@@ -40,8 +40,8 @@ impl FromStr for Format {
     }
 }
 
-/// Starts logging at `level` unless `BRAID_LOG` says otherwise (such as `info,braid_kv=debug`), and sends traces of `service` if the
-/// environment names a collector.
+/// Starts logging at `level` unless `BRAID_LOG` overrides it (such as `info,braid_kv=debug`), and sends
+/// traces of `service` if the environment names a collector.
 pub(crate) fn start(service: &'static str, level: &str) {
     let (filter, wrong_filter) = setting::<EnvFilter>(FILTER);
     let (format, wrong_format) = setting::<Format>(FORMAT);
@@ -51,14 +51,14 @@ pub(crate) fn start(service: &'static str, level: &str) {
     };
     let lines =
         lines(format.unwrap_or_default()).with_filter(filter.unwrap_or_else(|| EnvFilter::new(level)));
-    // In one process of many tests the first one wins.
+    // If several tests share a process, the first call wins.
     drop(registry().with(lines).with(traces).try_init());
     for reason in [wrong_filter, wrong_format, wrong_traces].into_iter().flatten() {
         tracing::warn!("{reason}");
     }
 }
 
-/// The value of a variable, or why it is ignored.
+/// Returns the value of a variable, or the reason it is ignored.
 fn setting<T: FromStr<Err: std::fmt::Display>>(name: &str) -> (Option<T>, Option<String>) {
     let Ok(text) = std::env::var(name) else { return (None, None) };
     match text.trim().parse() {

@@ -4,7 +4,8 @@ use std::process::ExitCode;
 
 use mimalloc::MiMalloc;
 
-/// Calls make many small things that live shortly, on many threads: the standard allocator waits for locks then.
+/// Calls make many small, short-lived allocations on many threads, which causes lock contention in the
+/// standard allocator.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 

@@ -1,4 +1,4 @@
-//! `braid metadata`: a metadata node of a cluster, which keeps nothing itself.
+//! `braid metadata`: a stateless metadata node of a cluster.
 
 use braid_kv::TikvUri;
 use braid_objects::StorageUri;
@@ -54,7 +54,7 @@ pub struct MetadataNode {
 }
 
 impl MetadataNode {
-    /// Serves until told to stop.
+    /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-metadata", "info");
         self.metrics.apply();

@@ -1,4 +1,4 @@
-//! What this process counts and measures, as Prometheus reads it: `GET /metrics`.
+//! Prometheus metrics of this process: `GET /metrics`.
 
 mod exposition;
 mod process;
@@ -18,13 +18,13 @@ use samples::Samples;
 pub(crate) use samples::read_from;
 pub use table::{Kind, METRICS, Metric, Unit};
 
-/// How often measurements are summed up: they take memory until then.
+/// Interval at which measurements are aggregated. They use memory until then.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// Upper bounds of what is measured in seconds.
+/// Histogram bucket bounds for durations, in seconds.
 const SECONDS: [f64; 14] =
     [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0, 60.0];
-/// Upper bounds of how many share a request.
+/// Histogram bucket bounds for batch sizes.
 const BATCH: [f64; 7] = [1.0, 2.0, 4.0, 16.0, 64.0, 256.0, 1024.0];
 
 /// Whether metrics are served under their older names as well.
@@ -35,7 +35,7 @@ pub(crate) fn serve_aliases(aliases: bool) {
     ALIASES.store(aliases, Ordering::Relaxed);
 }
 
-/// All metrics in Prometheus's text format. `None`: something else in the process collects them.
+/// Renders all metrics in Prometheus's text format. Returns `None` if the process has another recorder.
 pub(crate) async fn page() -> Option<String> {
     let counted = meters()?.render();
     let mut read = Samples::of_sources().await;
@@ -43,7 +43,7 @@ pub(crate) async fn page() -> Option<String> {
     Some(exposition::page(&counted, &read, ALIASES.load(Ordering::Relaxed)))
 }
 
-/// The process's meters, which count from the first call on. `None`: something else in the process collects them.
+/// Returns the process's recorder, installed by the first call, or `None` if the process has another one.
 fn meters() -> Option<&'static PrometheusHandle> {
     static METERS: OnceLock<Option<PrometheusHandle>> = OnceLock::new();
     METERS.get_or_init(|| builder().install_recorder().ok()).as_ref()
@@ -56,7 +56,7 @@ fn builder() -> PrometheusBuilder {
         .expect("there are bounds")
 }
 
-/// Counts from now on, and sums up measurements now and then, until `stop`.
+/// Starts recording, and aggregates measurements periodically until `stop`.
 pub(crate) fn keep_up(stop: CancellationToken) -> impl Future<Output = ()> {
     let meters = meters();
     async move {

@@ -18,10 +18,10 @@ use clap::{ArgAction, Args, ValueEnum};
 use crate::metrics;
 use crate::storage::StorageConfig;
 
-/// Holds the master key itself, where it is not in a file.
+/// Variable that holds the master key itself, as an alternative to a file.
 const MASTER_KEY_ENV: &str = "BRAID_MASTER_KEY";
 
-/// Where a server listens.
+/// Listen addresses of a server.
 #[derive(Debug, Args)]
 pub(crate) struct Listen {
     /// Address of the gRPC API
@@ -43,7 +43,7 @@ pub(crate) struct Listen {
 }
 
 impl Listen {
-    /// What gRPC proves itself with.
+    /// Loads the TLS identity of the gRPC port.
     pub(crate) fn tls(&self) -> anyhow::Result<Option<TlsIdentity>> {
         let (Some(certificates), Some(key)) = (&self.tls_cert, &self.tls_key) else {
             return Ok(None);
@@ -52,7 +52,7 @@ impl Listen {
     }
 }
 
-/// How existing clients reach the gateway.
+/// Options of the gateway.
 #[derive(Debug, Args)]
 pub(crate) struct GatewayOptions {
     /// Domain of the S3 API, such as s3.lake.example, for clients that put the bucket into the host name
@@ -61,7 +61,7 @@ pub(crate) struct GatewayOptions {
     pub(crate) s3_domain: Option<String>,
 }
 
-/// Under which names metrics are served.
+/// Options for metric names.
 #[derive(Debug, Args)]
 pub(crate) struct MetricOptions {
     /// Whether metrics are also served under their older names, without the prefix 'braid_': true or false
@@ -71,13 +71,13 @@ pub(crate) struct MetricOptions {
 }
 
 impl MetricOptions {
-    /// Has them hold for this process.
+    /// Applies the options to this process.
     pub(crate) fn apply(&self) {
         metrics::serve_aliases(self.metric_aliases);
     }
 }
 
-/// What stored secrets are sealed under.
+/// Options for the key that encrypts stored secrets.
 #[derive(Debug, Default, Args)]
 pub(crate) struct MasterKeyOptions {
     /// File with the installation's master key: 64 hexadecimal digits, the same for all nodes. `openssl rand -hex 32`
@@ -87,7 +87,7 @@ pub(crate) struct MasterKeyOptions {
 }
 
 impl MasterKeyOptions {
-    /// The master key, if one was given.
+    /// Returns the master key, if one was given.
     pub(crate) fn given(&self) -> anyhow::Result<Option<MasterKey>> {
         if let Some(file) = &self.master_key_file {
             let content = std::fs::read(file)
@@ -105,7 +105,7 @@ impl MasterKeyOptions {
         }
     }
 
-    /// The master key; a cluster has no other place for it.
+    /// Returns the master key, which is required: a cluster has no other source for it.
     pub(crate) fn required(&self) -> anyhow::Result<MasterKey> {
         let given = self.given()?;
         given.with_context(|| {
@@ -116,7 +116,7 @@ impl MasterKeyOptions {
     }
 }
 
-/// What holds for a TiKV cluster.
+/// Options of a TiKV cluster.
 #[derive(Debug, Args)]
 pub(crate) struct ClusterOptions {
     /// How long TiKV keeps old versions, in hours; applies to the whole TiKV cluster. 'off' leaves them to another garbage
@@ -125,7 +125,7 @@ pub(crate) struct ClusterOptions {
     mvcc_retention: Retention,
 }
 
-/// Where a node may send webhooks.
+/// Allowed destinations of webhooks.
 #[derive(Debug, Args)]
 pub(crate) struct WebhookOptions {
     /// Hosts that webhooks may be sent to, as in their URLs; none by default
@@ -133,7 +133,7 @@ pub(crate) struct WebhookOptions {
     pub(crate) webhook_hosts: Vec<String>,
 }
 
-/// Who keeps committed trees for the nodes.
+/// The workers that cache committed trees for the nodes.
 #[derive(Debug, Args)]
 pub(crate) struct WorkerOptions {
     /// Workers of the cluster, the same for all nodes: HOST:PORT,HOST:PORT… Without any, each node reads from the storage
@@ -144,7 +144,7 @@ pub(crate) struct WorkerOptions {
     pub(crate) cluster: RingOptions,
 }
 
-/// Who knows the workers.
+/// Options for discovering workers.
 #[derive(Debug, Args)]
 pub(crate) struct RingOptions {
     /// Coordinators of the cluster, which know its workers: HOST:PORT,HOST:PORT…
@@ -159,12 +159,12 @@ pub(crate) struct RingOptions {
     pub(crate) tls: ClusterTls,
 }
 
-/// The addresses of a list. One that is empty, as that of a variable without content, names none.
+/// Returns the addresses of a list, skipping empty ones, such as that of an empty variable.
 pub(crate) fn listed(addresses: &[String]) -> Vec<String> {
     addresses.iter().map(|address| address.trim().to_owned()).filter(|address| !address.is_empty()).collect()
 }
 
-/// What processes of a cluster prove themselves with to each other.
+/// TLS options for connections between the processes of a cluster.
 #[derive(Debug, Args)]
 pub(crate) struct ClusterTls {
     /// PEM file with the certificate chain of this process, for encrypted connections between nodes, workers and coordinators. It names
@@ -182,7 +182,7 @@ pub(crate) struct ClusterTls {
 }
 
 impl ClusterTls {
-    /// The certificate, if one was given.
+    /// Loads the certificate, if one was given.
     pub(crate) fn given(&self) -> anyhow::Result<Option<PeerTls>> {
         let (Some(certificates), Some(key), Some(authority)) =
             (&self.cluster_tls_cert, &self.cluster_tls_key, &self.cluster_tls_ca)
@@ -200,7 +200,7 @@ fn read_pem(file: &Path) -> anyhow::Result<Vec<u8>> {
     content.map(to_utf8).with_context(|| format!("cannot read the TLS file '{}'", file.display()))
 }
 
-/// The address by which others reach a server that listens at `grpc`.
+/// Returns the advertised address of a server that listens at `grpc`.
 pub(crate) fn advertised(given: Option<&str>, grpc: SocketAddr) -> anyhow::Result<String> {
     match given {
         Some(address) => Ok(address.to_owned()),
@@ -229,13 +229,13 @@ fn retention(text: &str) -> Result<Retention, String> {
 }
 
 impl ClusterOptions {
-    /// How long a cluster keeps old states; `None`: others collect its garbage.
+    /// Returns how long a cluster keeps old versions; `None` leaves garbage collection to another process.
     pub(crate) fn retention(&self) -> Option<Duration> {
         self.mvcc_retention.0.map(|hours| Duration::from_secs(3600 * u64::from(hours)))
     }
 }
 
-/// How S3 is reached.
+/// Options for connecting to S3.
 #[derive(Debug, Args)]
 pub(crate) struct S3Options {
     /// S3 endpoint, if it is not AWS, such as http://127.0.0.1:9000
@@ -270,7 +270,7 @@ pub(crate) struct S3Options {
     #[arg(long, env = "BRAID_S3_REQUESTER_PAYS", value_parser = BoolishValueParser::new())]
     s3_requester_pays: bool,
 
-    /// Most requests to S3 at once, for each region and each directory bucket; others wait
+    /// Maximum number of concurrent requests to S3, for each region and each directory bucket; others wait
     #[arg(long, value_name = "N", env = "BRAID_S3_CONCURRENCY", requires = "storage", default_value_t = 256,
           value_parser = clap::value_parser!(u16).range(1..))]
     s3_concurrency: u16,
@@ -285,7 +285,7 @@ pub(crate) struct S3Options {
     #[arg(long, value_name = "URI", env = "BRAID_EXPRESS_DATA", requires = "storage", value_parser = directory)]
     express_data: Option<StorageUri>,
 
-    /// When a commit is answered: once its data is durable, or as soon as it is in --express-storage
+    /// When a commit is acknowledged: once its data is durable, or as soon as it is in --express-storage
     #[arg(
         long,
         value_name = "WHEN",
@@ -296,13 +296,13 @@ pub(crate) struct S3Options {
     durability: Acknowledged,
 }
 
-/// When a commit is answered.
+/// The point at which a commit is acknowledged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Acknowledged {
     /// When its data is in --storage
     Durable,
-    /// When its data is in --express-storage. The copy to --storage follows within seconds; a zone that is lost before takes it
-    /// along
+    /// When its data is in --express-storage. The copy to --storage follows within seconds; if the zone is
+    /// lost before then, so is the data
     Express,
 }
 
@@ -314,7 +314,7 @@ fn directory(text: &str) -> Result<StorageUri, String> {
     Err(format!("'{}' is no directory bucket: their names end in --ZONE--x-s3", uri.bucket()))
 }
 
-/// Where the bucket's name is in URLs.
+/// Position of the bucket's name in URLs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Addressing {
     /// HOST/BUCKET/KEY
@@ -323,7 +323,7 @@ enum Addressing {
     Host,
 }
 
-/// Algorithms as S3 calls them.
+/// Encryption algorithms, by their S3 names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Algorithm {
     /// S3's own keys
@@ -334,7 +334,7 @@ enum Algorithm {
     Kms,
 }
 
-/// When data is sent with a checksum.
+/// Policy for sending checksums with data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Checksums {
     /// With every upload that a server makes; buckets with a default retention need it
@@ -354,7 +354,7 @@ impl S3Options {
         })
     }
 
-    /// The storage under `uri`.
+    /// Returns the storage configuration for `uri`.
     pub(crate) async fn storage(&self, uri: &StorageUri) -> anyhow::Result<StorageConfig> {
         if uri.is_local() && self.s3_endpoint.is_none() {
             bail!(

@@ -1,4 +1,4 @@
-//! Whether this process has all that it needs: what `/readyz` says.
+//! Readiness of this process, as reported by `/readyz`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,23 +13,23 @@ use tokio_util::sync::CancellationToken;
 
 use crate::installation::{self, InstallationError};
 
-/// How long one part may take to show that it is there.
+/// Timeout for probing one dependency.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// For how long an answer is given again: however many ask, the parts are asked once.
+/// Time for which a report is cached, so that many requests cause only one probe.
 const ANSWER_LIFETIME: Duration = Duration::from_secs(1);
 
-/// What each part says: `ok`, or what is missing.
+/// Status of each dependency: `ok`, or the problem.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Report {
-    /// Whether all of it is there.
+    /// Whether all dependencies are available.
     pub(crate) ready: bool,
     kv: String,
     format: String,
     storage: String,
 }
 
-/// The parts of a process, as they come.
+/// The dependencies of a process, registered as they become available.
 pub(crate) struct Readiness {
     kv: RwLock<Ground>,
     storage: Arc<dyn ObjectStore>,
@@ -37,7 +37,7 @@ pub(crate) struct Readiness {
     last: Mutex<Option<(Instant, Report)>>,
 }
 
-/// The key-value store, or why it is not there yet.
+/// The key-value store, or the reason it is not available yet.
 #[derive(Clone)]
 enum Ground {
     Missing(String),
@@ -45,23 +45,24 @@ enum Ground {
 }
 
 impl Readiness {
-    /// A process that has `storage` and no key-value store yet. It is not ready any more once `stopping`.
+    /// Creates the state of a process that has `storage` but no key-value store yet. It is no longer ready
+    /// once `stopping` is cancelled.
     pub(crate) fn new(storage: Arc<dyn ObjectStore>, stopping: CancellationToken) -> Self {
         let kv = RwLock::new(Ground::Missing("not opened yet".to_owned()));
         Self { kv, storage, stopping, last: Mutex::default() }
     }
 
-    /// Notes why the key-value store cannot be opened.
+    /// Records why the key-value store cannot be opened.
     pub(crate) fn kv_is_missing(&self, reason: String) {
         *self.kv.write() = Ground::Missing(reason);
     }
 
-    /// Notes that the key-value store is open, and what it is called.
+    /// Records the open key-value store and its name.
     pub(crate) fn kv_is(&self, kv: Arc<dyn Kv>, home: &str) {
         *self.kv.write() = Ground::There { kv, home: home.to_owned() };
     }
 
-    /// Asks every part, unless that was just done.
+    /// Probes every dependency, unless a recent report is cached.
     pub(crate) async fn report(&self) -> Report {
         let mut last = self.last.lock().await;
         let fresh = last.as_ref().filter(|(at, _)| at.elapsed() < ANSWER_LIFETIME);
@@ -84,7 +85,7 @@ impl Readiness {
         Report { ready, kv: word(kv), format: word(format), storage: word(storage) }
     }
 
-    /// The key-value store, and the format of what it holds.
+    /// Probes the key-value store and checks its data format.
     async fn ask_kv(&self) -> (Result<(), String>, Result<(), String>) {
         let not_reached = |reason| (Err(reason), Err("not known: the key-value store is missing".to_owned()));
         let ground = self.kv.read().clone();
@@ -127,7 +128,7 @@ mod tests {
         Arc::new(Memory::new(MemorySettings::default(), Arc::new(SystemClock)))
     }
 
-    /// What is said once the last answer is old.
+    /// Returns the report after the cached one has expired.
     async fn later(readiness: &Readiness) -> Report {
         tokio::time::advance(ANSWER_LIFETIME).await;
         readiness.report().await

@@ -1,4 +1,4 @@
-//! The workers that this process reads trees from: those of a list, until coordinators name others.
+//! The workers that this process reads trees from: a configured list, until coordinators announce others.
 
 use std::sync::Arc;
 
@@ -12,17 +12,18 @@ use tokio_util::sync::CancellationToken;
 use crate::cluster::KnownCluster;
 use crate::config::ServerConfig;
 
-/// The purposes for which keys between the processes of a cluster are made from the master key.
+/// Purposes for deriving the cluster's internal keys from the master key.
 pub(crate) const WORKERS: &str = "workers";
 pub(crate) const COORDINATORS: &str = "coordinators";
 
-/// What this process proves itself with to processes of one kind.
+/// Returns the credentials that this process presents to processes of one kind.
 pub(crate) fn installation_key(master: &MasterKey, purpose: &str, tls: Option<PeerTls>) -> InstallationKey {
     let keys = master.derive_all(purpose);
     InstallationKey::new(*keys.signing()).accepting(keys.accepted()).with_tls(tls)
 }
 
-/// The cluster of a server, whose workers follow the coordinators until `stop`; `None` if it is told of neither.
+/// Returns the cluster of a server, whose worker list follows the coordinators until `stop`. Returns `None`
+/// if neither workers nor coordinators are configured.
 pub(crate) fn cluster(
     config: &ServerConfig,
     master: &MasterKey,

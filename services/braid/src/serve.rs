@@ -1,10 +1,10 @@
-//! A server as a process: from its start to the signal that ends it.
+//! Lifecycle of a server process, from startup to the shutdown signal.
 
 use crate::config::ServerConfig;
 use crate::server::Server;
 use crate::shutdown;
 
-/// Serves until told to stop, also while it waits for what it needs; `announce` says that it is up.
+/// Serves until a shutdown signal, which also interrupts startup. Calls `announce` once the server is up.
 pub(crate) async fn run(config: ServerConfig, announce: impl FnOnce(&Server)) -> anyhow::Result<()> {
     let server = tokio::select! {
         started = Box::pin(Server::start(config)) => started?,

@@ -1,4 +1,4 @@
-//! The services in this process, over whatever its configuration names: `braid up`, `braid metadata`, `braid gateway`, tests.
+//! The in-process server behind `braid up`, `braid metadata`, `braid gateway` and tests.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -29,13 +29,13 @@ use crate::readiness::Readiness;
 use crate::ring;
 use crate::storage::LocalEndpoint;
 
-/// How long transfers may go on after a shutdown began.
+/// Grace period for transfers after shutdown begins.
 const HTTP_DRAIN: Duration = Duration::from_secs(30);
 
-/// How often commits that are in S3 Express only are copied.
+/// Interval for copying commits that exist only in S3 Express.
 const COPY_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How long is waited before a key-value store that could not be reached is tried again.
+/// Delay before retrying an unreachable key-value store.
 const KV_PAUSE: Duration = Duration::from_secs(1);
 
 /// A server that runs in this process.
@@ -59,8 +59,8 @@ struct Tasks {
 }
 
 impl Server {
-    /// Serves what `config` names. Health and readiness are served at once; gRPC as soon as the key-value store can be
-    /// reached, for which this waits.
+    /// Starts the services in `config`. Health and readiness are served at once. Waits until the key-value
+    /// store is reachable, then serves gRPC.
     pub async fn start(mut config: ServerConfig) -> anyhow::Result<Self> {
         let folder = config.data.as_deref().map(DataFolder::open).transpose()?;
         let bootstrap =
@@ -129,45 +129,45 @@ impl Server {
         })
     }
 
-    /// Where gRPC is served.
+    /// Returns the gRPC address.
     ///
     /// # Panics
-    /// If the server was not to serve it.
+    /// If the server does not serve gRPC.
     pub fn grpc_address(&self) -> SocketAddr {
         self.grpc.expect("the server serves gRPC")
     }
 
-    /// Where gRPC is served, as a client on this machine is told.
+    /// Returns the gRPC URL for a client on this machine.
     ///
     /// # Panics
-    /// If the server was not to serve it.
+    /// If the server does not serve gRPC.
     pub fn grpc_url(&self) -> String {
         let scheme = if self.encrypted { "https" } else { "http" };
         format!("{scheme}://{}", reachable(self.grpc_address()))
     }
 
-    /// Where HTTP is served.
+    /// Returns the HTTP address.
     pub fn http_address(&self) -> SocketAddr {
         self.http
     }
 
-    /// The administrator's key, if this is the first start of the installation and the server was to make it.
+    /// Returns the administrator's key, if this server created it at the installation's first start.
     pub fn first_key(&self) -> Option<&NewKey> {
         self.first_key.as_ref()
     }
 
-    /// Makes another access key.
+    /// Creates another access key.
     pub async fn create_key(&self, user: &str) -> anyhow::Result<NewKey> {
         Ok(self.keys.create(user).await?)
     }
 
-    /// Ends when a part of the server failed by itself.
+    /// Completes when a part of the server fails.
     pub async fn failed(&self) {
         self.stop.cancelled().await;
     }
 
-    /// Stops: no new calls, those under way end, then the stores are closed. HTTP goes last: a commit under way may write
-    /// to the object store, and whoever asks is told that the server is not ready any more.
+    /// Stops accepting calls, waits for those in flight, then closes the stores. HTTP stops last: a commit in
+    /// progress may write to the object store, and readiness checks must report that the server is not ready.
     pub async fn stop(self) -> anyhow::Result<()> {
         self.stop.cancel();
         let metadata = self.tasks.metadata.await.context("the metadata service panicked")?;
@@ -185,7 +185,7 @@ impl Server {
     }
 }
 
-/// Opens the key-value store as soon as it can be reached; `missing` is told why it cannot.
+/// Opens the key-value store as soon as it is reachable. Reports each failure to `missing`.
 pub(crate) async fn wait_for_kv(
     bootstrap: &Bootstrap,
     missing: impl Fn(String),
@@ -223,7 +223,7 @@ pub(crate) fn parts(
     }
 }
 
-/// Has the metrics tell of what the services use.
+/// Registers the services' components as metric sources.
 pub(crate) fn watch(parts: &Parts) {
     metrics::read_from(&parts.range_memory);
     if let Some(workers) = &parts.workers {
@@ -250,7 +250,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
     }
 }
 
-/// A gateway over the services in this process.
+/// Creates a gateway over the services in this process.
 fn over(
     metadata: &Metadata,
     parts: Parts,
@@ -285,7 +285,7 @@ fn spawn_metadata(
     stop: CancellationToken,
 ) -> JoinHandle<anyhow::Result<()>> {
     tokio::spawn(async move {
-        // Whatever ends this ends the server.
+        // The server stops when this task ends, for any reason.
         let _ended = stop.clone().drop_guard();
         match grpc {
             Some(listener) => Ok(metadata.serve(listener, stop.cancelled_owned()).await?),
@@ -309,7 +309,7 @@ fn spawn_http(
     })
 }
 
-/// The address by which this machine reaches a listener: one on all interfaces is reached by loopback.
+/// Returns the address at which this machine reaches a listener: loopback, if it listens on all interfaces.
 pub(crate) fn reachable(mut address: SocketAddr) -> SocketAddr {
     if address.ip().is_unspecified() {
         let loopback = match address {

@@ -1,9 +1,9 @@
-//! When a server is told to stop.
+//! Shutdown signals.
 
 use anyhow::Context;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Ends at the first SIGINT or SIGTERM.
+/// Completes at the first SIGINT or SIGTERM.
 pub(crate) async fn requested() -> anyhow::Result<()> {
     let mut interrupt = signal(SignalKind::interrupt()).context("cannot watch for SIGINT")?;
     let mut terminate = signal(SignalKind::terminate()).context("cannot watch for SIGTERM")?;
@@ -14,7 +14,7 @@ pub(crate) async fn requested() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The same for servers that go on without signals.
+/// Like `requested`, but logs an error instead of returning it.
 pub(crate) async fn told() {
     if let Err(error) = requested().await {
         tracing::error!(%error, "signals cannot be received");

@@ -1,4 +1,4 @@
-//! Which object stores a server uses.
+//! The object stores of a server.
 
 use std::sync::Arc;
 
@@ -9,31 +9,32 @@ use braid_objects::{
 };
 use braid_types::{Clock, Random};
 
-/// The bucket of the local store. Its dot keeps it apart from repositories, whose names hold none.
+/// The bucket of the local store. The dot prevents collisions with repository names, which cannot contain
+/// one.
 pub(crate) const LOCAL_BUCKET: &str = "braid.local";
 
-/// Where data and committed trees are kept.
+/// Storage for data and committed trees.
 #[derive(Debug, Clone)]
 pub enum StorageConfig {
     /// In the data folder, served by the process's own S3 endpoint.
     Local,
-    /// In the data folder, but reached through the process's own S3 endpoint, as if it were far away.
+    /// In the data folder, but accessed through the process's own S3 endpoint, like a remote store.
     LocalOverHttp,
     /// In S3.
     S3 {
-        /// Where repositories go that name no storage namespace.
+        /// Prefix for repositories created without a storage namespace.
         default_prefix: StorageUri,
-        /// How to reach it.
+        /// Connection settings.
         config: Box<S3Config>,
         /// Copies of committed trees in S3 Express.
         express: Option<FastCopies>,
-        /// Where new data goes, if not into the repositories' storage namespaces.
+        /// Location of new data, if not the repositories' storage namespaces.
         express_data: Option<StorageUri>,
     },
 }
 
 impl StorageConfig {
-    /// Where repositories go that name no storage namespace.
+    /// Returns the prefix for repositories created without a storage namespace.
     pub(crate) fn default_prefix(&self) -> StorageUri {
         match self {
             Self::Local | Self::LocalOverHttp => {
@@ -43,7 +44,7 @@ impl StorageConfig {
         }
     }
 
-    /// What clients are told.
+    /// Returns the storage type reported to clients.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Local | Self::LocalOverHttp => "local",
@@ -51,18 +52,18 @@ impl StorageConfig {
         }
     }
 
-    /// Whether all data is encrypted by the store itself: AWS does so, with AES-256.
+    /// Returns whether the store itself encrypts all data, as AWS does with AES-256.
     pub(crate) fn encrypts(&self) -> bool {
         matches!(self, Self::S3 { config, .. } if config.endpoint_url.is_none())
     }
 
-    /// Whether commits are answered before they are in the durable bucket.
+    /// Returns whether commits are acknowledged before they are in the durable bucket.
     pub(crate) fn answers_from_express(&self) -> bool {
         matches!(self, Self::S3 { express: Some(copies), .. } if copies.durability == Durability::Express)
     }
 
-    /// The stores that namespaces are opened in. `local` is the store of this process, which a process without a data
-    /// folder has not.
+    /// Returns the stores that namespaces are opened in. `local` is this process's store; there is none
+    /// without a data folder.
     pub(crate) fn stores(
         &self,
         local: Option<&LocalEndpoint>,
@@ -76,7 +77,8 @@ impl StorageConfig {
             Self::LocalOverHttp => StoreSet::new(local.map(|local| s3(&local.s3_config())), None),
             Self::S3 { config, express, express_data, .. } => {
                 let remote = s3(config);
-                // A bucket with a dot may also be another Braid's store, which is reached like any S3.
+                // A bucket with a dot may also be another Braid's store, which is accessed like any S3
+                // bucket.
                 let far = config.endpoint_url.is_some().then(|| Arc::clone(&remote));
                 let stores = StoreSet::new(far.or(own), Some(remote));
                 stores.with_fast_copies(express.clone()).with_data_in(express_data.clone())
@@ -85,7 +87,7 @@ impl StorageConfig {
     }
 }
 
-/// The local store and how it is reached.
+/// The local store and its endpoint.
 pub(crate) struct LocalEndpoint {
     pub(crate) store: Arc<LocalStore>,
     pub(crate) key: InternalKey,
@@ -112,7 +114,7 @@ impl LocalEndpoint {
     }
 }
 
-/// The key of the local store: made from the master key, so it is the same at every start and known to nobody else.
+/// Derives the local store's key from the master key, so it is secret and the same at every start.
 pub(crate) fn internal_key(master: &MasterKey) -> InternalKey {
     InternalKey {
         access_key_id: format!("BRDI{}", hex::encode_upper(&master.derive("local store access key id")[..8])),

@@ -1,4 +1,4 @@
-//! `braid storage`: whether a storage gives a server all that it needs.
+//! `braid storage`: a check that a storage supports everything a server needs.
 
 use std::io::{ErrorKind, Write};
 use std::process::ExitCode;
@@ -45,11 +45,11 @@ struct Check {
     s3: S3Options,
 }
 
-/// What came of one thing that was tried.
+/// Result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 struct Finding {
     check: &'static str,
-    /// The permissions that it takes, as IAM calls them.
+    /// The IAM permissions that it requires.
     permissions: &'static [&'static str],
     ok: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -94,7 +94,7 @@ fn line(finding: &Finding) -> String {
     }
 }
 
-/// Tries each thing, also after another one failed.
+/// Runs every check, even after one fails.
 async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random) -> Vec<Finding> {
     let key = format!("_braid/check-{}", hex::encode(random.bytes::<8>()));
     let (copy, parts) = (format!("{key}-copy"), format!("{key}-parts"));
@@ -131,7 +131,7 @@ async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random)
 
 const BODY: Bytes = Bytes::from_static(b"Written by `braid storage check`; it can be deleted.\n");
 
-/// What directory buckets call the permission for everything.
+/// The single permission that covers all operations on a directory bucket.
 const SESSION: &[&str] = &["s3express:CreateSession"];
 
 struct Findings {

@@ -60,17 +60,17 @@ impl StoreServer {
         Ok(Self { address, key, stop, task, _folder: folder })
     }
 
-    /// Where it is served.
+    /// Returns the listen address.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The key that requests must be signed with.
+    /// Returns the key that requests must be signed with.
     pub fn key(&self) -> &braid_objects::InternalKey {
         &self.key
     }
 
-    /// Stops when transfers under way have ended.
+    /// Stops after the transfers in flight have finished.
     pub async fn stop(self) -> anyhow::Result<()> {
         self.stop.cancel();
         Ok(self.task.await.context("the HTTP server panicked")??)
@@ -78,7 +78,7 @@ impl StoreServer {
 }
 
 impl Store {
-    /// Serves until told to stop.
+    /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-store", "info,s3s=off");
         let server = StoreServer::start(&self.data, self.http).await?;

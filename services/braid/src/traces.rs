@@ -1,6 +1,6 @@
 //! Traces of this process, sent to an OpenTelemetry collector if the environment names one.
 //!
-//! The variables are OpenTelemetry's own: where to, how, and which traces is read by its library.
+//! The OpenTelemetry library reads its standard variables for the endpoint, protocol and sampling.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -19,15 +19,16 @@ use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{LevelFilter, filter_fn};
 use tracing_subscriber::registry::LookupSpan;
 
-/// What the end of a process waits for a collector to take the last spans.
+/// Timeout for flushing the last spans to the collector at exit.
 const LAST_SPANS: Duration = Duration::from_secs(3);
 
 static PROVIDER: OnceLock<SdkTracerProvider> = OnceLock::new();
 
-/// What sends the spans of `service`; nothing if the environment does not ask for traces.
+/// Returns the layer that exports the spans of `service`, or `None` if the environment does not enable
+/// tracing.
 ///
 /// # Errors
-/// What is wrong with the settings.
+/// If the settings are invalid.
 pub(crate) fn layer<S>(service: &'static str) -> Result<Option<impl Layer<S> + Send + Sync>, String>
 where
     S: Subscriber + for<'s> LookupSpan<'s> + Send + Sync,
@@ -37,7 +38,7 @@ where
     if !are_wanted(variable)? {
         return Ok(None);
     }
-    // Fails only when the process has chosen a provider already, which is as good.
+    // Fails only if the process already has a provider, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let exporter = SpanExporter::builder().build().map_err(|error| format!("no traces are sent: {error}"))?;
     let exporter = Exporter {
@@ -55,7 +56,7 @@ where
     Ok(is_first.then(|| layer.with_filter(filter_fn(is_sent).with_max_level_hint(LevelFilter::DEBUG))))
 }
 
-/// Sends the last spans. The process ends after this.
+/// Flushes the last spans before the process exits.
 pub(crate) async fn finish() {
     if let Some(provider) = PROVIDER.get() {
         let ended = tokio::task::spawn_blocking(|| provider.shutdown_with_timeout(LAST_SPANS)).await;
@@ -65,7 +66,7 @@ pub(crate) async fn finish() {
     }
 }
 
-/// The span of a command, in the trace that `TRACEPARENT` names, if it is set.
+/// Returns the span of a command, in the trace that `TRACEPARENT` names, if it is set.
 pub(crate) fn command(name: &str) -> Span {
     let span = info_span!("command", otel.name = name, otel.status_code = tracing::field::Empty);
     let variables = ["traceparent", "tracestate"].into_iter().filter_map(|name| {
@@ -76,7 +77,7 @@ pub(crate) fn command(name: &str) -> Span {
     span
 }
 
-/// Whether traces are to be sent: if there is a place for them, and nobody turned them off.
+/// Returns whether to send traces: an endpoint is configured and tracing is not disabled.
 fn are_wanted(variable: impl Fn(&str) -> Option<String>) -> Result<bool, String> {
     if variable("OTEL_SDK_DISABLED").is_some_and(|value| value.eq_ignore_ascii_case("true")) {
         return Ok(false);
@@ -94,7 +95,7 @@ fn are_wanted(variable: impl Fn(&str) -> Option<String>) -> Result<bool, String>
     }
 }
 
-/// Spans of ours, and those of requests to S3, which its client makes.
+/// Selects Braid's own spans and the S3 client's request spans.
 fn is_sent(metadata: &Metadata<'_>) -> bool {
     let is_ours = metadata.target().starts_with("braid");
     if metadata.is_span() {
@@ -113,7 +114,7 @@ fn resource(service: &'static str, variable: impl Fn(&str) -> Option<String>) ->
     if is_named { resource.build() } else { resource.with_service_name(service).build() }
 }
 
-/// Sends spans from the runtime, as the connections to a collector need one, and logs when that begins to fail.
+/// Exports spans on the runtime, which connections to a collector need, and logs when exports begin to fail.
 #[derive(Debug)]
 struct Exporter {
     inner: Arc<SpanExporter>,

@@ -75,7 +75,7 @@ pub struct Up {
 }
 
 impl Up {
-    /// Serves until told to stop.
+    /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid", "info,s3s=off,openraft=off");
         self.metrics.apply();
@@ -116,7 +116,7 @@ impl Up {
     }
 }
 
-/// Shown once: nobody can read the secret afterwards.
+/// Prints the first key. Its secret cannot be read again later.
 pub(crate) fn print_first_key(server: &Server) {
     let Some(key) = server.first_key() else {
         return;

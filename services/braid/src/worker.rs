@@ -1,4 +1,4 @@
-//! `braid worker`: a process that keeps committed trees for all nodes of a cluster.
+//! `braid worker`: a process that caches committed trees for all nodes of a cluster.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -43,8 +43,8 @@ pub struct WorkerNode {
     #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
     storage: StorageUri,
 
-    /// TiKV cluster of the nodes, as they are told of it. With it, the worker also computes parts of large commits and merges, and does
-    /// background tasks
+    /// TiKV cluster, the same as for the nodes. With it, the worker also computes parts of large commits and
+    /// merges, and runs background tasks
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
     kv: Option<TikvUri>,
 
@@ -80,7 +80,7 @@ pub struct WorkerNode {
 }
 
 impl WorkerNode {
-    /// Serves until told to stop.
+    /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-worker", "info");
         self.metrics.apply();
@@ -111,7 +111,7 @@ impl WorkerNode {
                 () = stop.cancelled() => {}
             }
         };
-        // Out of the ring first, so that nodes turn to others.
+        // Leave the ring first, so that nodes switch to other workers.
         let stopped = async {
             match registration {
                 Some((coordinators, worker)) => {
@@ -136,7 +136,7 @@ impl WorkerNode {
         Ok(served?)
     }
 
-    /// What it does with the key-value store, if it has one.
+    /// Starts the jobs that need the key-value store, if one is configured.
     fn jobs(
         &self,
         master: &MasterKey,
@@ -157,7 +157,7 @@ impl WorkerNode {
         Some(WorkerJobs::start(config, Arc::clone(stores), stop.clone()))
     }
 
-    /// Where to register, and as what.
+    /// Returns the coordinators to register with, and the worker's record.
     fn registration(
         &self,
         master: &MasterKey,

@@ -1,4 +1,5 @@
-//! What a worker does that has the installation's key-value store: parts of large commits and merges, and background tasks.
+//! Jobs of a worker with access to the key-value store: parts of large commits and merges, and background
+//! tasks.
 
 use std::sync::{Arc, OnceLock};
 
@@ -31,7 +32,7 @@ impl Computer for WorkerJobs {
 }
 
 impl WorkerJobs {
-    /// Opens the key-value store of `config`, and works until `stop`.
+    /// Opens the key-value store of `config`, and runs jobs until `stop`.
     pub(crate) fn start(
         config: ServerConfig,
         stores: Arc<dyn Stores>,
@@ -53,7 +54,7 @@ impl WorkerJobs {
         stores: Arc<dyn Stores>,
         stop: CancellationToken,
     ) -> anyhow::Result<()> {
-        // A key-value store that is of no use ends the worker.
+        // An unusable key-value store stops the worker.
         let _ended = stop.clone().drop_guard();
         let bootstrap =
             Bootstrap::open(None, &config.kv, config.master_key.clone())?.retaining(config.mvcc_retention);

@@ -1,4 +1,4 @@
-//! What administrators ask of the coordinators.
+//! Administrative requests to the coordinators.
 
 use std::time::Duration;
 
@@ -14,29 +14,29 @@ use crate::coordinators::{AskError, Coordinators};
 use crate::members::Worker;
 use crate::record::worker_from_wire;
 
-/// How long the group may take to change. A new coordinator gets all that the others have meanwhile.
+/// Timeout for a membership change, including the time a new coordinator needs to catch up.
 const GROUP_PATIENCE: Duration = Duration::from_secs(30);
 
 /// All workers that the coordinators know.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Registered {
-    /// Those that run.
+    /// The running workers.
     pub workers: Vec<Worker>,
-    /// The addresses of drained ones that do not.
+    /// Addresses of drained workers that are not running.
     pub stopped: Vec<String>,
 }
 
 impl Coordinators {
-    /// All workers.
+    /// Returns all workers.
     ///
     /// # Errors
-    /// If no coordinator can say.
+    /// If no coordinator can respond.
     pub async fn registered(&self) -> Result<Registered, AskError> {
         let list = async |connection| {
             CoordinatorServiceClient::new(connection).list_registered(ListRegisteredRequest {}).await
         };
         let answer = self.ask_leader(list).await?;
-        // A record that cannot be read is one of a newer version.
+        // An unreadable record comes from a newer version.
         let workers = answer.workers.into_iter().filter_map(|worker| worker_from_wire(worker).ok());
         Ok(Registered { workers: workers.collect(), stopped: answer.stopped })
     }
@@ -54,10 +54,10 @@ impl Coordinators {
         asked.await.map(|_| ())
     }
 
-    /// All coordinators.
+    /// Returns all coordinators.
     ///
     /// # Errors
-    /// If none of them leads.
+    /// If there is no leader.
     pub async fn coordinators(&self) -> Result<ClusterCoordinators, Error> {
         let list = async |connection| {
             CoordinatorServiceClient::new(connection).list_coordinators(ListCoordinatorsRequest {}).await
@@ -70,7 +70,7 @@ impl Coordinators {
     /// # Errors
     /// If the leader refuses, or there is none.
     pub async fn change_group(&self, change: GroupChange) -> Result<(), Error> {
-        // Who leads is asked before, so that others that do not answer cost no more than usual.
+        // Find the leader first, so that unresponsive coordinators cost only the usual timeout.
         self.coordinators().await?;
         let asked = self.ask_leader_within(GROUP_PATIENCE, |connection| {
             let (mut client, change) = (CoordinatorServiceClient::new(connection), change.clone());
@@ -96,17 +96,17 @@ impl Coordinators {
 /// A change of the group of coordinators.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum GroupChange {
-    /// The coordinator at this address comes into the group.
+    /// Adds the coordinator at this address to the group.
     Add {
         /// `host:port`.
         address: String,
     },
-    /// It leaves the group.
+    /// Removes the coordinator from the group.
     Remove {
         /// `host:port`.
         address: String,
     },
-    /// It leads the group.
+    /// Makes the coordinator the leader.
     Lead {
         /// `host:port`.
         address: String,

@@ -1,4 +1,4 @@
-//! How the leader changes the group of coordinators.
+//! Membership changes on the leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,11 +9,11 @@ use tonic::Status;
 
 use crate::coordinator::Core;
 
-/// How long a change may take. A new coordinator gets all that the others have meanwhile.
+/// Timeout for a membership change, including the time a new coordinator needs to catch up.
 const CHANGE_PATIENCE: Duration = Duration::from_secs(10);
 
 impl Core {
-    /// Takes in a coordinator that asks for it, unless an administrator removed it.
+    /// Admits a coordinator that asks to join, unless an administrator removed it.
     pub(crate) async fn let_join(&self, id: u64, address: &str) -> Result<(), Status> {
         self.check_leads()?;
         if self.members.borrow().removed_coordinators.contains(address) {
@@ -24,7 +24,7 @@ impl Core {
         self.admit(id, address).await
     }
 
-    /// Takes a coordinator into the group, in the place of any other of its address: that one has lost its disk.
+    /// Adds a coordinator to the group. It replaces any other at its address, which must have lost its disk.
     pub(crate) async fn admit(&self, id: u64, address: &str) -> Result<(), Status> {
         self.check_leads()?;
         if self.identify(address).await?.coordinator_id != id {
@@ -45,7 +45,8 @@ impl Core {
         Ok(())
     }
 
-    /// The voters if `id` is the only coordinator of its address, and others of the address that never came to vote.
+    /// Returns the voters with `id` as the only coordinator at its address, and the others at that address
+    /// that never became voters.
     fn without_others_at(&self, id: u64, address: &str) -> (BTreeSet<u64>, BTreeSet<u64>) {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
@@ -58,7 +59,7 @@ impl Core {
         (voters.collect(), others.iter().filter(|(_, votes)| !**votes).map(|(other, _)| *other).collect())
     }
 
-    /// Changes the group. Those that vote no more stay as learners if `keeps_them`.
+    /// Changes the membership. Removed voters stay as learners if `keeps_them`.
     pub(crate) async fn change_group(
         &self,
         changes: ChangeMembers<u64, BasicNode>,
@@ -69,8 +70,8 @@ impl Core {
         Ok(())
     }
 
-    /// Ends a change of the group that was begun by a leader who is lost. Until then, majorities of both the old and the new
-    /// coordinators are needed.
+    /// Completes a membership change begun by a lost leader. Until then, majorities of both the old and the
+    /// new coordinators are needed.
     pub(crate) async fn finish_change(&self) {
         let Ok(_changing) = self.changes.try_lock() else { return };
         let metrics = self.metrics();

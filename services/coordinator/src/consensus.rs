@@ -1,4 +1,4 @@
-//! What coordinators answer each other.
+//! Handlers of calls between coordinators.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::record::{
 pub(crate) struct Consensus(pub(crate) Arc<Core>);
 
 impl Consensus {
-    /// Refuses what was meant for the coordinator that had this address before.
+    /// Rejects a call meant for the previous coordinator at this address.
     fn check_meant(&self, to: u64) -> Result<(), Status> {
         if to == self.0.id {
             return Ok(());
@@ -47,7 +47,7 @@ impl ConsensusService for Consensus {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let JoinRequest { coordinator_id, address } = request.into_inner();
         let core = Arc::clone(&self.0);
-        // Goes on to its end, also if the other one stops waiting.
+        // Runs to completion even if the caller stops waiting.
         let admitted = tokio::spawn(async move { core.let_join(coordinator_id, &address).await });
         admitted.await.map_err(stopped)??;
         Ok(Response::new(JoinResponse {}))

@@ -1,4 +1,4 @@
-//! A coordinator: its part in the group, and what it knows.
+//! A coordinator's options and shared state.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,29 +19,29 @@ use crate::network::Network;
 use crate::storage::{Log, Machine};
 use crate::store::{Store, StoreError};
 
-/// How long a change may take until most coordinators have it.
+/// Timeout for replicating a change to a majority.
 const WRITE_PATIENCE: Duration = Duration::from_secs(2);
 
-/// A leader that most have not answered for so long leads nobody.
+/// A leader stops acting as one after this long without a response from a majority.
 const LEADS_NOBODY_AFTER: Duration = Duration::from_secs(3);
 
-/// What makes a coordinator.
+/// Options of a coordinator.
 #[derive(Debug)]
 pub struct CoordinatorOptions {
-    /// The folder that it keeps its log in.
+    /// The folder for its log.
     pub data: PathBuf,
-    /// The address that others reach it by, as `host:port`.
+    /// Its advertised address, as `host:port`.
     pub address: String,
-    /// The addresses of all coordinators, its own among them. The first one sets the group up.
+    /// The addresses of all coordinators, including its own. The first one initializes the group.
     pub peers: Vec<String>,
-    /// A key made from the installation's master key.
+    /// A key derived from the installation's master key.
     pub key: InstallationKey,
 }
 
-/// Why a coordinator cannot start.
+/// An error in starting a coordinator.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// An address is none.
+    /// An address is invalid.
     #[error(transparent)]
     Address(#[from] InvalidAddress),
     /// The list of coordinators lacks this one.
@@ -54,12 +54,12 @@ pub enum StartError {
         /// The others.
         peers: String,
     },
-    /// The list has a length that makes no sense.
+    /// The number of coordinators is not supported.
     #[error(
         "a group has 1, 3 or 5 coordinators, not {count}: more would not survive the loss of more of them"
     )]
     Count {
-        /// How many there would be.
+        /// The number of coordinators.
         count: usize,
     },
     /// Its folder cannot be used.
@@ -67,15 +67,15 @@ pub enum StartError {
     Store {
         /// The folder.
         folder: String,
-        /// Why.
+        /// The cause.
         error: StoreError,
     },
-    /// What is in the folder cannot be used.
+    /// The folder's contents cannot be used.
     #[error("the coordinator cannot go on from its log: {0}")]
     Log(String),
 }
 
-/// What all parts of a coordinator share.
+/// Shared state of a coordinator.
 pub(crate) struct Core {
     pub(crate) id: u64,
     pub(crate) address: String,
@@ -83,9 +83,9 @@ pub(crate) struct Core {
     pub(crate) raft: Raft<Group>,
     pub(crate) members: watch::Receiver<Members>,
     pub(crate) beats: Beats,
-    /// Held while the group changes.
+    /// Held during a membership change.
     pub(crate) changes: Mutex<()>,
-    /// Held by all who write, and by one who needs the log to stay as it is.
+    /// Shared by writers; held exclusively to keep the log from changing.
     pub(crate) writes: RwLock<()>,
     clock: Arc<dyn Clock>,
 }
@@ -127,8 +127,9 @@ impl Core {
         self.raft.metrics().borrow().clone()
     }
 
-    /// Refuses what only the leader may do, and names it. One that is cut off from the others leads nobody: they may have another
-    /// by now, which would find the workers lost that are heard here.
+    /// Fails unless this coordinator is the leader; the error names the leader. A partitioned leader also
+    /// fails: the others may have elected a new one, which would consider workers lost if their heartbeats
+    /// came here.
     pub(crate) fn check_leads(&self) -> Result<(), Status> {
         let metrics = self.metrics();
         match metrics.current_leader {
@@ -141,14 +142,15 @@ impl Core {
         }
     }
 
-    /// Whether this coordinator learns of changes: it has a leader, or is one that others answer.
+    /// Returns whether this coordinator receives changes: it has a leader, or is a leader that others respond
+    /// to.
     pub(crate) fn is_in_touch(&self) -> bool {
         let metrics = self.metrics();
         let unheard = metrics.millis_since_quorum_ack.map_or(Duration::ZERO, Duration::from_millis);
         metrics.current_leader.is_some() && unheard < LEADS_NOBODY_AFTER
     }
 
-    /// Changes the workers, for which this coordinator must lead.
+    /// Applies a change to the workers. This coordinator must be the leader.
     pub(crate) async fn change(&self, change: Change) -> Result<(), Status> {
         let written = async {
             let _writing = self.writes.read().await;

@@ -1,4 +1,4 @@
-//! The coordinators of an installation, as others call them.
+//! Client for the coordinators of an installation.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -12,35 +12,35 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
-/// How long a coordinator may take for an answer, until another one is asked.
+/// Timeout for one coordinator, after which another is tried.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// How often one may be referred to another leader in one call.
+/// Maximum number of redirects to another leader in one call.
 const MOST_REFERRALS: usize = 3;
 
-/// The metadata in which those that do not lead name the one that does.
+/// Metadata key under which a follower names the leader.
 const LEADER: &str = "braid-leader";
 
 /// A connection that signs its calls.
 pub(crate) type Connection = InterceptedService<Channel, InstallationKey>;
 
-/// Why no coordinator did what it was asked for.
+/// An error from a request to the coordinators.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum AskError {
-    /// One of them says no.
+    /// A coordinator rejected the request.
     #[error("coordinator '{address}' refuses: {}", reason.message())]
     Refused {
-        /// Who says so.
+        /// The coordinator's address.
         address: String,
-        /// What it says.
+        /// Its error.
         reason: Box<Status>,
     },
-    /// None of them can say.
+    /// No coordinator could handle the request.
     #[error("no coordinator can answer; the last one asked, '{address}', says: {}", reason.message())]
     Unavailable {
-        /// The last one that was asked.
+        /// The last coordinator tried.
         address: String,
-        /// What became of that.
+        /// The error from that attempt.
         reason: Box<Status>,
     },
 }
@@ -51,16 +51,16 @@ pub struct Coordinators {
     pub(crate) addresses: Arc<[String]>,
     pub(crate) key: InstallationKey,
     connections: Arc<DashMap<String, Channel>>,
-    /// Who led when last asked.
+    /// The last known leader.
     leader: Arc<Mutex<Option<String>>>,
 }
 
 impl Coordinators {
-    /// Coordinators at these addresses, each `host:port`, which are connected to when they are needed. `key` is made from the
-    /// installation's master key.
+    /// Creates a client for the coordinators at these addresses, each `host:port`. Connects lazily. `key` is
+    /// derived from the installation's master key.
     ///
     /// # Errors
-    /// If an address is none.
+    /// If an address is invalid.
     pub fn new(addresses: Vec<String>, key: impl Into<InstallationKey>) -> Result<Self, InvalidAddress> {
         for address in &addresses {
             check_address("coordinator", address)?;
@@ -73,7 +73,7 @@ impl Coordinators {
         })
     }
 
-    /// The connection to one coordinator.
+    /// Returns the connection to one coordinator.
     pub(crate) fn connection(&self, address: &str) -> Result<Connection, Status> {
         let channel = self.connections.get(address).map(|known| known.clone());
         let channel = match channel {
@@ -87,7 +87,7 @@ impl Coordinators {
         Ok(InterceptedService::new(channel, self.key.clone()))
     }
 
-    /// Calls one coordinator, which must answer soon.
+    /// Calls one coordinator, with a short timeout.
     pub(crate) async fn ask<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         address: &str,
@@ -108,7 +108,7 @@ impl Coordinators {
         }
     }
 
-    /// Calls the leader, whom the others name.
+    /// Calls the leader, following redirects.
     pub(crate) async fn ask_leader<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         call: impl Fn(Connection) -> F,
@@ -116,7 +116,7 @@ impl Coordinators {
         self.ask_leader_within(PATIENCE, call).await
     }
 
-    /// The same for what takes longer.
+    /// Like `ask_leader`, with a custom timeout.
     pub(crate) async fn ask_leader_within<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         patience: Duration,
@@ -150,7 +150,7 @@ impl Coordinators {
     }
 }
 
-/// Whether another coordinator may answer where one failed with this code.
+/// Returns whether another coordinator may succeed where one failed with this code.
 fn may_pass(code: Code) -> bool {
     matches!(
         code,
@@ -158,7 +158,7 @@ fn may_pass(code: Code) -> bool {
     )
 }
 
-/// What a coordinator answers that does not lead.
+/// Returns the status with which a follower redirects to the leader.
 pub(crate) fn refer_to(leader: Option<&str>) -> Status {
     let mut status = Status::unavailable(match leader {
         Some(leader) => format!("coordinator '{leader}' leads"),

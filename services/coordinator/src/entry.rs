@@ -1,4 +1,4 @@
-//! How a coordinator comes into a group: the first one of the list sets it up, others are taken in.
+//! Joining a group: the first coordinator in the list initializes it, and the others are admitted.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,11 +14,11 @@ use crate::group::Membership;
 
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// What another coordinator says of itself.
+/// The state that another coordinator reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Peer {
     Silent,
-    /// It has another key.
+    /// It has a different key.
     OfAnotherInstallation,
     /// It belongs to no group, and has this id.
     Alone(u64),
@@ -32,8 +32,9 @@ enum Step {
     Join,
 }
 
-/// What a coordinator without a group does. A group is set up only once all have said that there is none: one that is silent may
-/// belong to the group that this one has forgotten with its disk.
+/// Returns the next step for a coordinator without a group. A group is initialized only once all peers report
+/// that there is none: a silent peer may belong to a group that this coordinator forgot when it lost its
+/// disk.
 fn next_step(is_first: bool, others: &[Peer]) -> Step {
     let are_alone = others.iter().all(|peer| matches!(peer, Peer::Alone(_)));
     match () {
@@ -44,7 +45,7 @@ fn next_step(is_first: bool, others: &[Peer]) -> Step {
 }
 
 impl Core {
-    /// Ends once this coordinator may vote in a group.
+    /// Completes once this coordinator is a voter in a group.
     pub(crate) async fn enter_group(&self) {
         let mut told = None;
         while !self.is_voter().await {
@@ -65,17 +66,18 @@ impl Core {
         tracing::info!(id = self.id, "this coordinator belongs to its group");
     }
 
-    /// Whether this coordinator votes in a group; also if it has failed, and will do nothing any more.
+    /// Returns whether this coordinator is a voter. Also true if it has failed permanently.
     async fn is_voter(&self) -> bool {
         self.membership().await.is_none_or(|group| group.voter_ids().any(|id| id == self.id))
     }
 
-    /// Whether this coordinator knows of a group; also if it has failed, so that nobody sets up another one.
+    /// Returns whether this coordinator knows of a group. Also true if it has failed, so that no second group
+    /// is initialized.
     pub(crate) async fn has_group(&self) -> bool {
         self.membership().await.is_none_or(|group| group.nodes().next().is_some())
     }
 
-    /// The group as it is in the log. The metrics have it only some time after the start.
+    /// Returns the membership from the log. Raft's metrics have it only some time after startup.
     async fn membership(&self) -> Option<Membership> {
         let read = self.raft.with_raft_state(|state| state.membership_state.effective().membership().clone());
         read.await.ok()
@@ -95,7 +97,7 @@ impl Core {
         }
     }
 
-    /// The coordinators of the group, as they are in the log.
+    /// Returns the ids of the group's coordinators, from the log.
     pub(crate) async fn group_ids(&self) -> Vec<u64> {
         let group = self.membership().await;
         group.map(|group| group.nodes().map(|(id, _)| *id).collect()).unwrap_or_default()

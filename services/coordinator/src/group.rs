@@ -1,4 +1,4 @@
-//! The types that Raft is used with here.
+//! Raft's type configuration.
 
 use std::time::Duration;
 
@@ -25,16 +25,17 @@ pub(crate) type StorageError = openraft::StorageError<u64>;
 pub(crate) type StoredMembership = openraft::StoredMembership<u64, BasicNode>;
 pub(crate) type Vote = openraft::Vote<u64>;
 
-/// Nobody votes for another leader so soon after the last message of the present one.
+/// Time after the leader's last message during which no coordinator votes for another.
 pub(crate) const LEADER_LEASE: Duration = Duration::from_millis(1_200);
 
-/// A leader that is lost has a successor within 2.4 seconds, and a disk may take a second without that.
+/// Returns Raft's configuration. A lost leader is replaced within 2.4 seconds, and a disk stall of one second
+/// causes no election.
 pub(crate) fn config() -> Config {
     Config {
         cluster_name: "coordinators".to_owned(),
         heartbeat_interval: 200,
         election_timeout_min: 600,
-        // Also the time for which followers are true to a leader.
+        // Also the duration of the leader's lease on followers.
         election_timeout_max: LEADER_LEASE.as_millis() as u64,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(1_000),
         max_in_snapshot_log_to_keep: 100,

@@ -1,4 +1,4 @@
-//! How administrators see and change the group of coordinators.
+//! Administration of the group of coordinators.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,11 +12,12 @@ use tonic::Status;
 use crate::coordinator::Core;
 use crate::members::Change;
 
-/// How long a coordinator that is removed may take to learn of it. One that does not stands for elections, which it loses.
+/// Time allowed for a removed coordinator to learn of its removal. If it does not, it starts elections and
+/// loses them.
 const FAREWELL: Duration = Duration::from_secs(1);
 
 impl Core {
-    /// All coordinators by their addresses.
+    /// Returns all coordinators, by address.
     pub(crate) fn coordinators(&self) -> Vec<ClusterCoordinator> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
@@ -42,7 +43,7 @@ impl Core {
         coordinators
     }
 
-    /// Takes in the coordinator that runs at an address.
+    /// Adds the coordinator that runs at an address.
     pub(crate) async fn add(&self, address: &str) -> Result<(), Status> {
         self.check_leads()?;
         let found = self.identify(address).await.map_err(|status| {
@@ -66,7 +67,7 @@ impl Core {
         self.admit(found.coordinator_id, address).await
     }
 
-    /// Takes the coordinator of an address out of the group.
+    /// Removes the coordinator at an address from the group.
     pub(crate) async fn remove(&self, address: &str) -> Result<(), Status> {
         self.check_leads()?;
         let _changing = self.changes.lock().await;
@@ -81,13 +82,13 @@ impl Core {
         let metrics = self.metrics();
         let rest: BTreeSet<u64> =
             metrics.membership_config.voter_ids().filter(|voter| *voter != id).collect();
-        // First it may no longer vote, which it is told; then nobody talks to it any more.
+        // First demote it to a learner, so that it is notified; then stop replicating to it.
         self.change_group(ChangeMembers::ReplaceAllVoters(rest), true).await?;
         let _ = timeout(FAREWELL, self.has_all(id)).await;
         self.change_group(ChangeMembers::RemoveNodes([id].into()), false).await
     }
 
-    /// Refuses to leave a group that could not decide anything.
+    /// Rejects a removal that would leave the group without a quorum.
     async fn check_enough_without(&self, id: u64) -> Result<(), Status> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
@@ -104,7 +105,7 @@ impl Core {
         )))
     }
 
-    /// The id of the member with this address.
+    /// Returns the id of the member with this address.
     pub(crate) fn member_at(&self, address: &str) -> Result<u64, Status> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
@@ -115,7 +116,7 @@ impl Core {
         })
     }
 
-    /// Ends when a coordinator has the whole log.
+    /// Completes when a coordinator has the whole log.
     pub(crate) async fn has_all(&self, id: u64) {
         let mut metrics = self.raft.metrics();
         let has_all = metrics.wait_for(|metrics| {

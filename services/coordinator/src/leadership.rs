@@ -1,8 +1,8 @@
-//! How one coordinator hands the leadership to another.
+//! Leadership transfer between coordinators.
 //!
-//! Raft, as it is used here, knows only elections, in which nobody votes while he may still hear of a leader. So the leader falls silent
-//! until all have waited long enough to vote, and has the other one stand at once, before the rest would by themselves. Whatever
-//! fails on the way, an election like any other decides who leads.
+//! The Raft implementation used here has only elections, and no coordinator votes while the leader's lease
+//! holds. So the leader stops its heartbeats until the lease has expired everywhere, then has the target
+//! start an election before the others time out. If any step fails, an ordinary election decides the leader.
 
 use std::time::Duration;
 
@@ -15,16 +15,16 @@ use tonic::Status;
 use crate::coordinator::Core;
 use crate::group::{Group, LEADER_LEASE};
 
-/// How long the other one may take to have the whole log.
+/// Timeout for the target to catch up with the log.
 const CATCHING_UP: Duration = Duration::from_secs(2);
 
-/// For messages that are still on their way when the leader falls silent.
+/// Allowance for messages still in flight when the leader stops its heartbeats.
 const MARGIN: Duration = Duration::from_millis(100);
 
-/// How long an election may take. The others stand after another half of a second.
+/// Timeout for the election. The others start their own half a second later.
 const ELECTION: Duration = Duration::from_secs(1);
 
-/// Keeps a leader from telling the others that there is one.
+/// Guard that suspends a leader's heartbeats.
 struct Silence<'a>(&'a openraft::Raft<Group>);
 
 impl<'a> Silence<'a> {
@@ -41,7 +41,7 @@ impl Drop for Silence<'_> {
 }
 
 impl Core {
-    /// Has the coordinator of this address lead.
+    /// Transfers leadership to the coordinator at this address.
     pub(crate) async fn transfer_to(&self, address: &str) -> Result<(), Status> {
         self.check_leads()?;
         let _changing = self.changes.lock().await;
@@ -58,7 +58,7 @@ impl Core {
             Status::failed_precondition(format!("'{address}' cannot lead: {}", status.message()))
         };
         self.identify(address).await.map_err(silent)?;
-        // What is written is also a sign of the leader, and the other one must have all of it.
+        // Block writes: they also act as heartbeats, and the target must have the whole log.
         let _unwritten = self.writes.write().await;
         let behind = |_| Status::failed_precondition(format!("'{address}' does not follow: is it running?"));
         timeout(CATCHING_UP, self.has_all(id)).await.map_err(behind)?;
@@ -77,7 +77,7 @@ impl Core {
         }
     }
 
-    /// Stands for election, and says whether it was won.
+    /// Starts an election and returns whether this coordinator won.
     pub(crate) async fn stand(&self) -> Result<bool, Fatal<u64>> {
         self.raft.trigger().elect().await?;
         let mut metrics = self.raft.metrics();

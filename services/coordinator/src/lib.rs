@@ -1,4 +1,5 @@
-//! Coordinators: a small group that agrees, by Raft, on which workers an installation has. Nothing's correctness rests on it.
+//! Coordinators: a small Raft group that agrees on which workers an installation has. Correctness never
+//! depends on it.
 
 mod administration;
 mod admission;

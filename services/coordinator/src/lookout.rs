@@ -1,4 +1,4 @@
-//! Which workers are lost: those whose beats the leader has missed for too long.
+//! Failure detection: a worker is lost when the leader has missed its heartbeats for too long.
 
 use std::time::Duration;
 
@@ -7,19 +7,20 @@ use tokio::time::Instant;
 
 use crate::members::{Change, Members, ProcessId};
 
-/// How often a worker beats.
+/// Interval between a worker's heartbeats.
 pub(crate) const BEAT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// After so long without a beat, a worker is lost.
+/// Time without a heartbeat after which a worker is lost.
 pub(crate) const LOST_AFTER: Duration = Duration::from_secs(4);
 
-/// When each worker was last heard of.
+/// Time of each worker's last heartbeat.
 pub(crate) type Beats = DashMap<ProcessId, Instant>;
 
-/// A leader's view of the workers. A new leader has heard of none: it gives all of them a fresh time.
+/// A leader's failure detector. A new leader has received no heartbeats, so it restarts every worker's
+/// timeout.
 #[derive(Debug)]
 pub(crate) struct Lookout {
-    /// Nobody is lost for what was missed before.
+    /// Heartbeats missed before this time do not count.
     since: Instant,
     last_look: Instant,
 }
@@ -29,9 +30,9 @@ impl Lookout {
         Self { since: now, last_look: now }
     }
 
-    /// The changes by which lost workers leave.
+    /// Returns the changes that remove lost workers.
     pub(crate) fn lost(&mut self, members: &Members, beats: &Beats, now: Instant) -> Vec<Change> {
-        // Whoever was stopped itself for a while has heard of nobody.
+        // If this process was itself paused, it could not receive heartbeats.
         if now - self.last_look > LOST_AFTER / 2 {
             self.since = now;
         }

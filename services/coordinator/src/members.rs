@@ -1,11 +1,12 @@
-//! The workers of an installation, what administrators decided, and how commands change both. Time and ids come in with the commands.
+//! The state machine: an installation's workers, administrators' decisions, and the commands that change
+//! them. Commands carry the time and ids.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use braid_types::Time;
 
-/// Tells one run of a worker from the next.
+/// Identifies one run of a worker.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ProcessId(pub [u8; 16]);
 
@@ -18,22 +19,22 @@ impl fmt::Debug for ProcessId {
 /// A worker that registered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Worker {
-    /// `host:port`, by which nodes reach and know it.
+    /// `host:port`, which nodes use to reach and identify it.
     pub address: String,
-    /// The zone that it runs in, if it told.
+    /// Its zone, if it reported one.
     pub zone: Option<String>,
-    /// Its present run.
+    /// Its current run.
     pub process: ProcessId,
-    /// Whether it has the installation's key-value store, and so computes and does background tasks.
+    /// Whether it has access to the key-value store, and so computes and runs background tasks.
     pub has_kv: bool,
-    /// Whether it is given no files any more.
+    /// Whether it is no longer assigned files.
     pub is_draining: bool,
 }
 
-/// What changes the workers.
+/// A change to the workers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// A worker came, or came again.
+    /// A worker joined or rejoined.
     Joined(Worker),
     /// This run of a worker is over.
     Left { address: String, process: ProcessId },
@@ -43,7 +44,7 @@ pub(crate) enum Change {
     Removed { address: String, is_removed: bool },
 }
 
-/// A change and when it was asked for.
+/// A change and the time it was requested.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Command {
     pub(crate) at: Time,
@@ -54,9 +55,9 @@ pub(crate) struct Command {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Members {
     pub(crate) epoch: u64,
-    /// By their addresses.
+    /// The workers, by address.
     pub(crate) workers: BTreeMap<String, Worker>,
-    /// What administrators decided, by addresses: whether workers there are drained.
+    /// Whether administrators drained the worker at each address.
     pub(crate) is_draining: BTreeMap<String, bool>,
     /// Addresses of coordinators that were removed, and do not join by themselves.
     pub(crate) removed_coordinators: BTreeSet<String>,
@@ -67,14 +68,15 @@ impl Members {
         if !self.take(&command.change) {
             return;
         }
-        // The first epoch is the time, so that a group which is set up anew has greater ones than the group before it.
+        // The first epoch is the current time, so that a recreated group has greater epochs than its
+        // predecessor.
         self.epoch = match self.epoch {
             0 => command.at.since(Time::from_seconds(0)).as_secs().max(1),
             last => last + 1,
         };
     }
 
-    /// Makes a change, and says whether it was one.
+    /// Applies a change and returns whether anything changed.
     fn take(&mut self, change: &Change) -> bool {
         match change {
             Change::Joined(worker) => {
@@ -100,13 +102,13 @@ impl Members {
         }
     }
 
-    /// The addresses of drained workers that do not run.
+    /// Returns the addresses of drained workers that are not running.
     pub(crate) fn stopped(&self) -> impl Iterator<Item = &String> {
         let drained = self.is_draining.iter().filter(|(_, is_draining)| **is_draining);
         drained.map(|(address, _)| address).filter(|address| !self.workers.contains_key(*address))
     }
 
-    /// The workers that keep files.
+    /// Returns the workers that cache files.
     pub(crate) fn active(&self) -> impl Iterator<Item = &Worker> {
         self.workers.values().filter(|worker| !worker.is_draining)
     }
@@ -129,7 +131,7 @@ mod tests {
         Change::Draining { address: address.to_owned(), is_draining }
     }
 
-    /// The epoch after each change, counted from the first one, and who is active then.
+    /// Returns the epoch after each change, relative to the first, and the workers active then.
     fn after(changes: impl IntoIterator<Item = Change>) -> Vec<(u64, String)> {
         let mut members = Members::default();
         let step = |change| {

@@ -1,4 +1,4 @@
-//! How Raft reaches the other coordinators.
+//! Raft's network layer.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ use crate::record::{
 
 type CallError = RPCError<u64, BasicNode, RaftError<u64>>;
 
-/// Makes links to coordinators.
+/// Creates links to coordinators.
 #[derive(Debug)]
 pub(crate) struct Network(pub(crate) Coordinators);
 
@@ -37,7 +37,8 @@ impl RaftNetworkFactory<Group> for Network {
     }
 }
 
-/// The way to one coordinator. Calls name its id: another one may have its address by now.
+/// A link to one coordinator. Calls carry its id, because another coordinator may have taken over its
+/// address.
 #[derive(Debug)]
 pub(crate) struct Link {
     id: u64,

@@ -1,34 +1,34 @@
-//! How a coordinator does, for those who watch over it.
+//! Status of a coordinator, for monitoring.
 
 use std::sync::{Arc, Weak};
 
 use crate::coordinator::Core;
 use crate::server::Coordinator;
 
-/// Looks at a coordinator while that runs.
+/// A handle for observing a running coordinator.
 #[derive(Clone)]
 pub struct Observer(Weak<Core>);
 
-/// How a coordinator does.
+/// Status of a coordinator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CoordinatorState {
     /// Whether it leads the group.
     pub leads: bool,
     /// Whether it belongs to a majority with a leader.
     pub is_in_touch: bool,
-    /// How many workers it knows to be registered.
+    /// Number of registered workers known to it.
     pub workers: usize,
 }
 
 impl Coordinator {
-    /// An observer of this coordinator.
+    /// Returns an observer of this coordinator.
     pub fn observer(&self) -> Observer {
         Observer(Arc::downgrade(&self.core))
     }
 }
 
 impl Observer {
-    /// How the coordinator does; `None` once it has ended.
+    /// Returns the coordinator's status, or `None` once it has stopped.
     pub fn state(&self) -> Option<CoordinatorState> {
         let core = self.0.upgrade()?;
         let workers = core.members.borrow().workers.len();

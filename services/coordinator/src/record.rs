@@ -1,4 +1,5 @@
-//! From Raft's types to the contract's messages, and back: so coordinators talk to each other, and so they store their log.
+//! Conversions between Raft's types and protobuf messages, used for calls between coordinators and for the
+//! stored log.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ use tonic::Status;
 use crate::group::{Entry, LogId, Membership, Snapshot, SnapshotMeta, StoredMembership, Vote};
 use crate::members::{Change, Command, Members, ProcessId, Worker};
 
-/// A message that lacks a part, or has a wrong one.
+/// A message with a missing or invalid field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{0} is missing or malformed")]
 pub(crate) struct Malformed(pub(crate) &'static str);

@@ -1,4 +1,4 @@
-//! How a worker registers: by beats, from its start until it leaves.
+//! Worker registration: heartbeats from startup until the worker leaves.
 
 use std::time::Duration;
 
@@ -11,10 +11,11 @@ use crate::lookout::BEAT_INTERVAL;
 use crate::members::Worker;
 use crate::record::worker_to_wire;
 
-/// Between two attempts to leave.
+/// Delay between attempts to leave.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// How long a worker that stops tries to leave: for as long as there may be no leader. Without that, it is found lost.
+/// Time for which a stopping worker tries to leave, long enough to cover an election. If it fails, it is
+/// later detected as lost.
 const LEAVING: Duration = Duration::from_secs(3);
 
 impl Coordinators {

@@ -1,4 +1,4 @@
-//! How nodes learn which workers there are.
+//! Watching the ring of workers from a node.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use tonic::Status;
 
 use crate::coordinators::Coordinators;
 
-/// After all coordinators were tried in vain.
+/// Delay before retrying after all coordinators failed.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// The workers that keep files.
+/// The workers that cache files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ring {
-    /// Greater for each ring than for all before it.
+    /// Increases with each new ring.
     pub epoch: u64,
     /// The workers.
     pub members: Vec<RingMember>,
@@ -28,13 +28,13 @@ pub struct RingMember {
     pub address: String,
     /// Its zone, if that is known.
     pub zone: Option<String>,
-    /// Whether it has the installation's key-value store.
+    /// Whether it has access to the key-value store.
     pub has_kv: bool,
 }
 
 impl Coordinators {
-    /// Hands over the ring and each change of it, for ever. One coordinator is asked, and others when it is lost, so a ring may
-    /// come again, or be older than the one before: whoever takes it compares epochs.
+    /// Calls `take` with the ring and each change to it, forever. After a failover to another coordinator, a
+    /// ring may repeat or be older than the previous one, so the caller must compare epochs.
     pub async fn watch_ring(&self, mut take: impl FnMut(Ring)) {
         let heard = metrics::gauge!("braid_coordinators_heard");
         let mut is_lost = false;

@@ -1,4 +1,4 @@
-//! A coordinator as a server.
+//! The coordinator's server.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,16 +22,16 @@ use crate::coordinator::{CoordinatorOptions, Core, StartError};
 use crate::lookout::Lookout;
 use crate::service::Service;
 
-/// How often the leader looks for lost workers.
+/// Interval at which the leader checks for lost workers.
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Why serving ended other than by being told to.
+/// An error that ended serving.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// The server failed.
     #[error("the gRPC server failed: {0}")]
     Server(#[from] transport::Error),
-    /// The coordinator can take no part in its group any more.
+    /// The coordinator can no longer participate in its group.
     #[error("the coordinator failed and must be started again: {0}")]
     Failed(String),
 }
@@ -43,7 +43,7 @@ pub struct Coordinator {
 }
 
 impl Coordinator {
-    /// Goes on from what is in the folder. Others must reach the coordinator by its address soon.
+    /// Resumes from the state in the folder. The coordinator must soon be reachable at its address.
     ///
     /// # Errors
     /// If an option or the folder cannot be used.
@@ -56,7 +56,7 @@ impl Coordinator {
         Ok(Self { core: Core::start(options, clock, random).await?, key })
     }
 
-    /// Serves until `shutdown` is done.
+    /// Serves until `shutdown` completes.
     ///
     /// # Errors
     /// If the server or the disk fails.
@@ -91,7 +91,7 @@ impl Coordinator {
                 () = shutdown => {}
                 reason = core.failed() => failure = Some(reason),
             }
-            // Those who watch the ring would keep the server from ending.
+            // Open watches of the ring would block the shutdown.
             stop.cancel();
         };
         let served = server
@@ -99,7 +99,7 @@ impl Coordinator {
             .add_service(InterceptedService::new(consensus, check))
             .serve_with_incoming_shutdown(TcpIncoming::from(listener).with_nodelay(Some(true)), end)
             .await;
-        // What it ends with is known already.
+        // The result is already known.
         let _ = core.raft.shutdown().await;
         served?;
         failure.map_or(Ok(()), |reason| Err(ServeError::Failed(reason)))
@@ -112,7 +112,7 @@ fn spawn_until(stop: &CancellationToken, work: impl Future<Output = ()> + Send +
 }
 
 impl Core {
-    /// Ends with the reason when this coordinator takes no part any more.
+    /// Completes with the reason when this coordinator stops participating.
     async fn failed(&self) -> String {
         let mut metrics = self.raft.metrics();
         let ended = metrics.wait_for(|metrics| metrics.running_state.is_err()).await;
@@ -122,7 +122,8 @@ impl Core {
         }
     }
 
-    /// Whenever this coordinator leads: ends what an earlier leader began, and takes lost workers out of the ring.
+    /// While this coordinator leads, completes changes begun by an earlier leader and removes lost workers
+    /// from the ring.
     async fn lead(&self) {
         let mut ticks = interval(LOOK_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

@@ -1,4 +1,4 @@
-//! What coordinators answer workers and nodes.
+//! Handlers of calls from workers and nodes.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::lookout::BEAT_INTERVAL;
 use crate::members::{Change, Members, Worker};
 use crate::record::{Malformed, process_from_wire, worker_from_wire, worker_to_wire};
 
-/// How long those who watch the ring are kept without news from the group.
+/// Time for which watches of the ring stay open without contact with the group.
 const OUT_OF_TOUCH: Duration = Duration::from_secs(3);
 
 pub(crate) struct Service {
@@ -32,7 +32,7 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Whether another run of the worker still beats at its address.
+    /// Returns whether another run of the worker still sends heartbeats from its address.
     fn is_taken(&self, worker: &Worker) -> bool {
         let members = self.core.members.borrow();
         let known = members.workers.get(&worker.address).filter(|known| known.process != worker.process);
@@ -40,7 +40,7 @@ impl Service {
         last_beat.is_some_and(|beat| beat.elapsed() < BEAT_INTERVAL * 2)
     }
 
-    /// Does what must not stop half way, also if nobody waits for it any more.
+    /// Runs `work` to completion, even if the caller stops waiting.
     async fn to_its_end<F>(&self, work: impl FnOnce(Arc<Core>) -> F) -> Result<(), Status>
     where
         F: Future<Output = Result<(), Status>> + Send + 'static,
@@ -49,7 +49,7 @@ impl Service {
         ended.map_err(|error| Status::internal(error.to_string()))?
     }
 
-    /// Refuses an address that no worker is registered with, and says which there are.
+    /// Rejects an address with no registered worker. The error lists the known addresses.
     fn check_known(&self, address: &String) -> Result<(), Status> {
         let members = self.core.members.borrow();
         let known: Vec<&String> = members.workers.keys().chain(members.stopped()).collect();
@@ -195,7 +195,7 @@ fn ring(members: &Members) -> Ring {
     Ring { epoch: members.epoch, members: members.active().map(member).collect() }
 }
 
-/// Ends when a coordinator has been without news for so long that others know more.
+/// Completes when a coordinator has been without contact for so long that its state may be stale.
 async fn out_of_touch(core: &Core) {
     let mut last_touch = Instant::now();
     while last_touch.elapsed() < OUT_OF_TOUCH {

@@ -1,4 +1,4 @@
-//! The [`Store`] as Raft uses it: its log, and the workers that come out of the log.
+//! Raft's log and state machine on top of the [`Store`].
 
 use std::fmt::Debug;
 use std::ops::RangeBounds;
@@ -12,7 +12,7 @@ use crate::group::{Entry, Group, LogId, Snapshot, SnapshotMeta, StorageError, St
 use crate::members::Members;
 use crate::store::{Store, StoreError};
 
-/// Does what may wait for the disk where no other task waits for it.
+/// Runs blocking disk work without blocking other tasks.
 async fn apart<T: Send + 'static>(
     store: &Arc<Store>,
     work: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
@@ -103,7 +103,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// The workers of the last snapshot. Later ones go to `members`.
+    /// Loads the workers from the last snapshot. Later states are published to `members`.
     pub(crate) async fn open(
         store: Arc<Store>,
         members: watch::Sender<Members>,

@@ -1,5 +1,5 @@
-//! A coordinator's file: who it is, its log, its votes and its last snapshot. What is written is on the disk when a call returns,
-//! except how far the log is committed: Raft finds that out again.
+//! A coordinator's file: its id, log, votes and last snapshot. Writes are durable when a call returns, except
+//! for the commit index, which Raft can recover.
 
 use std::fs::File;
 use std::ops::RangeBounds;
@@ -22,13 +22,13 @@ use crate::record::{
 
 const FILE: &str = "coordinator.redb";
 
-/// How records are laid out. A newer version of Braid may have another number here.
+/// Version of the record format. A newer version of Braid may write a different one.
 const FORMAT: u64 = 1;
 
-/// Entries by their places.
+/// Log entries by index.
 const LOG: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("log");
 
-/// Single records by their names.
+/// Single records by name.
 const RECORDS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("records");
 
 const FORMAT_RECORD: &str = "format";
@@ -38,7 +38,7 @@ const COMMITTED: &str = "committed";
 const PURGED: &str = "purged";
 const SNAPSHOT: &str = "snapshot";
 
-/// Why a coordinator's file cannot be used.
+/// An error in using a coordinator's file.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// Another process has it open.
@@ -50,7 +50,7 @@ pub enum StoreError {
         /// Its format.
         found: u64,
     },
-    /// A record is not what it should be.
+    /// A record is corrupt.
     #[error("the coordinator's log is damaged: {0}")]
     Damaged(String),
     /// The disk failed.
@@ -77,16 +77,16 @@ fn disk(error: impl Into<redb::Error>) -> StoreError {
     Box::new(error.into()).into()
 }
 
-/// The file. Calls block: they run apart from asynchronous tasks.
+/// The file. Calls block, so they must run outside asynchronous tasks.
 #[derive(Debug)]
 pub(crate) struct Store {
     database: Database,
-    /// Random, and new whenever the folder is.
+    /// Random id, generated when the folder is created.
     pub(crate) id: u64,
 }
 
 impl Store {
-    /// Opens the file in a folder, or makes both with a fresh id.
+    /// Opens the file in a folder, or creates both with a new id.
     pub(crate) fn open(folder: &Path, random: &dyn Random) -> Result<Arc<Self>, StoreError> {
         std::fs::create_dir_all(folder)?;
         let database = Database::create(folder.join(FILE)).map_err(|error| match error {
@@ -186,7 +186,7 @@ impl Store {
         log.range(range).map_err(disk)?.map(entry).collect()
     }
 
-    /// Removes the entry at this place and all after it.
+    /// Removes the entry at this index and all after it.
     pub(crate) fn truncate(&self, from: u64) -> Result<(), StoreError> {
         self.write(Durability::Immediate, |txn| {
             txn.open_table(LOG)?.retain_in(from.., |_, _| false)?;

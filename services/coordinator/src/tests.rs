@@ -11,7 +11,7 @@ use self::ground::{Ground, Worker};
 use crate::administration::GroupChange;
 use crate::coordinators::AskError;
 
-/// Longer than anything here takes.
+/// A timeout longer than any test needs.
 const LONG: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -26,7 +26,7 @@ async fn the_ring_goes_on_when_the_leader_is_killed() {
     let mut late = ground.node();
     assert_eq!(late.sees(&["one:1", "two:1"]).await.epoch, before.epoch);
     assert!(killed.elapsed() < Duration::from_secs(5), "{:?}", killed.elapsed());
-    // The new leader takes changes, and blames no worker for what the old one heard.
+    // The new leader accepts changes, and evicts no worker for heartbeats that went to the old one.
     let _three = ground.worker("three:1");
     let after = node.sees(&["one:1", "three:1", "two:1"]).await;
     assert_eq!(after.epoch, before.epoch + 1);
@@ -92,7 +92,7 @@ async fn a_coordinator_that_lost_its_disk_comes_back_as_another_one() {
         let refused = ground.ask_vote(place, old).await.unwrap_err();
         assert_eq!(refused.code(), tonic::Code::NotFound, "{refused}");
     }
-    // The two that were wiped make a majority by themselves.
+    // The two that were wiped form a majority by themselves.
     ground.kill(1).await;
     let _worker = ground.worker("two:1");
     ground.node().sees(&["one:1", "two:1"]).await;
@@ -167,7 +167,7 @@ async fn the_leadership_goes_to_the_coordinator_that_is_named() {
         let leaders = members.iter().filter(|member| member.role == CoordinatorRole::Leader);
         assert_eq!(leaders.map(|member| &member.address).collect::<Vec<_>>(), [&address]);
     }
-    // It takes changes, and has found no worker lost.
+    // It accepts changes, and has evicted no worker.
     let _two = ground.worker("two:1");
     assert_eq!(node.sees(&["one:1", "two:1"]).await.epoch, before.epoch + 1);
 }

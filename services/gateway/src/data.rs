@@ -1,4 +1,4 @@
-//! Data on its way between callers and the object store, in memory that does not grow with it.
+//! Streaming of data between callers and the object store, in bounded memory.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,10 +6,10 @@ use std::time::Duration;
 use braid_objects::{ByteRange, ObjectStore, Reading, Stores};
 use braid_types::{Code, Error};
 
-/// How long URLs live that the gateway makes.
+/// Lifetime of the URLs that the gateway signs.
 pub(crate) const URL_LIFETIME: Duration = Duration::from_secs(15 * 60);
 
-/// Where an object's data is, or will be.
+/// Location of an object's data.
 #[derive(Debug, Clone)]
 pub(crate) struct Place {
     bucket: String,
@@ -18,7 +18,7 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    /// The place that a physical address names, a whole URI.
+    /// Resolves a physical address, which is a full URI.
     pub(crate) fn at(stores: &dyn Stores, address: &str) -> Result<Self, Error> {
         let out_of_reach = || {
             let message = format!("physical address '{address}' is in no storage that this server reaches");
@@ -30,7 +30,7 @@ impl Place {
         Ok(Self { bucket: bucket.to_owned(), store, key: key.to_owned() })
     }
 
-    /// Whether the object store can copy between here and there by itself.
+    /// Returns whether the object store can copy between the two locations server-side.
     pub(crate) fn is_beside(&self, other: &Self) -> bool {
         self.bucket == other.bucket
     }
@@ -40,7 +40,7 @@ impl Place {
         self.store.read(&self.key, range).await.map_err(|error| error.about(path))
     }
 
-    /// Removes what was written and will not be linked. What cannot be removed is left to the clean-up of unlinked uploads.
+    /// Removes written data that will not be linked. On failure, the clean-up of unlinked uploads removes it.
     pub(crate) async fn discard(&self) {
         if let Err(error) = self.store.delete(&self.key).await {
             tracing::warn!(key = self.key, %error, "data that nothing refers to is left in the object store");

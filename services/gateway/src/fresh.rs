@@ -24,7 +24,8 @@ impl Fresh {
         branch: &BranchName,
         mut target: UploadTarget,
     ) -> Result<Self, Error> {
-        // The size only tells whether it can be inline: the limit of presigned uploads does not hold here.
+        // The size only decides whether the object can be inline: the limit of presigned uploads does not
+        // apply here.
         target.size.take_if(|size| *size > limits::INLINE_BYTES as u64);
         let upload = client
             .with_extension(DirectUpload)
@@ -37,7 +38,7 @@ impl Fresh {
         Ok(Self { upload, place })
     }
 
-    /// Takes the data, and returns its entity tag.
+    /// Writes the data and returns its entity tag.
     pub(crate) async fn write(
         &mut self,
         source: Source,
@@ -59,7 +60,7 @@ impl Fresh {
         Ok(hex::encode(Md5::digest(data)))
     }
 
-    /// Takes the data of another object, and returns its entity tag.
+    /// Copies the data of another object and returns its entity tag.
     pub(crate) async fn copy(
         &mut self,
         from: &Stored,
@@ -71,7 +72,7 @@ impl Fresh {
         }
     }
 
-    /// Links the upload. Data that was certainly refused is deleted.
+    /// Links the upload. Deletes the data if the link was definitely rejected.
     pub(crate) async fn link(
         &self,
         client: &Client,

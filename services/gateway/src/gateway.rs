@@ -1,4 +1,4 @@
-//! The gateway as a whole: its parts and settings.
+//! The gateway, its dependencies and its settings.
 
 use std::sync::Arc;
 
@@ -11,79 +11,78 @@ use braid_types::{Clock, Random};
 use crate::rest;
 use crate::s3::{self, S3Gateway};
 
-/// What the gateway is made of.
+/// Dependencies of the gateway.
 #[derive(Clone)]
 pub struct Parts {
-    /// Calls the services in this process, which take a [`Principal`] from its extensions.
+    /// Client for the in-process services, which read a [`Principal`] from its extensions.
     pub client: Client,
-    /// Who may call, and with which keys.
+    /// Users and their access keys.
     pub keys: Arc<Keys>,
-    /// Who has logged in.
+    /// Login sessions.
     pub sessions: Arc<Sessions>,
-    /// Where data is, at the addresses that the services name.
+    /// Object stores for the addresses that the services return.
     pub stores: Arc<dyn Stores>,
-    /// The time.
+    /// The clock.
     pub clock: Arc<dyn Clock>,
     /// Randomness, for request ids.
     pub random: Arc<dyn Random>,
 }
 
-/// What callers are told of the installation.
+/// Properties of the installation that are reported to callers.
 #[derive(Debug, Clone)]
 pub struct Settings {
     /// The version of this program.
     pub version: String,
-    /// What keeps the objects: `s3`, `local` or `memory`.
+    /// Type of the object store: `s3`, `local` or `memory`.
     pub storage_kind: String,
-    /// Where repositories go that were given no storage namespace: a URI that ends in `/`.
+    /// Prefix for repositories created without a storage namespace: a URI that ends in `/`.
     pub default_storage_prefix: String,
-    /// The domain by which the S3 API is reached: a host right below it names a bucket. The API is reached without one as
-    /// well, by signed requests whose paths begin with the bucket.
+    /// Domain of the S3 API; a direct subdomain names a bucket. Signed path-style requests work without it.
     pub s3_domain: Option<String>,
-    /// Whether the object store encrypts all data by itself, so that uploads may ask for it.
+    /// Whether the object store itself encrypts all data, so that uploads may request encryption.
     pub encrypts: bool,
 }
 
 impl Settings {
-    /// Whether objects are kept in the local store.
+    /// Returns whether objects are in the local store.
     pub(crate) fn is_local(&self) -> bool {
         self.storage_kind != "s3"
     }
 }
 
-/// The gateway, ready to answer. Gateways over the same parts are interchangeable.
+/// The gateway. Gateways with the same dependencies are interchangeable.
 #[derive(Clone)]
 pub struct Gateway {
     shared: Arc<Shared>,
 }
 
-/// What all handlers work with.
+/// Shared state of the handlers.
 pub(crate) struct Shared {
     pub(crate) parts: Parts,
     pub(crate) settings: Settings,
 }
 
 impl Gateway {
-    /// The gateway of `parts`.
+    /// Creates a gateway.
     pub fn new(parts: Parts, settings: Settings) -> Self {
         Self { shared: Arc::new(Shared { parts, settings }) }
     }
 
-    /// lakeFS's REST API: answers everything under `/api/v1`, and the paths beside it that its clients know.
+    /// Returns lakeFS's REST API: everything under `/api/v1`, and related paths that its clients use.
     pub fn rest(&self) -> Router {
         rest::router(&self.shared)
     }
 }
 
 impl Gateway {
-    /// The S3 API: repositories are its buckets.
+    /// Returns the S3 API, whose buckets are repositories.
     pub fn s3(&self) -> S3Gateway {
         s3::service(&self.shared)
     }
 }
 
 impl Shared {
-    /// A client whose calls are made for `principal`.
+    /// Returns a client that acts for `principal`.
     pub(crate) fn client_for(&self, principal: &Principal) -> Client {
         self.parts.client.with_extension(principal.clone())
     }

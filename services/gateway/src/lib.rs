@@ -1,7 +1,7 @@
 //! The gateway: the protocols that existing clients speak, over the same services as gRPC.
 //!
-//! It keeps nothing itself. What it does, it does by a [`Client`](braid_client::Client) of the services in this process,
-//! for a user whom it has authenticated; data it moves between its callers and the object store, piece by piece.
+//! The gateway is stateless. It calls the in-process services through a [`Client`](braid_client::Client), on
+//! behalf of the authenticated user, and streams data between callers and the object store.
 
 mod data;
 mod fresh;

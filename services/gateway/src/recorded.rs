@@ -1,22 +1,21 @@
-//! Whether data is still that of which an object was made, as far as entity tags tell.
+//! Detection, by entity tag, of data that was replaced after its object was recorded.
 //!
-//! An object whose data was uploaded here has an address that is written once. An object that was imported, or linked by its
-//! address, has its data in somebody else's place, where it can be replaced. Its entry holds the entity tag that the store said
-//! then. But not every checksum of an entry is one: clients of lakeFS may link an object by the MD5 of its content, or by any
-//! text. What cannot be compared counts as unchanged.
+//! Data uploaded here has a write-once address. An object that was imported or linked by address has its data
+//! in an external location, where it can be replaced. Its entry holds the entity tag that the store reported
+//! at the time. But an entry's checksum is not always an entity tag: lakeFS clients may link an object with
+//! the MD5 of its content, or any text. Data that cannot be compared counts as unchanged.
 
 use braid_objects::ObjectMeta;
 use braid_types::Entry;
 
-/// What a store says of data: that of single uploads has 32 hexadecimal digits, that of uploads in parts has their number behind
-/// them.
+/// Form of an entity tag: 32 hexadecimal digits, followed by the number of parts for a multipart upload.
 #[derive(Debug, PartialEq, Eq)]
 enum Tag {
     Single,
     Parts,
 }
 
-/// Whether the store has other data for an entry than when it was recorded.
+/// Returns whether the store's data for an entry has changed since it was recorded.
 pub(crate) fn has_changed(entry: &Entry, found: &ObjectMeta) -> bool {
     if found.size != entry.size {
         return true;
@@ -27,7 +26,8 @@ pub(crate) fn has_changed(entry: &Entry, found: &ObjectMeta) -> bool {
     }
     match found.last_modified.cmp(&entry.mtime.seconds) {
         std::cmp::Ordering::Greater => true,
-        // Within one second the order is unknown. An MD5 beside the tag of an upload in parts was never a tag.
+        // Within one second the order is unknown. If the store has a multipart tag, a recorded MD5 was never
+        // its tag.
         std::cmp::Ordering::Equal => tag(&found.etag) == Some(recorded),
         std::cmp::Ordering::Less => false,
     }
@@ -50,7 +50,7 @@ mod tests {
     const ONE: &str = "900150983cd24fb0d6963f7d28e17f72";
     const OTHER: &str = "d41d8cd98f00b204e9800998ecf8427e";
 
-    /// Whether data that was written `later` seconds after the entry's time, and has this tag, is other data.
+    /// Returns whether data with this tag, written `later` seconds after the entry's time, counts as changed.
     fn changed(recorded: &str, found: &str, later: i64) -> bool {
         let entry = Entry {
             address: "s3://bucket/key".to_owned(),

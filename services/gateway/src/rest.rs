@@ -1,8 +1,8 @@
 //! lakeFS's REST API.
 //!
-//! A request passes [`caller`], which finds out who calls, and one handler, which turns it into calls of the services and
-//! their answers into what lakeFS's clients expect. What those are is written in lakeFS's API description; where its server
-//! does otherwise, so does this one.
+//! A request passes through [`caller`], which authenticates it, and then a handler, which calls the services
+//! and converts their results into the responses that lakeFS's clients expect. lakeFS's API description
+//! defines those; where its server deviates, so does this one.
 
 mod body;
 mod branches;
@@ -53,13 +53,13 @@ use utoipa_axum::routes;
 use crate::gateway::Shared;
 use error::ApiError;
 
-/// The largest body of a request that is not an upload, in bytes.
+/// Maximum body size of a request other than an upload, in bytes.
 const BODY_BYTES: usize = 16 << 20;
 
-/// What all handlers are given.
+/// Shared state of the handlers.
 type App = Arc<Shared>;
 
-/// The whole API.
+/// Returns the router of the whole API.
 pub(crate) fn router(shared: &App) -> Router {
     let (open, described_open) = open().split_for_parts();
     let (closed, described_closed) = closed().split_for_parts();
@@ -75,7 +75,8 @@ pub(crate) fn router(shared: &App) -> Router {
         .with_state(Arc::clone(shared))
 }
 
-/// What happens around every request. It is one layer, because each layer clones all those inside it for each request.
+/// Middleware for every request. It is a single layer, because each layer clones all inner layers per
+/// request.
 async fn around(
     State((app, operations)): State<(App, Operations)>,
     mut request: Request,
@@ -88,24 +89,24 @@ async fn around(
     response
 }
 
-/// What may be asked without a key.
+/// Returns the routes that need no authentication.
 fn open() -> OpenApiRouter<App> {
     setup::routes().routes(routes!(health))
 }
 
-/// That the server answers.
+/// Check that the server responds.
 #[utoipa::path(get, path = "/healthcheck", operation_id = "healthCheck", responses((status = 204)))]
 async fn health() -> StatusCode {
     StatusCode::NO_CONTENT
 }
 
-/// Everything else.
+/// Returns the routes that need authentication.
 fn closed() -> OpenApiRouter<App> {
     let described = CLOSED.iter().fold(OpenApiRouter::new(), |all, routes| all.merge(routes()));
     described.merge(unbuilt::routes().into())
 }
 
-/// The routes of each module for which a key is needed.
+/// The authenticated routes of each module.
 const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     config::routes,
     users::routes,

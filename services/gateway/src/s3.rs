@@ -1,10 +1,10 @@
 //! The S3 API: repositories are buckets, and the key of an object is `ref/path`.
 //!
-//! A request passes the [`front`], which refuses what the protocol library would misunderstand; the library checks its
-//! signature with the user's own secret and parses it; [`LakeS3`] carries it out by calls of the services, made for that
-//! user, and moves data between the caller and the object store piece by piece.
+//! A request first passes through the [`front`], which rejects requests that the protocol library would
+//! misinterpret. The library verifies the signature with the user's secret and parses the request. [`LakeS3`]
+//! then calls the services as that user, and streams data between the caller and the object store.
 //!
-//! Reads take every ref, and see what is uncommitted on a branch. Writes want a branch.
+//! Reads accept any ref and see a branch's uncommitted changes. Writes require a branch.
 
 mod address;
 mod auth;
@@ -38,7 +38,7 @@ pub use front::S3Gateway;
 
 use crate::gateway::Shared;
 
-/// What requests are carried out on.
+/// Handler of S3 requests.
 #[derive(Clone)]
 struct LakeS3 {
     shared: Arc<Shared>,
@@ -49,7 +49,7 @@ braid_objects::s3_operations! { LakeS3:
     delete_object_tagging => delete_tags(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
 }
 
-/// The gateway's S3 API.
+/// Creates the gateway's S3 API.
 pub(crate) fn service(shared: &Arc<Shared>) -> S3Gateway {
     let mut builder = S3ServiceBuilder::new(LakeS3 { shared: Arc::clone(shared) });
     builder.set_auth(auth::UserKeys::new(Arc::clone(shared)));
@@ -65,7 +65,7 @@ pub(crate) fn service(shared: &Arc<Shared>) -> S3Gateway {
 }
 
 impl LakeS3 {
-    /// A client whose calls are made for whoever signed the request.
+    /// Returns a client that acts for the request's signer.
     fn client<T>(&self, request: &S3Request<T>) -> Client {
         let principal =
             request.extensions.get::<Principal>().expect("requests that nobody signed are refused");

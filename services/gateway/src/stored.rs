@@ -1,4 +1,4 @@
-//! The data of an object: to be read, or copied to another place.
+//! Reading and copying the data of an object.
 
 use std::io;
 use std::ops::Range;
@@ -16,7 +16,7 @@ use crate::recorded::has_changed;
 /// Finds the storage namespace of the repository that an object is in.
 type FindNamespace = Box<dyn Fn() -> BoxFuture<'static, Result<String, Error>> + Send + Sync>;
 
-/// Data that an object has.
+/// The stored data of an object.
 pub(crate) struct Stored {
     data: Data,
     object: Object,
@@ -28,12 +28,12 @@ enum Data {
     Inline(Bytes),
 }
 
-/// Why data cannot be had.
+/// An error in accessing data.
 #[derive(Debug)]
 pub(crate) enum DataError {
     /// The object store failed.
     Store(ObjectError),
-    /// It is not what the object was made of, or nobody knows.
+    /// The data differs from what was recorded, or that cannot be determined.
     Refused(Error),
 }
 
@@ -44,7 +44,7 @@ impl From<ObjectError> for DataError {
 }
 
 impl DataError {
-    /// What a caller sees of it who asked for the object at `path`.
+    /// Converts to the error for a caller that requested the object at `path`.
     pub(crate) fn about(&self, path: &str) -> Error {
         match self {
             Self::Store(error) => error.about(path),
@@ -54,7 +54,7 @@ impl DataError {
 }
 
 impl Stored {
-    /// The data of `object`, which is in `repository`.
+    /// Returns the data of `object`, which is in `repository`.
     pub(crate) fn of(
         stores: &dyn Stores,
         client: &Client,
@@ -78,13 +78,13 @@ impl Stored {
         self.object.entry.size
     }
 
-    /// Reads it, or a range within it, piece by piece.
+    /// Streams the data, or a range of it.
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the object was imported, and its source has other data now; [`ObjectError::Damaged`] if the
     /// object store holds more or less than was uploaded.
     pub(crate) async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
-        // The store has no range of an empty object, and may have none at all: nothing need be asked.
+        // An empty object has no valid range and may not exist in the store, so no request is made.
         if self.size() == 0 {
             return Ok(ByteStream::from(Bytes::new()));
         }
@@ -100,7 +100,8 @@ impl Stored {
         Ok(reading.body)
     }
 
-    /// Refuses data that is not what the object was made of. The answer to a read tells, so that nothing more is asked.
+    /// Rejects data that differs from what was recorded. Uses the read's response, so no extra request is
+    /// needed.
     async fn check(&self, found: &ObjectMeta) -> Result<(), DataError> {
         if !has_changed(&self.object.entry, found) {
             return Ok(());
@@ -108,7 +109,7 @@ impl Stored {
         if !self.is_own().await? {
             return Err(DataError::Refused(self.changed(found)));
         }
-        // Who moves a lake to another bucket gives its objects other tags.
+        // Compare only the size: moving a lake to another bucket changes its entity tags.
         if found.size == self.size() {
             return Ok(());
         }
@@ -116,7 +117,7 @@ impl Stored {
         Err(ObjectError::Damaged { key: found.key.clone(), offset: None, reason }.into())
     }
 
-    /// Whether the data was uploaded to the repository's own storage, where nothing is replaced.
+    /// Returns whether the data was uploaded to the repository's own storage, where nothing is replaced.
     async fn is_own(&self) -> Result<bool, DataError> {
         let namespace = (self.namespace)().await.map_err(DataError::Refused)?;
         let below = self.object.entry.address.strip_prefix(namespace.trim_end_matches('/'));
@@ -133,7 +134,7 @@ impl Stored {
         Error::new(Code::PreconditionFailed, path.as_str(), message)
     }
 
-    /// Copies it to `to`: by the object store itself, where both places are its own.
+    /// Copies the data to `to`, server-side if both locations are in the same store.
     pub(crate) async fn copy(
         &self,
         to: &Place,
@@ -148,8 +149,8 @@ impl Stored {
         Ok(to.store.write(&to.key, self.source(None).await?, content_type).await?)
     }
 
-    /// Copies it, or a range within it, into a part of an upload to `to`: by the object store itself, where both places are
-    /// its own.
+    /// Copies the data, or a range of it, into a part of an upload to `to`, server-side if both locations are
+    /// in the same store.
     pub(crate) async fn copy_to_part(
         &self,
         range: Option<Range<u64>>,
@@ -166,7 +167,7 @@ impl Stored {
         Ok(to.store.put_part(part, self.source(range).await?).await?)
     }
 
-    /// Looks at data that the store copies by itself, unless nobody can have replaced it.
+    /// Checks the source of a server-side copy, unless it cannot have been replaced.
     async fn check_source(&self, place: &Place) -> Result<(), DataError> {
         if self.is_own().await? {
             return Ok(());
@@ -198,7 +199,8 @@ mod tests {
         place.clone()
     }
 
-    /// An object of a repository in `namespace`, made of `data` in the bucket `one`, and a place in another bucket.
+    /// Returns an object of a repository in `namespace`, with `data` in the bucket `one`, and a location in
+    /// another bucket.
     async fn stored(data: &str, namespace: &'static str) -> (Stored, Place) {
         let clock = ManualClock::at(Time::from_seconds(SECOND));
         let stores = SingleStore::new(Arc::new(MemoryStore::new(Arc::new(clock))));

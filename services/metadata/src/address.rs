@@ -1,23 +1,23 @@
 //! Physical addresses of uploads: `data/<20 characters>/<20 characters>`, relative to the storage namespace, as lakeFS
 //! lays data out.
 //!
-//! The first part is a *partition*: random, and the same for a batch of uploads. So the addresses of objects that were
-//! written together begin alike and take a few bytes in a range, while batches spread over the object store's own
-//! partitions. The second part begins with the time and ends with a number of the batch. Both are 12 bytes, written
-//! [as `xid` does](xid), which keeps their order.
+//! The first part is a *partition*: random, and shared by a batch of uploads. Objects written together thus
+//! share an address prefix and take few bytes in a range, while batches spread over the object store's own
+//! partitions. The second part begins with the time and ends with a counter within the batch. Both are 12
+//! bytes, encoded [as `xid` does](xid), which preserves their order.
 
 use std::sync::Arc;
 
 use braid_types::{Random, Time, xid};
 use parking_lot::Mutex;
 
-/// How many addresses a batch has at most. Below the 2^24 that three bytes number.
+/// Maximum number of addresses in a batch. Below 2^24, the range of the three-byte counter.
 const BATCH_ADDRESSES: u32 = 50_000;
 
-/// How long a batch goes on at most, in seconds.
+/// Maximum duration of a batch, in seconds.
 const BATCH_SECONDS: i64 = 3600;
 
-/// Gives out addresses, no two of them alike: 136 bits of a batch are random, and it numbers its addresses.
+/// Generator of unique addresses: each batch has 136 random bits and numbers its addresses.
 #[derive(Debug)]
 pub(crate) struct Addresses {
     random: Arc<dyn Random>,
@@ -27,7 +27,7 @@ pub(crate) struct Addresses {
 #[derive(Debug)]
 struct Batch {
     partition: [u8; 12],
-    /// Tells batches apart in the second part as well.
+    /// Distinguishes batches in the second part as well.
     mark: [u8; 5],
     began: i64,
     given: u32,
@@ -38,7 +38,7 @@ impl Addresses {
         Self { random, batch: Mutex::new(None) }
     }
 
-    /// A fresh address.
+    /// Returns a new address.
     pub(crate) fn fresh(&self, now: Time) -> String {
         let mut batch = self.batch.lock();
         if batch.as_ref().is_none_or(|batch| batch.is_over(now.seconds)) {

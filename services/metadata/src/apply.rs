@@ -23,15 +23,15 @@ use crate::uploads::{Checked, PARALLEL_HEADS, check_count, uploaded, write_condi
 /// The repositories that objects are put in, by name.
 type Repositories = BTreeMap<RepositoryName, RepositoryRecord>;
 
-/// An operation of which everything was checked but what the object store holds; one that asks nothing of it is ready, in exactly
-/// this repository if one is named.
+/// An operation that has passed all checks except those against the object store. If it needs none it is
+/// ready, and bound to the repository id if one is given.
 enum Known {
     Put(RepositoryId, Checked),
     Ready(StagedOperation, Option<RepositoryId>),
 }
 
 impl Core {
-    /// Carries out all of it or nothing; answers in the order of the operations.
+    /// Applies all operations or none. Results are in the order of the operations.
     pub(crate) async fn apply_all(
         &self,
         asked: wire::ApplyWithAttributes,
@@ -65,7 +65,7 @@ impl Core {
         Ok(results.map(|(operation, applied)| result(operation, &applied, &opened)).collect())
     }
 
-    /// The repositories that objects are put in, each looked up once.
+    /// Looks up each repository that objects are put in, once.
     async fn open_repositories(&self, steps: &[ApplyStep]) -> Result<Repositories, Error> {
         let mut opened = BTreeMap::new();
         for step in steps {
@@ -132,7 +132,8 @@ impl Core {
             .put(&key, Bytes::new(), PutOptions::default())
             .await
             .map_err(|error| store_error(&error, &key))?;
-        // Not the store's entity tag, which may differ each time: the markers of two branches must be the same data.
+        // Not the store's entity tag, which may differ each time: the markers of two branches must compare
+        // equal.
         let checksum = hex::encode(Md5::digest([]));
         Ok(Entry {
             address_type: upload_address_type(&address),
@@ -146,7 +147,7 @@ impl Core {
     }
 }
 
-/// Looks at what was uploaded, if it is an upload.
+/// Verifies the uploaded data, if the operation is an upload.
 async fn look(at: BranchAddress, known: Known) -> Result<ApplyOperation, Error> {
     match known {
         Known::Put(repository, checked) => {

@@ -1,4 +1,5 @@
-//! Who calls: `Authorization: Basic` with access key id and secret, checked once for every service but health.
+//! Authentication: `Authorization: Basic` with access key id and secret, checked once for every service
+//! except health.
 
 use std::convert::Infallible;
 use std::mem;
@@ -16,10 +17,10 @@ use tower::{Layer, Service};
 
 use crate::wrong_port;
 
-/// What may be asked without a key.
+/// Path prefix of the calls that need no key.
 const OPEN: &str = "/grpc.health.v1.Health/";
 
-/// Puts [`Authenticated`] around the services.
+/// Wraps the services in [`Authenticated`].
 #[derive(Clone)]
 pub(crate) struct AuthenticationLayer {
     keys: Arc<Keys>,
@@ -39,7 +40,7 @@ impl<S> Layer<S> for AuthenticationLayer {
     }
 }
 
-/// Lets calls through that come with a valid access key, with a [`Principal`] among their extensions.
+/// Passes on calls with a valid access key, with a [`Principal`] in their extensions.
 #[derive(Clone)]
 pub(crate) struct Authenticated<S> {
     inner: S,
@@ -63,7 +64,7 @@ where
         if !wrong_port::is_grpc(request.headers()) {
             return Box::pin(std::future::ready(Ok(wrong_port::answer())));
         }
-        // The service that was found ready is the one to call.
+        // Call the instance that was polled ready, not its clone.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
         if request.uri().path().starts_with(OPEN) {

@@ -1,4 +1,4 @@
-//! Common handling of gRPC calls: request, deadline, request id, span, answer.
+//! Common handling of gRPC calls: request, deadline, request id, span, response.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -15,10 +15,10 @@ use tracing::{Instrument, Span};
 use crate::deadline::Deadline;
 use crate::stream::{Answers, Weigh, answers};
 
-/// The answer to a unary call.
+/// The result of a unary call.
 pub(crate) type Answer<T> = Result<Response<T>, Status>;
 
-/// The span of a call: its name, and the repository that it is about.
+/// Creates the span of a call, with its name and repository.
 macro_rules! span {
     ($name:literal, $repository:expr) => {
         tracing::info_span!(
@@ -41,7 +41,7 @@ macro_rules! span {
 }
 pub(crate) use span;
 
-/// Tells calls under way that the service shutdown.
+/// Signals the service's shutdown to calls in flight.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shutdown {
     /// Streams end; other calls may finish.
@@ -66,7 +66,7 @@ impl CallHandler {
         &self.shutdown
     }
 
-    /// Answers a call that changes nothing.
+    /// Handles a read-only call.
     pub(crate) async fn read<W, T, A, B, F>(
         &self,
         span: Span,
@@ -83,7 +83,7 @@ impl CallHandler {
         Ok(Response::new(answer.into()))
     }
 
-    /// Answers a call that changes something, under the request id that the client gave or a fresh one.
+    /// Handles a write, under the client's request id or a new one.
     pub(crate) async fn write<W, T, A, B, F>(
         &self,
         span: Span,
@@ -101,8 +101,8 @@ impl CallHandler {
         Ok(Response::new(answer.into()))
     }
 
-    /// Answers a call that is several in one, each under its own request id. `handle` answers as many as it is given, in their
-    /// order; those that cannot be read are among them.
+    /// Handles a batch of writes, each under its own request id. `handle` receives all of them, including
+    /// those that failed to parse, and returns one result for each, in order.
     pub(crate) async fn write_each<W, T, A, F>(
         &self,
         span: Span,
@@ -132,7 +132,7 @@ impl CallHandler {
         self.finish(Call::Write, deadline, Box::pin(work)).instrument(span).await
     }
 
-    /// Answers a call that changes something and has no request id.
+    /// Handles a write that has no request id.
     pub(crate) async fn change<W, T, A, B, F>(
         &self,
         span: Span,
@@ -149,7 +149,7 @@ impl CallHandler {
         Ok(Response::new(answer.into()))
     }
 
-    /// Answers a call with a stream of items, some to a message.
+    /// Handles a call that streams items, several per message.
     pub(crate) async fn stream<W, T, S, I, B, F>(
         &self,
         span: Span,
@@ -168,8 +168,8 @@ impl CallHandler {
         Ok(Response::new(answers(items, Call::Read, deadline, self.shutdown.draining.clone(), span)))
     }
 
-    /// Answers a call that changes something with a stream of how far it has come. What a call does is done as its answer is
-    /// read, so it ends with the stream.
+    /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
+    /// the stream ends.
     pub(crate) async fn write_telling<W, T, S, I, B, F>(
         &self,
         span: Span,
@@ -189,7 +189,7 @@ impl CallHandler {
         Ok(Response::new(answers(items, Call::Write, deadline, self.shutdown.draining.clone(), span)))
     }
 
-    /// Reads a request and does its work.
+    /// Parses a request and runs its handler.
     async fn handle<W, T, A, F>(
         &self,
         call: Call,
@@ -207,7 +207,7 @@ impl CallHandler {
         self.finish(call, deadline, Box::pin(work)).instrument(span).await
     }
 
-    /// The same for a change, under the request id that the client gave or a fresh one.
+    /// Like `handle`, for a write, under the client's request id or a new one.
     async fn handle_named<W, T, A, F>(
         &self,
         deadline: Deadline,
@@ -231,13 +231,13 @@ impl CallHandler {
         self.finish(Call::Write, deadline, Box::pin(work)).instrument(span).await
     }
 
-    /// The id that the client gave a request, or a fresh one.
+    /// Returns the client's request id, or a new one.
     fn request_id(&self, message: &impl braid_wire::Mutation) -> Result<RequestId, Error> {
         Ok(message.request_id()?.unwrap_or_else(|| RequestId::random(&*self.random)))
     }
 
-    /// Does the work of a call, unless the caller stops waiting or the service ends. Work that is dropped does not go on;
-    /// only a transaction that is being committed does, in the store.
+    /// Runs a call's work until the deadline passes or the service halts. Dropped work stops; only a
+    /// transaction that is already committing continues, in the store.
     async fn finish<A>(
         &self,
         call: Call,
@@ -256,12 +256,12 @@ impl CallHandler {
     }
 }
 
-/// Who makes a call.
+/// Returns the caller's principal.
 pub(crate) fn principal<W>(request: &Request<W>) -> &Principal {
     request.extensions().get().expect("the authentication layer lets no call through without a principal")
 }
 
-/// Notes how a call failed, and tells the caller.
+/// Records a call's error and converts it to a status.
 pub(crate) fn report(span: &Span, error: &Error) -> Status {
     span.record("code", error.code().name());
     note(span, error);
@@ -277,17 +277,17 @@ fn note(span: &Span, error: &Error) {
     }
 }
 
-/// The failure of a call that outlives its deadline.
+/// Returns the error for a call that exceeds its deadline.
 pub(crate) fn too_late() -> Error {
     Error::new(Code::DeadlineExceeded, "grpc-timeout", "the call took longer than the caller allowed")
 }
 
-/// The failure of a call that the end of the service cuts off.
+/// Returns the error for a call that is interrupted by shutdown.
 pub(crate) fn stopping() -> Error {
     Error::new(Code::Unavailable, "server", "the server is shutting down")
 }
 
-/// What an interruption means for a call.
+/// Returns the error to report for an interrupted call of this kind.
 pub(crate) fn interrupted(call: Call, error: Error) -> Error {
     match call {
         Call::Read => error,

@@ -1,15 +1,15 @@
-//! A hook that says what changes branches, in the log and as numbers.
+//! A hook that logs and counts changes to branches.
 //!
-//! The log says it under the target `braid::changes`: `BRAID_LOG=info,braid::changes=debug` shows it.
+//! The log target is `braid::changes`; enable it with `BRAID_LOG=info,braid::changes=debug`.
 
 use async_trait::async_trait;
 use braid_catalog::{Hook, HookEvent};
 use braid_types::CommitId;
 
-/// Commits, merges, reverts and cherry-picks that were asked for, by `change`. Those that were done before, and are only asked
-/// for again, are not among them.
+/// Requested commits, merges, reverts and cherry-picks, by `change`. Retries of completed requests are not
+/// counted.
 pub(crate) const ASKED: &str = "braid_changes_asked_total";
-/// Those of them that were made, by `change`. The rest was refused, or has come to nothing.
+/// Requested changes that were made, by `change`. The rest were rejected or had no effect.
 pub(crate) const MADE: &str = "braid_changes_made_total";
 
 const TARGET: &str = "braid::changes";
@@ -73,7 +73,7 @@ mod tests {
     use crate::tests::{Installation, metadata};
     use crate::{Metadata, Settings};
 
-    /// What was counted, by name and change.
+    /// Recorded counts, by name and change.
     #[derive(Clone, Default)]
     struct Counts(Arc<Mutex<BTreeMap<String, u64>>>);
 

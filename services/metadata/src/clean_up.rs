@@ -1,5 +1,5 @@
-//! Background tasks: every process comes round to them now and then, and one does each, under a lease: the worker that it belongs to, if
-//! there is one. Each import that nobody does any more is a task of its own.
+//! Periodic background tasks. Every process attempts them, and one runs each under a lease: the worker it is
+//! assigned to, if there is one. Each abandoned import is a separate task.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 use crate::imports;
 use crate::service::Core;
 
-/// How long letting go of leases may hold up a shutdown.
+/// Timeout for releasing leases at shutdown.
 const RELEASE: Duration = Duration::from_secs(2);
 
 /// A background task.
@@ -55,7 +55,7 @@ impl Task {
     }
 }
 
-/// Does what is due every so often until `stop`, then leaves it to the other nodes.
+/// Runs due tasks periodically until `stop`, then leaves them to the other nodes.
 pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
     let each = [
         Task::CleanUp,
@@ -107,7 +107,7 @@ async fn clean_up(core: &Core) {
     }
 }
 
-/// Makes committed data durable that is in a fast copy only.
+/// Makes committed data durable if it exists only in a fast copy.
 async fn copy_committed(core: &Core) {
     let copied = core.catalog.copy_committed().await;
     count("copies", copied.as_ref().map(Option::is_some));
@@ -151,7 +151,7 @@ async fn collect_garbage(core: &Core) {
     }
 }
 
-/// Counts a run of a background task. Where it was not done here, another process does it.
+/// Counts a run of a background task. If it did not run here, another process runs it.
 pub(crate) fn count(task: &'static str, is_done_here: Result<bool, &Error>) {
     let result = match is_done_here {
         Ok(true) => "done",
@@ -161,7 +161,7 @@ pub(crate) fn count(task: &'static str, is_done_here: Result<bool, &Error>) {
     metrics::counter!("braid_background_runs_total", "task" => task, "result" => result).increment(1);
 }
 
-/// From three quarters to five quarters of `interval`, so that nodes do not run in step.
+/// Returns between 3/4 and 5/4 of `interval`, so that nodes do not run in lockstep.
 fn jittered(interval: Duration, chance: u16) -> Duration {
     interval.mul_f64(0.75 + 0.5 * f64::from(chance) / f64::from(u16::MAX))
 }

@@ -1,4 +1,4 @@
-//! Between the catalog's words and the contract's.
+//! Conversions between catalog and wire types.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub(crate) fn page_request(size: Option<u32>, token: Option<String>) -> PageRequ
     PageRequest { token: token.unwrap_or_default(), size: wire::page_items(size) }
 }
 
-/// Which names of a list are asked for.
+/// Returns the name filter of a listing.
 pub(crate) fn names<'a>(prefix: &'a str, after: Option<&'a str>) -> Names<'a> {
     Names { prefix, after: after.unwrap_or_default(), hidden: false }
 }
@@ -50,7 +50,7 @@ pub(crate) fn retention(rules: RetentionRules) -> wire::Retention {
     wire::Retention { default_days: rules.default_days, branches }
 }
 
-/// Rules as they are asked for; the last of several for one branch counts.
+/// Converts retention rules. If a branch has several, the last wins.
 pub(crate) fn retention_rules(retention: &wire::Retention) -> RetentionRules {
     let branches = retention.branches.iter().map(|rule| (rule.branch.clone(), rule.days)).collect();
     RetentionRules { default_days: retention.default_days, branches }
@@ -76,7 +76,7 @@ pub(crate) fn strategy(strategy: wire::MergeStrategy) -> Strategy {
     }
 }
 
-/// Whose content to take for which conflicts.
+/// Converts the resolutions of conflicts.
 pub(crate) fn choices(choices: Vec<wire::ConflictChoice>) -> Choices {
     let choice = |choice: wire::ConflictChoice| {
         let side = match choice.side {
@@ -88,7 +88,7 @@ pub(crate) fn choices(choices: Vec<wire::ConflictChoice>) -> Choices {
     Choices::new(choices.into_iter().map(choice).collect())
 }
 
-/// An object as callers see it: its address is whole.
+/// Converts an object for callers, with its full address.
 pub(crate) fn object(object: braid_catalog::Object) -> wire::Object {
     wire::Object::resolved(object.path, object.entry, &object.namespace)
 }
@@ -106,7 +106,7 @@ pub(crate) fn listing(listing: Listing) -> Result<wire::ListItem, Error> {
     }
 }
 
-/// Which differences are asked for.
+/// Builds the query of a diff.
 pub(crate) fn diff_query(
     prefix: PathPrefix,
     delimiter: Option<String>,
@@ -123,7 +123,7 @@ pub(crate) fn diff_item(changed: Changed) -> wire::DiffItem {
     }
 }
 
-/// What a check says of a repository with this storage namespace.
+/// Converts an fsck event of a repository with this storage namespace.
 pub(crate) fn fsck_event(event: FsckEvent, namespace: &str) -> wire::FsckEvent {
     match event {
         FsckEvent::Fault(fault) => wire::FsckEvent::Fault(fsck_fault(fault, namespace)),
@@ -141,7 +141,7 @@ fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
     wire::FsckFault { kind, subject, offset: fault.offset, what: fault.what }
 }
 
-/// Where a tree's file is: a whole URI. lakeFS has its files in the same place.
+/// Returns the full URI of a tree's file. lakeFS uses the same location.
 fn tree_file(namespace: &str, file: FileId) -> String {
     format!("{}/_lakefs/{}", namespace.trim_end_matches('/'), file.to_hex())
 }
@@ -173,7 +173,7 @@ pub(crate) fn conflict(conflict: braid_catalog::MergeConflict) -> wire::MergeCon
     }
 }
 
-/// The text of a commit that `committer` asks for.
+/// Builds the text of a commit by `committer`.
 pub(crate) fn commit_text(
     committer: &str,
     message: String,
@@ -226,7 +226,7 @@ pub(crate) fn set_member(asked: wire::SetMember, by: &RequestContext) -> SetMemb
     SetMember { repository, action }
 }
 
-/// What a commit changed, to be done again.
+/// Converts a cherry-pick request.
 pub(crate) fn cherry_pick(asked: wire::CherryPickWithOptions, committer: &str) -> PickRequest {
     let wire::CherryPickWithOptions { pick: asked, options } = asked;
     PickRequest {
@@ -240,7 +240,7 @@ pub(crate) fn cherry_pick(asked: wire::CherryPickWithOptions, committer: &str) -
     }
 }
 
-/// What a commit changed, to be undone.
+/// Converts a revert request.
 pub(crate) fn revert(asked: wire::RevertWithOptions, committer: &str) -> PickRequest {
     let wire::RevertWithOptions { revert, options } = asked;
     let wire::Revert { repository, branch, reference, parent_number, message, metadata, allow_empty } =

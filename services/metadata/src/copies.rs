@@ -1,4 +1,4 @@
-//! Entries that are staged for data that is there already.
+//! Copies: staged entries that refer to existing data.
 
 use braid_catalog::{
     Applied, ApplyOperation, ApplyRequest, BranchAddress, Condition, CopySource, RequestContext,
@@ -11,7 +11,7 @@ use crate::service::Core;
 use crate::uploads::{staged, write_condition};
 
 impl Core {
-    /// Stages at one path what another one shows. Both share the data, which says when it was written.
+    /// Stages a copy of an object at another path. Both share the data and its modification time.
     pub(crate) async fn copy(&self, asked: CopyObject, by: &RequestContext) -> Result<Object, Error> {
         let CopyObject { repository, reference, source, branch, path, metadata, .. } = asked;
         let copy = Copy {
@@ -26,7 +26,7 @@ impl Core {
         self.restage(repository, branch, copying(copy)?, by).await
     }
 
-    /// Gives an object other metadata: it is copied to where it is.
+    /// Replaces an object's metadata by copying the object onto itself.
     pub(crate) async fn set_metadata(
         &self,
         asked: SetObjectMetadata,
@@ -49,7 +49,8 @@ impl Core {
         by: &RequestContext,
     ) -> Result<Object, Error> {
         let record = self.writable(&repository).await?;
-        // The address of the entry may be relative to this repository: one of the same name will not do.
+        // The entry's address may be relative to this repository, so another one with the same name must not
+        // match.
         let repository_id = Some(record.id);
         let operation =
             ApplyOperation { at: BranchAddress { repository, branch }, repository_id, operation: copy };
@@ -60,7 +61,7 @@ impl Core {
     }
 }
 
-/// The operation that makes a copy.
+/// Builds the operation for a copy.
 pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
     let Copy { reference, source, path, metadata, if_absent, if_etag, if_generation } = asked;
     let condition = write_condition(&path, if_absent, if_etag.as_deref(), if_generation)?;
@@ -69,7 +70,7 @@ pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
     Ok(StagedOperation::Copy { source, path, metadata, condition })
 }
 
-/// The object that an operation put, in a repository with this storage namespace.
+/// Returns the object that an operation put, in a repository with this storage namespace.
 pub(crate) fn answered(operation: StagedOperation, applied: &Applied, namespace: &str) -> Option<Object> {
     match (operation, applied) {
         (StagedOperation::Copy { path, .. } | StagedOperation::Edit { path, .. }, Applied::Copied(entry)) => {

@@ -1,4 +1,4 @@
-//! Until when a caller waits: the `grpc-timeout` of a call.
+//! Call deadlines, from `grpc-timeout`.
 
 use std::future::pending;
 use std::time::Duration;
@@ -6,23 +6,23 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 use tonic::metadata::MetadataMap;
 
-/// What is kept back from the caller's patience, so that the answer that it was too long still arrives: a twentieth of
-/// it, and no more than this.
+/// Upper bound on the margin subtracted from the caller's timeout, so that the timeout error still arrives in
+/// time. The margin is a twentieth of the timeout.
 const MOST_KEPT_BACK: Duration = Duration::from_millis(100);
 
-/// When a call must have ended.
+/// The deadline of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Deadline(Option<Instant>);
 
 impl Deadline {
-    /// The deadline of the call with this metadata, counted from now. A malformed timeout is none.
+    /// Returns the deadline of the call with this metadata, counted from now. A malformed timeout is ignored.
     pub(crate) fn of(metadata: &MetadataMap) -> Self {
         let text = metadata.get("grpc-timeout").and_then(|value| value.to_str().ok());
         let patience = text.and_then(parse).map(|timeout| timeout - (timeout / 20).min(MOST_KEPT_BACK));
         Self(patience.and_then(|patience| Instant::now().checked_add(patience)))
     }
 
-    /// Waits for the deadline; for ever if there is none.
+    /// Waits for the deadline; forever if there is none.
     pub(crate) async fn passed(self) {
         match self.0 {
             Some(deadline) => sleep_until(deadline).await,
@@ -31,7 +31,7 @@ impl Deadline {
     }
 }
 
-/// Parses a timeout as gRPC over HTTP/2 has it: at most 8 digits and a unit.
+/// Parses a timeout in the format of gRPC over HTTP/2: at most 8 digits and a unit.
 fn parse(text: &str) -> Option<Duration> {
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if digits.is_empty() || digits.len() > 8 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {

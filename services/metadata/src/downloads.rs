@@ -1,4 +1,4 @@
-//! Downloads: presigned URLs for what a path maps to, or for all under a prefix.
+//! Downloads: presigned URLs for one object, or for all objects under a prefix.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::namespaces::Namespaces;
 use crate::service::Core;
 use crate::store_error::store_error;
 
-/// How many URLs are made before the first of them is sent. Each costs a little work and no request.
+/// Number of URLs signed before the first is sent. Signing is cheap and needs no request.
 pub(crate) const READ_AHEAD: usize = 16;
 
-/// Makes URLs for objects.
+/// Creates URLs for objects.
 pub(crate) struct Downloads {
     namespaces: Arc<Namespaces>,
     ttl: Duration,
@@ -27,7 +27,7 @@ pub(crate) struct Downloads {
 }
 
 impl Core {
-    /// A URL for one object.
+    /// Returns a URL for one object.
     pub(crate) async fn download_url(
         &self,
         asked: GetDownloadUrl,
@@ -37,7 +37,7 @@ impl Core {
         self.downloads(accepts_inline).download(object).await
     }
 
-    /// URLs for all objects under a prefix, from one snapshot.
+    /// Streams URLs for all objects under a prefix, from one snapshot.
     pub(crate) async fn stream_of_downloads(
         &self,
         asked: StreamDownloads,
@@ -92,7 +92,7 @@ impl Downloads {
     }
 }
 
-/// Without a delimiter every line of a listing is an object.
+/// Without a delimiter, every item of a listing is an object.
 fn object(listing: Listing) -> Option<braid_catalog::Object> {
     match listing {
         Listing::Object(object) => Some(object),
@@ -100,7 +100,7 @@ fn object(listing: Listing) -> Option<braid_catalog::Object> {
     }
 }
 
-/// The name under which a browser saves an object: the last part of its path.
+/// Returns the name under which a browser saves an object: the last part of its path.
 fn download_name(path: &ObjectPath) -> Option<String> {
     path.as_str().rsplit('/').find(|part| !part.is_empty()).map(str::to_owned)
 }

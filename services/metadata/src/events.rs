@@ -1,4 +1,4 @@
-//! Events as the contract has them.
+//! Conversion of events to wire types.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
-//! The folding that every node does in the background: branches on which so much is uncommitted that reading them gets slow.
+//! Background folding, on every node, of branches with so many uncommitted changes that reads become slow.
 //!
-//! Nothing waits for it. Several nodes may fold one branch at the same time: the first one wins, the others have worked in
-//! vain.
+//! Nothing waits for it. Several nodes may fold one branch concurrently: the first wins, and the others' work
+//! is discarded.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,10 +11,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::service::Core;
 
-/// How long nothing is folded after a failure: the stores have something else to do.
+/// Pause after a failure, to relieve the stores.
 const AFTER_FAILURE: Duration = Duration::from_secs(1);
 
-/// Folds what this node sees, one branch after another, until `stop`.
+/// Folds the branches that this node has seen, one at a time, until `stop`.
 pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
     let fold = async {
         loop {

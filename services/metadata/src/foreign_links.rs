@@ -1,7 +1,7 @@
-//! Links to objects that nobody uploaded here: a path gets one that is in a bucket already, where it is.
+//! Links to external objects: a path refers in place to an object that is already in a bucket.
 //!
-//! It is an import of one object, whose checksum is the caller's word: that of an object which was put in parts is a hash of hashes,
-//! and callers may have a better one.
+//! This is an import of one object, with a checksum supplied by the caller: the store's checksum of a
+//! multipart object is a hash of hashes, and callers may have a better one.
 
 use braid_catalog::{ImportSource, RequestContext, StagedOperation};
 use braid_types::{AddressType, Code, Entry, Error};
@@ -11,7 +11,7 @@ use crate::service::Core;
 use crate::uploads::{mismatch, staged, write_condition};
 
 impl Core {
-    /// Stages an object of another bucket, or of another part of the repository's.
+    /// Stages an object from another bucket, or from elsewhere in the repository's bucket.
     pub(crate) async fn link_object(&self, asked: LinkObject, by: &RequestContext) -> Result<Object, Error> {
         let record = self.writable(&asked.repository).await?;
         let (path, uri) = (asked.path, asked.physical_address);

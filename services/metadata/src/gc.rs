@@ -12,7 +12,7 @@ use crate::store_error::store_error;
 use crate::uploads::whole_address;
 
 impl Core {
-    /// Runs a collection until it ends or the process stops; another process goes on then.
+    /// Runs a collection until it ends or the process stops, in which case another process resumes it.
     pub(crate) fn spawn_collection(&self, repository: RepositoryName) {
         let (catalog, store) = (self.catalog.clone(), Arc::clone(&self.namespaces));
         let copies = self.inline_copies.clone();

@@ -1,4 +1,4 @@
-//! Imports: which objects can be imported, and doing it in the background, on this node or whichever is there.
+//! Imports: access to source objects, and background execution on any available node.
 
 use std::sync::Arc;
 
@@ -14,10 +14,10 @@ use crate::namespaces::{Namespaces, parse, split_address};
 use crate::service::Core;
 use crate::store_error::store_error;
 
-/// Imports that a node does at the same time.
+/// Number of imports that a node runs concurrently.
 const AT_ONCE: usize = 4;
 
-/// What does the imports of this node.
+/// Runner of this node's imports.
 #[derive(Clone)]
 pub(crate) struct Imports {
     catalog: Catalog,
@@ -30,12 +30,13 @@ impl Imports {
         Self { catalog, store, places: Arc::new(Semaphore::new(AT_ONCE)) }
     }
 
-    /// Where objects are that can be imported.
+    /// Returns the source of importable objects.
     pub(crate) fn store(&self) -> &dyn ImportStore {
         &*self.store
     }
 
-    /// Does an import in the background until `stop`; another node goes on then. Waits while this one does others.
+    /// Runs an import in the background until `stop`, after which another node resumes it. Waits while this
+    /// node is busy with others.
     pub(crate) fn spawn(&self, repository: RepositoryName, id: ImportId, stop: CancellationToken) {
         let imports = self.clone();
         tokio::spawn(async move {
@@ -58,7 +59,7 @@ impl Imports {
     }
 }
 
-/// Takes the imports that nobody does, as far as this node has room.
+/// Takes over abandoned imports, up to this node's capacity.
 pub(crate) async fn take_over(core: &Core) {
     if core.imports.places.available_permits() == 0 {
         return;
@@ -124,14 +125,15 @@ impl ImportStore for Namespaces {
 }
 
 impl Namespaces {
-    /// The bucket that an address is in, and the key there.
+    /// Returns the bucket and key of an address.
     fn bucket_of<'a>(&self, uri: &'a str) -> Result<(Arc<dyn ObjectStore>, &'a str)> {
         let (bucket, key) = split_address(uri)?;
         Ok((self.bucket(bucket)?, key))
     }
 }
 
-/// The failure of a request about what a caller names: that it is not there, or may not be read, is no fault of the server's.
+/// Converts an error about a source that the caller named. A missing or forbidden source is not a server
+/// error.
 fn source_error(error: &ObjectError, uri: &str) -> Error {
     let (code, message) = match error {
         ObjectError::NotFound { .. } => (Code::DataNotFound, format!("there is no object '{uri}'")),

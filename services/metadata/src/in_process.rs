@@ -1,4 +1,4 @@
-//! The services as they are called without a connection, by others in the same process.
+//! The services for callers in the same process, without a connection.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -13,9 +13,9 @@ use tonic::body::Body;
 use tonic::service::Routes;
 use tower::Service;
 
-/// The services of a [`Metadata`](crate::Metadata). A call must carry the [`Principal`] that it is made for among its
-/// request's extensions: whoever calls has found out who that is. Requests from the network have no extensions but those
-/// that a server of this process gave them.
+/// The services of a [`Metadata`](crate::Metadata). The caller authenticates the user and must put the
+/// [`Principal`] in the request's extensions. Requests from the network have only the extensions that a
+/// server in this process added.
 #[derive(Debug, Clone)]
 pub struct InProcess {
     routes: Routes,

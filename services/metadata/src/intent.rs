@@ -1,7 +1,8 @@
-//! Upload intents: what proves, when an upload is linked, that the address was given out for just this.
+//! Upload intents: proof, at link time, that an address was issued for this upload.
 //!
-//! An intent is `body | HMAC-SHA256(body)` in base64 for URLs. The body is protobuf and can be read by anyone; nobody
-//! without the key can make one. Without it a caller could link, and so read, any object of the namespace.
+//! An intent is `body | HMAC-SHA256(body)` in URL-safe base64. The body is protobuf and readable by anyone,
+//! but an intent cannot be forged without the key. Without intents a caller could link, and so read, any
+//! object in the namespace.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -13,16 +14,16 @@ use sha2::Sha256;
 
 const MAC_BYTES: usize = 32;
 
-/// What was given out.
+/// An issued upload address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Intent {
-    /// Where.
+    /// The target path and branch.
     pub(crate) place: Place,
     /// The physical address, relative to the repository's storage namespace.
     pub(crate) address: String,
-    /// The type that the data must be stored with; may be empty.
+    /// The content type that the data must be stored with; may be empty.
     pub(crate) content_type: String,
-    /// Until when it can be linked.
+    /// The deadline for linking.
     pub(crate) expires: Time,
 }
 
@@ -60,7 +61,7 @@ impl Intents {
         Self { keys: keys.into() }
     }
 
-    /// The intent as text.
+    /// Signs the intent and returns it as text.
     pub(crate) fn sign(&self, intent: &Intent) -> String {
         let body = Body {
             repository: intent.place.repository.as_bytes().to_vec(),
@@ -76,10 +77,10 @@ impl Intents {
         URL_SAFE_NO_PAD.encode(bytes)
     }
 
-    /// The intent in `text`, if it was given out for `place` and can still be linked at `now`.
+    /// Returns the intent in `text`, if it was issued for `place` and has not expired at `now`.
     ///
     /// # Errors
-    /// [`Code::InvalidIntent`] says whether it is forged, expired or another place's.
+    /// [`Code::InvalidIntent`] if it is forged, expired or for another place; the message says which.
     pub(crate) fn check(&self, text: &str, place: &Place, now: Time) -> Result<Intent, Error> {
         let path = &place.path;
         let refuse = |reason: String| {

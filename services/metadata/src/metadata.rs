@@ -1,4 +1,4 @@
-//! The service as a whole: its parts and settings.
+//! The service, its dependencies and its settings.
 
 use std::fmt;
 use std::sync::Arc;
@@ -23,68 +23,69 @@ use crate::part_workers::RemoteParts;
 use crate::service::Core;
 use crate::webhooks::WebhookSender;
 
-/// What the service is made of.
+/// Dependencies of the service.
 #[derive(Clone)]
 pub struct Parts {
-    /// Where mutable state lives.
+    /// Store for mutable state.
     pub kv: Arc<dyn Kv>,
     /// Opens object stores by storage namespace.
     pub stores: Arc<dyn Stores>,
     /// Memory for ranges and metaranges, shared by all namespaces.
     pub range_memory: Arc<RangeMemory>,
-    /// Who else keeps committed trees.
+    /// Workers that cache committed trees.
     pub workers: Option<Arc<Workers>>,
-    /// Who knows the other processes of the cluster.
+    /// Access to the other processes of the cluster.
     pub cluster: Option<Arc<dyn Cluster>>,
-    /// Who may call.
+    /// Users and their access keys.
     pub keys: Arc<Keys>,
     /// Signs upload intents: the same on every node and after every start, such as
     /// [`MasterKey::derive_all("upload intents")`](braid_auth::MasterKey::derive_all).
     pub intent_key: DerivedKeys,
-    /// The time.
+    /// The clock.
     pub clock: Arc<dyn Clock>,
     /// Randomness, for ids.
     pub random: Arc<dyn Random>,
 }
 
-/// What can be set.
+/// Settings of the service.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Where repositories go that were given no storage namespace: a URI such as `s3://braid.local/`.
+    /// Prefix for repositories created without a storage namespace: a URI such as `s3://braid.local/`.
     pub default_storage_prefix: String,
-    /// What keeps the objects, as callers are told: `s3`, `local` or `memory`.
+    /// Type of the object store, as reported to callers: `s3`, `local` or `memory`.
     pub storage_kind: String,
-    /// How long presigned URLs live.
+    /// Lifetime of presigned URLs.
     pub presign_ttl: Duration,
-    /// How long an upload can be linked after it was asked for.
+    /// Time within which an upload can be linked after it was requested.
     pub intent_ttl: Duration,
-    /// How long an upload in parts may be under way before it is given up; longer than results of requests are kept.
+    /// Time after which an unfinished multipart upload is aborted; longer than the retention of request
+    /// results.
     pub multipart_ttl: Duration,
-    /// The largest object that one presigned PUT takes, in bytes.
+    /// Maximum object size for one presigned PUT, in bytes.
     pub upload_bytes: u64,
-    /// The version that callers are told.
+    /// The version reported to callers.
     pub version: String,
-    /// How often dropped data is cleaned up.
+    /// Interval for cleaning up dropped data.
     pub clean_up_interval: Duration,
-    /// How often the key-value store is told to forget old states, where it does not by itself.
+    /// Interval for discarding old versions in a key-value store that does not do so itself.
     pub garbage_interval: Duration,
-    /// How often imports are looked for that nobody does any more.
+    /// Interval for finding abandoned imports.
     pub import_interval: Duration,
-    /// How often it is seen to that committed data becomes durable which is in a fast copy only.
+    /// Interval for making committed data durable if it exists only in a fast copy.
     pub copy_interval: Duration,
-    /// How often repositories are looked for whose history is due to be packed.
+    /// Interval for finding repositories whose history is due to be packed.
     pub pack_interval: Duration,
-    /// About how often change feeds are sequenced without readers, and sealed.
+    /// Approximate interval for sequencing change feeds without readers, and for sealing them.
     pub event_interval: Duration,
-    /// About how often webhooks that no process delivers are looked for.
+    /// Approximate interval for finding webhooks that no process delivers.
     pub webhook_interval: Duration,
     /// Hosts that webhooks may be sent to, each with its port unless that is the default.
     pub webhook_hosts: Vec<String>,
-    /// How long calls may go on after a shutdown began.
+    /// Grace period for calls after shutdown begins.
     pub drain: Duration,
-    /// What the server proves itself with; without it, connections are not encrypted.
+    /// TLS identity of the server; without it, connections are not encrypted.
     pub tls: Option<TlsIdentity>,
-    /// The catalog's.
+    /// Settings of the catalog.
     pub catalog: braid_catalog::Settings,
 }
 
@@ -116,7 +117,7 @@ impl Default for Settings {
 /// A certificate and its private key, in PEM.
 #[derive(Clone)]
 pub struct TlsIdentity {
-    /// The certificate, and those that vouch for it.
+    /// The certificate chain.
     pub certificates: Vec<u8>,
     /// The private key; never shown.
     pub private_key: Vec<u8>,
@@ -128,17 +129,17 @@ impl fmt::Debug for TlsIdentity {
     }
 }
 
-/// The metadata service, ready to serve. Nodes over the same parts are interchangeable.
+/// The metadata service. Nodes with the same dependencies are interchangeable.
 pub struct Metadata {
     pub(crate) core: Arc<Core>,
     pub(crate) keys: Arc<Keys>,
 }
 
 impl Metadata {
-    /// The service of `parts`. Nothing runs before it is served.
+    /// Creates the service. Nothing runs until it is served.
     ///
     /// # Errors
-    /// [`Code::InvalidArgument`] names the setting that is of no use.
+    /// [`Code::InvalidArgument`] names the invalid setting.
     pub fn new(parts: Parts, settings: Settings) -> Result<Self, Error> {
         check_ttl("presign_ttl", settings.presign_ttl)?;
         let default_prefix = parse_prefix(&settings.default_storage_prefix)?;
@@ -186,7 +187,7 @@ impl Metadata {
         Ok(Self { core: Arc::new(core), keys: parts.keys })
     }
 
-    /// The catalog that the service works on, for other services in this process.
+    /// Returns the service's catalog, for other services in this process.
     pub fn catalog(&self) -> &Catalog {
         &self.core.catalog
     }

@@ -1,5 +1,5 @@
-//! Uploads in parts: begun in the object store and noted in the catalog, put together, staged, and given up when nobody
-//! completes them.
+//! Multipart uploads: created in the object store, recorded in the catalog, then assembled and staged, or
+//! aborted if never completed.
 
 use braid_catalog::{
     CompletedUpload, Condition, ListUploads, RepositoryRecord, RequestContext, StagedOperation, UploadPlace,
@@ -17,7 +17,7 @@ use crate::service::Core;
 use crate::store_error::store_error;
 use crate::uploads::{check_count, staged, whole_address, write_condition};
 
-/// An upload that was found, and where its parts are.
+/// An upload and the location of its parts.
 struct Found {
     repository: RepositoryRecord,
     location: Location,
@@ -26,7 +26,7 @@ struct Found {
 }
 
 impl Core {
-    /// Begins an upload: in the object store, and then in the catalog.
+    /// Creates an upload in the object store, then in the catalog.
     pub(crate) async fn create_multipart(
         &self,
         asked: CreateMultipartUpload,
@@ -75,7 +75,7 @@ impl Core {
         self.namespaces.locate_upload(&*self.namespaces.open(&record.namespace)?, &record.address)
     }
 
-    /// An upload that takes parts.
+    /// Returns an upload that still accepts parts.
     async fn under_way(&self, upload: UploadAddress) -> Result<Found, Error> {
         let found = self.find(upload).await?;
         if found.record.completed.is_none() {
@@ -140,8 +140,8 @@ impl Core {
         Ok(Parts { parts: page.parts.into_iter().map(listed).collect(), more: page.more })
     }
 
-    /// Makes an object of parts and stages it. Each step leaves a trace by which a retry goes on: the object store has the
-    /// object, the catalog knows that it does, the stage knows the request.
+    /// Assembles the parts and stages the object. A retry resumes after any step, because each is recorded:
+    /// the object in the object store, its completion in the catalog, and the request by staging.
     pub(crate) async fn complete_multipart(
         &self,
         asked: CompleteMultipartUpload,
@@ -164,7 +164,7 @@ impl Core {
         Ok(staged(operation, &found.repository.storage_namespace).expect("what was put is an object"))
     }
 
-    /// Puts the parts together, and notes it. Whatever can be refused is refused before.
+    /// Assembles the parts and records the completion. All validation happens first.
     async fn put_together(
         &self,
         found: &mut Found,
@@ -177,7 +177,7 @@ impl Core {
         let parts = parts.collect::<Result<Vec<_>, Error>>()?;
         let Location { store, key } = &found.location;
         match store.complete_upload(key, &found.place.upload, &parts).await {
-            // Whoever came before has left the object, or has given the upload up.
+            // An earlier caller has completed or aborted the upload.
             Ok(_) | Err(ObjectError::NoSuchUpload { .. }) => {}
             Err(error) => return Err(found.error(&error)),
         }
@@ -193,7 +193,8 @@ impl Core {
         Ok(completed)
     }
 
-    /// Refuses what cannot be staged while the upload can still be completed otherwise. The stage decides again.
+    /// Rejects an upload that could not be staged, while it can still be completed differently. Staging
+    /// checks again.
     async fn check_condition(
         &self,
         asked: &CompleteMultipartUpload,
@@ -221,7 +222,7 @@ impl Core {
         Err(Error::new(Code::PreconditionFailed, path.as_str(), message))
     }
 
-    /// Gives an upload up.
+    /// Aborts an upload.
     pub(crate) async fn abort_multipart(&self, upload: UploadAddress) -> Result<(), Error> {
         let found = self.under_way(upload).await?;
         self.end(&found.location, &found.place, &found.record).await
@@ -240,8 +241,8 @@ impl Core {
         self.catalog.remove_upload(place).await
     }
 
-    /// Gives up the uploads that began longer ago than the setting allows, and forgets those that were completed; says how
-    /// many.
+    /// Aborts uploads older than the configured limit, and deletes the records of completed ones. Returns
+    /// their number.
     pub(crate) async fn end_old_multiparts(&self) -> Result<usize, Error> {
         let age = i64::try_from(self.settings.multipart_ttl.as_secs()).unwrap_or(i64::MAX);
         let before = Time::from_seconds(self.clock.now().seconds.saturating_sub(age));
@@ -256,7 +257,8 @@ impl Core {
     }
 }
 
-/// Removes the parts of an upload that nobody will hear of. What fails is left to the object store's own rules.
+/// Removes the parts of an upload that no caller will learn of. On failure they are left to the object
+/// store's lifecycle rules.
 async fn give_up(location: &Location, place: &UploadPlace) {
     if let Err(error) = location.store.abort_upload(&location.key, &place.upload).await {
         tracing::warn!(path = %place.path, %error, "an upload in parts is left in the object store");
@@ -264,7 +266,7 @@ async fn give_up(location: &Location, place: &UploadPlace) {
 }
 
 impl Found {
-    /// What is to be staged.
+    /// Builds the entry to stage.
     fn entry(&self, asked: CompleteMultipartUpload, completed: &CompletedUpload) -> Entry {
         let mut entry = entry(&self.record, completed);
         entry.metadata.extend(asked.metadata);
@@ -302,7 +304,7 @@ fn entry(record: &UploadRecord, completed: &CompletedUpload) -> Entry {
     }
 }
 
-/// Stands for what an upload is still to become.
+/// Returns a placeholder for an upload that is not completed yet.
 fn not_yet() -> CompletedUpload {
     CompletedUpload { etag: "none".to_owned(), size: 0, mtime: Time::default() }
 }
@@ -338,7 +340,7 @@ fn part_number(number: u32) -> Result<u16, Error> {
     })
 }
 
-/// Refuses what cannot be the id of an upload.
+/// Rejects a malformed upload id.
 fn check_id(id: &str) -> Result<(), Error> {
     if !id.is_empty() && id.len() <= limits::UPLOAD_ID_BYTES && !id.contains('\0') {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Storage namespaces: who holds them, their object stores and their ranges.
+//! Storage namespaces: their ownership, object stores and ranges.
 
 use std::sync::Arc;
 
@@ -15,13 +15,13 @@ use crate::folder_files::FolderFiles;
 use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
 use crate::store_error::store_error;
 
-/// The object by which a namespace is held. lakeFS puts one of the same name.
+/// The object that marks a namespace as claimed. lakeFS writes one with the same name.
 pub(crate) const MARKER: &str = "_lakefs/dummy";
 
-/// Files that are made durable at the same time.
+/// Number of files made durable concurrently.
 const COPIED_AT_ONCE: usize = 16;
 
-/// Most namespaces kept open.
+/// Maximum number of open namespaces.
 const OPEN_NAMESPACES: u64 = 10_000;
 
 /// All storage namespaces of an installation, opened as they are used.
@@ -43,7 +43,7 @@ pub(crate) struct Namespace {
     pub(crate) copy: Option<Arc<dyn ObjectStore>>,
     ranges: RangeCache,
     durability: Durability,
-    /// Where uploads go, if not here.
+    /// Location of uploads, if not this namespace.
     pub(crate) data: Option<DataPlace>,
 }
 
@@ -53,7 +53,7 @@ pub(crate) struct DataPlace {
     pub(crate) store: Arc<dyn ObjectStore>,
 }
 
-/// Where an object's data is.
+/// Location of an object's data.
 pub(crate) struct Location {
     pub(crate) store: Arc<dyn ObjectStore>,
     pub(crate) key: String,
@@ -71,7 +71,7 @@ impl Namespaces {
         Self { stores, range_memory, copies, workers, marker, open: Cache::new(OPEN_NAMESPACES) }
     }
 
-    /// The namespace, opened once and shared.
+    /// Returns the namespace, which is opened once and shared.
     pub(crate) fn open(&self, namespace: &str) -> Result<Arc<Namespace>> {
         let opened = self.open.try_get_with_by_ref(namespace, || self.open_anew(namespace).map(Arc::new));
         opened.map_err(|error| (*error).clone())
@@ -94,12 +94,12 @@ impl Namespaces {
         Ok(Namespace { uri, store, copy, ranges, durability: durability.unwrap_or_default(), data })
     }
 
-    /// Where the data of an entry of `namespace` is: in it, or wherever a whole URI says.
+    /// Locates the data of an entry: in `namespace`, or at its full URI.
     pub(crate) fn locate(&self, namespace: &Namespace, entry: &Entry) -> Result<Location> {
         self.locate_address(namespace, &entry.address, entry.address_type)
     }
 
-    /// Where an upload to `namespace` is.
+    /// Locates an upload to `namespace`.
     pub(crate) fn locate_upload(&self, namespace: &Namespace, address: &str) -> Result<Location> {
         self.locate_address(namespace, address, upload_address_type(address))
     }
@@ -119,7 +119,7 @@ impl Namespaces {
         Ok(Location { store: self.bucket(bucket)?, key: key.to_owned() })
     }
 
-    /// A whole bucket, named as `s3://bucket`.
+    /// Opens a whole bucket, named as `s3://bucket`.
     pub(crate) fn bucket(&self, bucket: &str) -> Result<Arc<dyn ObjectStore>> {
         let uri = parse(bucket)?;
         self.stores.open(&uri).map_err(|_| out_of_reach(&uri))
@@ -138,7 +138,8 @@ impl Namespaces {
 }
 
 impl Namespace {
-    /// The address of an upload that gets the fresh `key`: the key, or a whole URI if data goes elsewhere.
+    /// Returns the address of an upload with the new `key`: the key itself, or a full URI if data is stored
+    /// elsewhere.
     pub(crate) fn upload_address(&self, key: String) -> String {
         match &self.data {
             Some(data) => format!("{}{key}", data.uri),
@@ -147,7 +148,7 @@ impl Namespace {
     }
 }
 
-/// How the address of an upload is kept in an entry.
+/// Returns the type with which an upload's address is stored in an entry.
 pub(crate) fn upload_address_type(address: &str) -> AddressType {
     if address.starts_with("s3://") || address.starts_with(braid_types::inline::PREFIX) {
         AddressType::Full
@@ -167,7 +168,8 @@ impl Storage for Namespaces {
         };
         match claimed {
             Ok(_) => Ok(()),
-            // The claim would hold nobody off, nor would upload URLs keep committed data from being replaced.
+            // Without conditional writes, the claim would not be exclusive, and upload URLs could overwrite
+            // committed data.
             Err(ObjectError::Unsupported { .. }) => {
                 let message = format!(
                     "storage namespace '{namespace}' cannot be used: its store does not support conditional writes \
@@ -229,7 +231,7 @@ impl Storage for Namespaces {
     }
 }
 
-/// The refusal of a place in a storage that the server was not started with.
+/// Returns the error for a location in a storage that the server is not configured for.
 fn out_of_reach(uri: &StorageUri) -> Error {
     let namespace = canonical(uri);
     let message = if uri.is_local() {
@@ -250,7 +252,8 @@ pub(crate) fn parse(namespace: &str) -> Result<StorageUri> {
     })
 }
 
-/// The one way to write a namespace: two ways would be two namespaces to the catalog, in one place.
+/// Returns the canonical form of a namespace. The catalog would treat two spellings of one location as two
+/// namespaces.
 pub(crate) fn canonical(uri: &StorageUri) -> String {
     uri.to_string().trim_end_matches('/').to_owned()
 }

@@ -1,4 +1,4 @@
-//! What a repository keeps in its storage namespace, to be counted and deleted.
+//! A repository's own objects in its storage namespace, for counting and deletion.
 
 use std::sync::Arc;
 
@@ -15,12 +15,12 @@ use crate::uploads::whole_address;
 /// The folder of trees in a namespace.
 const TREES: &str = "_lakefs/";
 
-/// The folder of the files that only Braid knows.
+/// The folder of Braid-specific files.
 const BRAID: &str = "_braid/";
 /// The folder of data.
 const DATA: &str = "data/";
 
-/// Objects that are deleted at the same time.
+/// Number of objects deleted concurrently.
 const DELETED_AT_ONCE: usize = 32;
 
 #[async_trait]
@@ -71,15 +71,15 @@ impl DataStore for Namespaces {
     }
 }
 
-/// A folder in which a repository keeps what is its own.
+/// A folder of a repository's own objects.
 struct Folder {
-    /// The place that it is in: empty for the storage namespace, else a whole URI.
+    /// Its base location: empty for the storage namespace, else a full URI.
     place: String,
     store: Arc<dyn ObjectStore>,
     name: &'static str,
 }
 
-/// All folders of a repository, in the order of their addresses.
+/// Returns all folders of a repository, in address order.
 fn folders(namespace: &Namespace) -> Vec<Folder> {
     let inside = |name| Folder { place: String::new(), store: Arc::clone(&namespace.store), name };
     let elsewhere = namespace.data.as_ref().map(|data| Folder {
@@ -92,7 +92,7 @@ fn folders(namespace: &Namespace) -> Vec<Folder> {
 
 async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {
     let deletions: Vec<_> = objects.iter().map(|object| object.store.delete(&object.key)).collect();
-    // No request is left under way after a failure.
+    // No request is left in flight after a failure.
     let ended: Vec<_> = stream::iter(deletions).buffer_unordered(DELETED_AT_ONCE).collect().await;
     ended.into_iter().collect()
 }
@@ -102,7 +102,7 @@ impl Folder {
         format!("{}{}", self.place, self.name)
     }
 
-    /// Own objects whose keys are after `after`; none if there are no more.
+    /// Returns the next own objects with keys after `after`; none if there are no more.
     async fn own_objects(&self, after: Option<&str>) -> Result<Vec<StoredObject>, ObjectError> {
         let mut after = after.map(str::to_owned);
         loop {
@@ -122,7 +122,8 @@ impl Folder {
     }
 }
 
-/// Whether a key in one of the folders is one that Braid or lakeFS gives. Others may have put more there.
+/// Returns whether a key in one of the folders has a form that Braid or lakeFS generates. Other writers may
+/// have added objects there.
 fn is_own(key: &str) -> bool {
     let is_id =
         |part: &str| part.len() == 20 && part.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'v'));

@@ -10,10 +10,10 @@ use bytes::Bytes;
 
 use crate::metadata::Metadata;
 
-/// Of a large tree, each worker gets so many parts: one that is slow or lost holds up little.
+/// Number of parts of a large tree per worker, so that a slow or lost worker delays little.
 const PARTS_PER_WORKER: usize = 2;
 
-/// The workers as the catalog asks them.
+/// The catalog's interface to the workers.
 pub(crate) struct RemoteParts(pub(crate) Arc<Workers>);
 
 #[async_trait]
@@ -38,14 +38,14 @@ impl PartComputer {
     /// Computes a part.
     ///
     /// # Errors
-    /// Those of the stores, and if the other process has another version of Braid.
+    /// If a store fails, or the other process runs a different version of Braid.
     pub async fn compute(&self, task: Bytes) -> Result<Bytes> {
         self.0.compute_part(task).await
     }
 }
 
 impl Metadata {
-    /// What computes parts of trees from the stores of this service.
+    /// Returns a computer of tree parts that uses this service's stores.
     pub fn part_computer(&self) -> PartComputer {
         PartComputer(self.core.catalog.clone())
     }

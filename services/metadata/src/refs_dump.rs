@@ -1,4 +1,4 @@
-//! Dumps of references: the manifest beside them, and the catalog's words in the contract's.
+//! Dumps of references: their manifest, and conversions between catalog and wire types.
 
 use braid_catalog::{CreateOver, DumpEvent, RefsManifest, RestoreEvent, RestoreRequest};
 use braid_types::{Code, Error, MetarangeId, Result};
@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use crate::convert;
 use crate::namespaces::{canonical, parse};
 
-/// Where lakeFS keeps the manifest of the newest dump in a storage namespace.
+/// lakeFS's location for the manifest of the newest dump in a storage namespace.
 pub(crate) const MANIFEST: &str = "_lakefs/refs_manifest.json";
 
-/// A manifest longer than this is none, in bytes.
+/// Maximum size of a valid manifest, in bytes.
 pub(crate) const MANIFEST_BYTES: usize = 64 << 10;
 
 /// lakeFS's manifest, in the order of its fields.
@@ -22,7 +22,7 @@ struct StoredManifest {
     branches_meta_range_id: String,
 }
 
-/// The manifest's file.
+/// Encodes a manifest file.
 pub(crate) fn encode_manifest(manifest: &RefsManifest) -> Vec<u8> {
     let stored = StoredManifest {
         commits_meta_range_id: manifest.commits.to_hex(),
@@ -32,7 +32,7 @@ pub(crate) fn encode_manifest(manifest: &RefsManifest) -> Vec<u8> {
     serde_json::to_vec_pretty(&stored).expect("three strings can be written as JSON")
 }
 
-/// The manifest in a file of a namespace.
+/// Decodes a namespace's manifest file.
 ///
 /// # Errors
 /// [`Code::Corrupt`].
@@ -54,12 +54,12 @@ pub(crate) fn decode_manifest(namespace: &str, file: &[u8]) -> Result<RefsManife
     })
 }
 
-/// Where the manifest of a namespace is: a whole URI.
+/// Returns the full URI of a namespace's manifest.
 fn manifest_uri(namespace: &str) -> String {
     format!("{}/{MANIFEST}", namespace.trim_end_matches('/'))
 }
 
-/// What is asked for, if it can be.
+/// Validates and converts a restore request.
 ///
 /// # Errors
 /// [`Code::InvalidArgument`].
@@ -84,7 +84,7 @@ pub(crate) fn restore_request(asked: wire::RestoreRefs) -> Result<RestoreRequest
     Ok(RestoreRequest { repository: asked.repository, manifest, create })
 }
 
-/// What a dump into this namespace says.
+/// Converts an event of a dump into this namespace.
 pub(crate) fn dump_event(event: DumpEvent, namespace: &str) -> wire::DumpEvent {
     match event {
         DumpEvent::Progress(counts) => wire::DumpEvent::Progress(counts),
@@ -104,7 +104,7 @@ pub(crate) fn dump_event(event: DumpEvent, namespace: &str) -> wire::DumpEvent {
     }
 }
 
-/// What a restore says.
+/// Converts an event of a restore.
 pub(crate) fn restore_event(event: RestoreEvent) -> wire::RestoreEvent {
     match event {
         RestoreEvent::Progress(counts) => wire::RestoreEvent::Progress(counts),

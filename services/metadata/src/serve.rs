@@ -1,4 +1,4 @@
-//! Serving: the gRPC server around the handlers, from the first connection to the last.
+//! The gRPC server around the handlers, from startup to shutdown.
 
 use std::future::Future;
 use std::pin::pin;
@@ -39,46 +39,46 @@ use crate::in_process::InProcess;
 use crate::metadata::Metadata;
 use crate::service::Core;
 
-/// How often a silent connection is probed, and how long an answer may take: work for clients that are gone stops.
+/// Interval and timeout of keepalive probes on idle connections, so that work for vanished clients stops.
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Most calls at once on one connection.
+/// Maximum number of concurrent calls on one connection.
 const CALLS_PER_CONNECTION: u32 = 1000;
 
-/// How long the answers of interrupted calls may take to go out.
+/// Timeout for sending the responses of interrupted calls.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What a call passes before it reaches a service: it is counted, whoever makes it.
+/// Middleware in front of the services. Calls are counted before authentication.
 type Layers = Stack<AuthenticationLayer, Stack<GrpcCalls, Identity>>;
 
-/// Why serving ended other than by being told to.
+/// An error that ended serving.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     /// The server failed.
     #[error("the gRPC server failed: {0}")]
     Transport(#[from] transport::Error),
-    /// The contract's own description cannot be served.
+    /// The reflection service cannot be built.
     #[error("the contract cannot be described: {0}")]
     Reflection(#[from] tonic_reflection::server::Error),
 }
 
 impl Metadata {
-    /// Serves on `listener` until `shutdown` is done; also runs the background tasks of a node.
+    /// Serves on `listener` until `shutdown` completes; also runs the background tasks of a node.
     ///
-    /// A shutdown is graceful: the port closes, health says so, streams end with `unavailable`, other calls have
-    /// [`Settings::drain`](crate::Settings::drain) to finish. What is left then is interrupted; a transaction that is
-    /// already committing goes on in the store.
+    /// Shutdown is graceful: the port closes, the health service reports it, streams end with `unavailable`,
+    /// and other calls have [`Settings::drain`](crate::Settings::drain) to finish. Remaining calls are then
+    /// interrupted; a transaction that is already committing continues in the store.
     ///
     /// # Errors
-    /// [`ServeError::Transport`] at once if the TLS identity is of no use.
+    /// [`ServeError::Transport`] immediately if the TLS identity is invalid.
     pub async fn serve(
         self,
         listener: TcpListener,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), ServeError> {
         let calls = self.core.calls.shutdown().clone();
-        // However this future ends, nothing of it goes on.
+        // Stop all work when this future ends or is dropped.
         let _on_any_end = calls.draining.clone().drop_guard();
         let (health, routes) = self.routes().await?;
         let server = self.server()?.add_routes(routes);
@@ -97,19 +97,18 @@ impl Metadata {
         ended
     }
 
-    /// The services without a server: what they are called through by others in this process, who know their callers
-    /// themselves.
+    /// Returns the services without a server, for in-process callers that do their own authentication.
     pub fn in_process(&self) -> InProcess {
         InProcess::new(self.services().routes())
     }
 
-    /// The object service as it is, for those of its calls that need not be made for anybody.
+    /// Returns the bare object service, for calls that need no principal.
     pub fn objects(&self) -> Arc<impl ObjectService> {
         Arc::clone(&self.core)
     }
 
-    /// Runs the background tasks of a node until `shutdown` is done, and then has calls end as [`Metadata::serve`] does: for
-    /// a process that calls the services only [itself](Metadata::in_process).
+    /// Runs the background tasks of a node until `shutdown` completes, then ends calls as [`Metadata::serve`]
+    /// does. For a process that only calls the services [in process](Metadata::in_process).
     pub async fn run_background_tasks(self, shutdown: impl Future<Output = ()> + Send) {
         let calls = self.core.calls.shutdown().clone();
         let _on_any_end = calls.draining.clone().drop_guard();
@@ -121,7 +120,7 @@ impl Metadata {
 
     fn server(&self) -> Result<Server<Layers>, ServeError> {
         let mut server = Server::builder()
-            // Only to tell clients of the HTTP port that this is another one.
+            // Only to tell HTTP clients that they have the wrong port.
             .accept_http1(true)
             .http2_keepalive_interval(Some(PROBE_INTERVAL))
             .http2_keepalive_timeout(Some(PROBE_TIMEOUT))
@@ -190,7 +189,7 @@ services!(
     ClusterServiceServer
 );
 
-/// Lets `serving` end by itself, but not longer than `drain` after the draining began.
+/// Waits for `serving` to end, at most `drain` after draining began.
 async fn drained(
     serving: impl Future<Output = Result<(), transport::Error>>,
     calls: &Shutdown,

@@ -36,10 +36,10 @@ use crate::namespaces::Namespaces;
 use crate::stream::items_of;
 use crate::webhooks::WebhookSender;
 
-/// How many items are read from a listing at once.
+/// Number of items read from a listing at once.
 const READ_ITEMS: usize = 500;
 
-/// What all handlers work with.
+/// Shared state of the handlers.
 pub(crate) struct Core {
     pub(crate) catalog: Catalog,
     pub(crate) keys: Arc<Keys>,
@@ -58,7 +58,7 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    /// A listing item by item, from one snapshot.
+    /// Streams the items of a listing, from one snapshot.
     pub(crate) async fn listed(
         &self,
         repository: &RepositoryName,

@@ -1,7 +1,7 @@
-//! Streams of answers: items gathered into messages, ended when the caller's patience or the service ends.
+//! Response streams: items batched into messages, until the deadline passes or the service stops.
 //!
-//! A stream is pulled by the connection: nothing is made before there is room to send it, and when the client goes away
-//! the stream is dropped with all that it reads.
+//! The connection pulls the stream: nothing is produced until there is room to send it. When the client
+//! disconnects, the stream and its reads are dropped.
 
 use std::future::Future;
 use std::pin::{Pin, pin};
@@ -24,22 +24,22 @@ use tracing::{Instrument, Span};
 use crate::call_handler::{interrupted, report, stopping, too_late};
 use crate::deadline::Deadline;
 
-/// Most items in one message.
+/// Maximum number of items in one message.
 const MESSAGE_ITEMS: usize = 500;
 
-/// A message takes no further item once it weighs this much, in bytes.
+/// Size in bytes at which a message takes no more items.
 const MESSAGE_BYTES: usize = 1 << 20;
 
-/// How long a message waits for further items once it has one.
+/// Time that a message waits for more items once it has one.
 const LINGER: Duration = Duration::from_millis(50);
 
-/// What a page of a list may weigh, in bytes: metadata can make it too large for a message.
+/// Maximum size of a page, in bytes: metadata can make a page too large for a message.
 const PAGE_BYTES: usize = MAX_MESSAGE_BYTES / 2;
 
-/// What a call answers with.
+/// The response stream of a call.
 pub(crate) type Answers<B> = Pin<Box<dyn Stream<Item = Result<B, Status>> + Send>>;
 
-/// About how many bytes an item is in a message.
+/// Estimate of an item's size in a message, in bytes.
 pub(crate) trait Weigh {
     /// Whether a message waits a little for more items.
     const LINGERS: bool = true;
@@ -189,7 +189,7 @@ impl Weigh for CommitInfo {
     }
 }
 
-/// A page of what `read` gives, smaller than asked for if it would weigh too much.
+/// Returns a page from `read`, shorter than requested if it would be too large.
 pub(crate) async fn light_page<I, F>(
     mut request: PageRequest,
     read: impl Fn(PageRequest) -> F,
@@ -208,7 +208,7 @@ where
     }
 }
 
-/// All that `next` gives, until it gives nothing.
+/// Streams the items from `next` until it returns none.
 pub(crate) fn items_of<S, I, F>(
     source: S,
     next: impl Fn(S) -> F + Send + 'static,
@@ -221,7 +221,7 @@ where
     stream::try_unfold(source, next)
 }
 
-/// The messages that tell `items`.
+/// Converts `items` into a stream of messages.
 pub(crate) fn answers<I, B>(
     items: impl Stream<Item = Result<I, Error>> + Send + 'static,
     kind: Call,
@@ -266,7 +266,7 @@ async fn next_batch<I>(
     }
 }
 
-/// Gathers items into batches that are never empty. What came before a failure is still given.
+/// Groups items into non-empty batches. Items that precede an error are still delivered.
 fn batches<I: Weigh + Send>(
     items: impl Stream<Item = Result<I, Error>> + Send,
 ) -> impl Stream<Item = Result<Vec<I>, Error>> + Send {

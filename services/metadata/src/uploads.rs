@@ -1,4 +1,4 @@
-//! Uploads: a place to put the data, a proof that it was given out, and the link that stages what was put there.
+//! Uploads: an address for the data, proof that it was issued, and the link that stages the uploaded data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,15 +20,15 @@ use crate::namespaces::{Location, Namespace, upload_address_type};
 use crate::service::Core;
 use crate::store_error::store_error;
 
-/// Most questions to the object store at once, for one call.
+/// Maximum number of concurrent HEAD requests to the object store for one call.
 pub(crate) const PARALLEL_HEADS: usize = 64;
 
-/// How the data of an upload gets into the object store.
+/// The way an upload's data reaches the object store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Route {
-    /// By a URL with headers, which say what may be put and that nothing may be replaced.
+    /// By a URL with headers that restrict the content and forbid overwriting.
     Url,
-    /// By a URL that asks for nothing but the data.
+    /// By a URL that requires no headers.
     BareUrl,
     /// By this process: see [`DirectUpload`].
     Direct,
@@ -40,7 +40,7 @@ impl Route {
     }
 }
 
-/// A link whose intent was found good.
+/// A link with a verified intent.
 pub(crate) struct Checked {
     link: Link,
     address: String,
@@ -49,12 +49,12 @@ pub(crate) struct Checked {
 
 enum Data {
     Stored(Location),
-    /// In the address, since this time.
+    /// Inline in the address, with its modification time.
     Inline(Time),
 }
 
 impl Core {
-    /// Places to upload to, in the order of `targets`. Stages nothing.
+    /// Returns upload addresses, in the order of `targets`. Stages nothing.
     pub(crate) async fn create_uploads(
         &self,
         repository: &RepositoryName,
@@ -69,7 +69,7 @@ impl Core {
         }
         let record = self.writable(repository).await?;
         self.catalog.branch(repository, branch).await?;
-        // Linking decides; this spares an upload in vain.
+        // Linking makes the final check; this one avoids a wasted upload.
         record.protection.check(repository, branch, DirectChange::Write)?;
         let namespace = self.namespaces.open(&record.storage_namespace)?;
         let mut uploads = Vec::with_capacity(targets.len());
@@ -109,7 +109,7 @@ impl Core {
         })
     }
 
-    /// An upload without a place: the caller links it with the address of its data as the intent.
+    /// Returns an upload without a location. The caller links it with the address of its data as the intent.
     fn inline_upload(&self, path: ObjectPath) -> Upload {
         Upload {
             path,
@@ -121,7 +121,7 @@ impl Core {
         }
     }
 
-    /// The address of a new upload.
+    /// Returns the address of a new upload.
     pub(crate) async fn fresh_address(
         &self,
         repository: &RepositoryRecord,
@@ -144,7 +144,7 @@ impl Core {
             Route::Url => PresignPutOptions {
                 content_type: Some(target.content_type.clone()).filter(|kind| !kind.is_empty()),
                 content_length: target.size,
-                // Data that was linked must not change as long as its URL lives.
+                // Linked data must not change while its URL is still valid.
                 if_absent: true,
             },
             Route::BareUrl => {
@@ -172,7 +172,7 @@ impl Core {
         }
     }
 
-    /// Stages uploads in one transaction: all or none. Answers in the order of `links`.
+    /// Stages uploads in one transaction: all or none. Results are in the order of `links`.
     pub(crate) async fn link_uploads(
         &self,
         repository: &RepositoryName,
@@ -196,7 +196,7 @@ impl Core {
             .collect())
     }
 
-    /// Stages uploads, each for itself; answers in their order.
+    /// Stages uploads independently. Results are in the same order.
     pub(crate) async fn link_each(
         &self,
         asked: Vec<Result<(LinkUpload, RequestContext), Error>>,
@@ -220,7 +220,7 @@ impl Core {
         ended
     }
 
-    /// A link that was found good, and what was uploaded for it.
+    /// Verifies a link and its uploaded data, and returns the change to stage.
     async fn ready(&self, asked: LinkUpload, by: RequestContext) -> Result<StagedChange, Error> {
         let LinkUpload { repository, branch, link } = asked;
         let (repository, mut checked) = self.check_links(&repository, &branch, vec![link]).await?;
@@ -228,8 +228,8 @@ impl Core {
         Ok(StagedChange { repository, branch, operation, by })
     }
 
-    /// Checks all links, and finds the repository that they are for. One that this process has seen need not be read: the
-    /// intents name it by its id, and staging refuses it if it is gone.
+    /// Checks all links and finds their repository. A cached repository need not be read again: the intents
+    /// name it by id, and staging fails if it is gone.
     async fn check_links(
         &self,
         repository: &RepositoryName,
@@ -289,7 +289,7 @@ impl Core {
         Ok((intent.address, Data::Stored(location)))
     }
 
-    /// The repository, if it takes writes.
+    /// Returns the repository if it is writable.
     pub(crate) async fn writable(&self, name: &RepositoryName) -> Result<RepositoryRecord, Error> {
         let record = self.catalog.repository(name).await?;
         match record.state {
@@ -320,7 +320,7 @@ impl Checked {
     }
 }
 
-/// Looks at what was uploaded; the operation that stages it.
+/// Verifies the uploaded data and returns the operation that stages it.
 pub(crate) async fn uploaded(checked: Checked) -> Result<StagedOperation, Error> {
     let path = checked.link.path.as_str();
     let location = match &checked.data {
@@ -338,12 +338,12 @@ pub(crate) async fn uploaded(checked: Checked) -> Result<StagedOperation, Error>
     checked.into_put(Time::from_seconds(meta.last_modified))
 }
 
-/// What must hold for a link to be staged.
+/// Returns the condition for staging a link.
 fn condition(link: &Link) -> Result<Condition, Error> {
     write_condition(&link.path, link.if_absent, link.if_etag.as_deref(), link.if_generation)
 }
 
-/// What must hold for an object to be staged at `path`.
+/// Returns the condition for staging an object at `path`.
 pub(crate) fn write_condition(
     path: &ObjectPath,
     if_absent: bool,
@@ -398,7 +398,7 @@ pub(crate) fn mismatch(path: &str, reason: &str) -> Error {
     Error::new(Code::UploadMismatch, path, format!("'{path}' cannot be linked: {reason}"))
 }
 
-/// The object that a link shows.
+/// Returns the object that a link stages.
 fn linked(change: &StagedChange) -> Object {
     staged(change.operation.clone(), &change.repository.storage_namespace).expect("a link is a put")
 }

@@ -32,7 +32,7 @@ impl Core {
         self.webhooks.deliveries.spawn(delivery);
     }
 
-    /// Delivers the webhooks that no process does.
+    /// Resumes the webhooks that no process is delivering.
     pub(crate) async fn resume_webhooks(&self) -> Result<()> {
         if self.settings.webhook_hosts.is_empty() {
             return Ok(());
@@ -51,7 +51,7 @@ fn is_deleted(error: &Error) -> bool {
     matches!(error.code(), Code::SettingNotFound | Code::RepositoryNotFound)
 }
 
-/// The dead letters of a webhook, each after what was asked has been done with it.
+/// Returns the dead letters of a webhook, each after the requested action was applied to it.
 pub(crate) fn dead_letters(
     sender: Arc<WebhookSender>,
     handle: WebhookHandle,

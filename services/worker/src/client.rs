@@ -1,4 +1,4 @@
-//! Workers as nodes reach them.
+//! The nodes' client for workers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,31 +22,32 @@ use tonic::{Request, Status};
 
 use crate::convert::{file_to_wire, part_to_wire};
 
-/// A worker that computes and says nothing for so long is lost: it gives a sign of life twice a second.
+/// Silence after which a computing worker is considered lost. It sends a heartbeat twice a second.
 const MOST_SILENCE: Duration = Duration::from_secs(2);
 
-/// Reaches workers with the installation's key.
+/// Connects to workers with the installation's key.
 #[derive(Debug, Clone)]
 pub struct WorkerConnector(InstallationKey);
 
 impl WorkerConnector {
-    /// Reaches workers with a key made from the installation's master key.
+    /// Creates a connector with a key derived from the installation's master key.
     pub fn new(key: impl Into<InstallationKey>) -> Self {
         Self(key.into())
     }
 
-    /// The worker at `host:port`, which is connected to when it is needed.
+    /// Returns the worker at `host:port`. Connects lazily.
     ///
     /// # Errors
-    /// If the address is none.
+    /// If the address is invalid.
     pub fn worker(&self, address: &str) -> Result<Arc<dyn Worker>, InvalidAddress> {
         Ok(Arc::new(RemoteWorker::new(address, self.0.clone())?))
     }
 
-    /// What the worker at `host:port` says of itself.
+    /// Returns the statistics of the worker at `host:port`.
     ///
     /// # Errors
-    /// [`Code::InvalidArgument`] if the address is none, [`Code::Unavailable`] if the worker does not answer soon.
+    /// [`Code::InvalidArgument`] if the address is invalid, [`Code::Unavailable`] if the worker does not
+    /// respond in time.
     pub async fn figures(&self, address: &str) -> Result<WorkerFigures, Error> {
         let invalid = |error: InvalidAddress| Error::new(Code::InvalidArgument, address, error.to_string());
         let worker = RemoteWorker::new(address, self.0.clone()).map_err(invalid)?;
@@ -56,11 +57,11 @@ impl WorkerConnector {
     }
 }
 
-/// The workers at these addresses, each `host:port`, which are connected to when they are needed. `key` is made from the
+/// Returns the workers at these addresses, each `host:port`. Connects lazily. `key` is derived from the
 /// installation's master key.
 ///
 /// # Errors
-/// If an address is none.
+/// If an address is invalid.
 pub fn connect(addresses: &[String], key: impl Into<InstallationKey>) -> Result<Workers, InvalidAddress> {
     let connector = WorkerConnector::new(key);
     let workers = addresses.iter().map(|address| Ok((address.clone(), connector.worker(address)?)));
@@ -105,7 +106,7 @@ impl RemoteWorker {
         }
     }
 
-    /// The next that a worker says, unless it is silent for too long.
+    /// Waits for a worker's next message, with a timeout.
     async fn heard<T>(&self, next: impl Future<Output = Result<T, Status>>) -> Result<T, Error> {
         let next = timeout(MOST_SILENCE, next).await;
         next.unwrap_or_else(|_| Err(Status::deadline_exceeded("it is silent")))
@@ -127,7 +128,7 @@ impl Worker for RemoteWorker {
     }
 
     async fn fetch(&self, file: &TreeFile) -> Result<bool, Error> {
-        // All that is wanted is with the worker then.
+        // Read only one byte: the goal is for the worker to cache the whole file.
         let part = Some(part_to_wire(ByteRange::Last(1)));
         let request = ReadFileRequest { file: Some(file_to_wire(file)), part, keep_all: true };
         self.read_file(request).await.map(|content| content.is_some())

@@ -1,4 +1,4 @@
-//! Parts of trees that a worker computes: the answer, with signs of life until it is there.
+//! Computation of tree parts on a worker, with heartbeats until the result is ready.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -14,23 +14,23 @@ use tokio::time::timeout;
 use tonic::Status;
 use tracing::{Instrument, Span};
 
-/// How often a worker shows that it is at work.
+/// Interval between heartbeats during a computation.
 const SIGN_OF_LIFE: Duration = Duration::from_millis(500);
 
-/// The most bytes in one message.
+/// Maximum number of bytes in one message.
 const PIECE_BYTES: usize = 1 << 20;
 
-/// The answer to a node.
+/// The response stream to a node.
 pub(crate) type ComputedPart = Pin<Box<dyn Stream<Item = Result<ComputePartResponse, Status>> + Send>>;
 
-/// What computes parts of trees.
+/// Computes parts of trees.
 #[async_trait]
 pub trait Computer: Send + Sync + 'static {
     /// Computes a part.
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error>;
 }
 
-/// Computes a part as long as somebody waits for it.
+/// Computes a part for as long as the caller waits for it.
 pub(crate) fn answer(computer: Arc<dyn Computer>, task: Bytes) -> ComputedPart {
     let span = Span::current();
     Box::pin(try_stream! {

@@ -1,4 +1,4 @@
-//! From the contract's files, parts and figures to those of the cache, and back.
+//! Conversions of files, parts and statistics between wire and cache types.
 
 use braid_cache::{FileCacheFigures, TreeFile};
 use braid_objects::ByteRange;

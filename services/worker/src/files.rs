@@ -1,4 +1,4 @@
-//! The files of trees that a worker keeps, and through them those of the object store.
+//! A worker's read-through cache of tree files.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,20 +15,20 @@ use bytes::Bytes;
 use moka::sync::Cache;
 use tonic::Status;
 
-/// Most storage namespaces kept open.
+/// Maximum number of open storage namespaces.
 const OPEN_NAMESPACES: u64 = 10_000;
 
-/// What the metaranges and the indexes of ranges take.
+/// Cache budget for decoded metaranges and range indexes.
 const DECODED: CacheOptions =
     CacheOptions { metarange_bytes: 64 << 20, index_bytes: 64 << 20, block_bytes: 0, file_bytes: 0 };
 
-/// Files by their storage namespaces.
+/// Files by storage namespace.
 pub(crate) struct Files {
     stores: Arc<dyn Stores>,
     cache: FileCache,
-    /// Where they come from.
+    /// The source of each namespace's files.
     sources: Cache<Arc<str>, RangeCache>,
-    /// What tells where a path is in the files is kept decoded, beside them.
+    /// Decoded indexes for locating a path in the files.
     memory: Arc<RangeMemory>,
     copies: Arc<CopyState>,
 }
@@ -44,13 +44,13 @@ impl Files {
         }
     }
 
-    /// Has all of a file kept.
+    /// Loads a whole file into the cache.
     pub(crate) async fn fetch(&self, file: &TreeFile) -> Result<(), Status> {
         let source = self.source(&file.namespace)?;
         self.cache.read(&source, file.id, Use::Lookup).await.map(drop).map_err(|error| status(&error))
     }
 
-    /// Part of a file, or all of it.
+    /// Reads part of a file, or all of it.
     pub(crate) async fn read(&self, file: &TreeFile, part: Option<ByteRange>) -> Result<Bytes, Status> {
         let source = self.source(&file.namespace)?;
         let content = match (part, file.id) {
@@ -63,17 +63,17 @@ impl Files {
             .ok_or_else(|| Status::out_of_range(format!("{} ends before that", file.id)))
     }
 
-    /// Keeps a file that was just written.
+    /// Caches a file that was just written.
     pub(crate) async fn keep(&self, file: FileId, content: Bytes) -> Result<(), Status> {
         self.cache.keep(file, content).await.map_err(|error| status(&error))
     }
 
-    /// How much is kept, and what was asked for.
+    /// Returns the cache's size and request statistics.
     pub(crate) async fn figures(&self) -> FileCacheFigures {
         self.cache.figures().await
     }
 
-    /// Writes what is kept to the disk.
+    /// Flushes the cache to disk.
     pub(crate) async fn close(&self) {
         self.cache.close().await;
     }
@@ -106,7 +106,7 @@ impl Trees {
         }
     }
 
-    /// What a tree has at a path.
+    /// Looks up a path in a tree.
     pub(crate) async fn find(
         &self,
         namespace: &Arc<str>,

@@ -1,4 +1,4 @@
-//! Workers: each keeps its share of the trees' files for all nodes of an installation.
+//! Workers: each caches its share of the tree files for all nodes of an installation.
 
 mod client;
 mod computing;

@@ -1,4 +1,4 @@
-//! The server: files from the cache, and through it from the object store.
+//! The worker's server: serves files from its read-through cache.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,15 +24,15 @@ use crate::computing::{self, ComputedPart, Computer};
 use crate::convert::{figures_to_wire, file_from_wire, part_from_wire};
 use crate::files::{Files, Trees};
 
-/// How long a node waits while a file is read from the object store, which it can do itself.
+/// Time that a node waits for a read from the object store, which it could also do itself.
 const PATIENCE: Duration = Duration::from_millis(300);
 
-/// Why serving ended other than by being told to.
+/// An error that ended serving.
 #[derive(Debug, thiserror::Error)]
 #[error("the gRPC server failed: {0}")]
 pub struct ServeError(#[from] transport::Error);
 
-/// A worker. Clones are the same one.
+/// A worker. Clones share the same state.
 #[derive(Clone)]
 pub struct WorkerServer(Arc<Core>);
 
@@ -45,7 +45,8 @@ struct Core {
 }
 
 impl WorkerServer {
-    /// A worker that reads from `stores` what is not in `cache`, and has parts of trees computed by `computer`. `key` is made from the installation's master key.
+    /// Creates a worker that reads cache misses from `stores` and computes parts of trees with `computer`.
+    /// `key` is derived from the installation's master key.
     pub fn new(
         stores: Arc<dyn Stores>,
         cache: FileCache,
@@ -55,7 +56,7 @@ impl WorkerServer {
         Self::waiting(stores, cache, key, computer, PATIENCE)
     }
 
-    /// The same with nodes that wait so long.
+    /// Like `new`, with a custom time for which nodes wait.
     pub(crate) fn waiting(
         stores: Arc<dyn Stores>,
         cache: FileCache,
@@ -68,12 +69,12 @@ impl WorkerServer {
         Self(Arc::new(Core { patience, files, trees, key, computer }))
     }
 
-    /// How much is in the cache, and what it was asked for.
+    /// Returns the cache's size and request statistics.
     pub async fn figures(&self) -> FileCacheFigures {
         self.0.files.figures().await
     }
 
-    /// Serves until `shutdown` is done and running calls have ended, then writes the cache to its disk.
+    /// Serves until `shutdown` completes and calls in flight have ended, then flushes the cache to disk.
     ///
     /// # Errors
     /// If the server fails.
@@ -87,7 +88,7 @@ impl WorkerServer {
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
         let key = core.key.clone();
-        // Before anything of a request's content is taken.
+        // Authenticate before reading the request's body.
         let check = move |request: Request<()>| key.check(request.metadata(), "worker").map(|()| request);
         let service = InterceptedService::new(service, check);
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
@@ -116,7 +117,7 @@ impl WorkerService for WorkerServer {
             self.0.files.read(&file, part).await
         };
         let read = timeout(self.0.patience, read).await;
-        // It goes on, for those who ask later.
+        // The read continues, for later requests.
         let content = read.map_err(|_| Status::not_found(format!("{} is still being read", file.id)))??;
         Ok(Response::new(ReadFileResponse { content }))
     }

@@ -22,7 +22,7 @@ const RECORDS: u32 = 200;
 /// Longer than any test takes.
 const LONG: Duration = Duration::from_secs(60);
 
-/// An object store that counts, and what reads from it.
+/// An object store that counts requests, and its readers.
 struct Installation {
     stores: Arc<SingleStore>,
     requests: Arc<Counters>,
@@ -163,7 +163,7 @@ async fn what_is_asked_for_ahead_is_read_from_the_store_by_the_worker() {
     worker.stop().await;
 }
 
-/// Workers know files by their content, whichever namespace they are in.
+/// Workers identify files by content, regardless of namespace.
 #[tokio::test]
 async fn whether_a_namespace_has_a_file_is_asked_of_its_store() {
     let installation = Installation::new();

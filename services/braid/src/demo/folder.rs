@@ -12,10 +12,10 @@ use walkdir::WalkDir;
 
 use super::lake::Source;
 
-/// Fewer files than this do not show much.
+/// Minimum number of files for a useful demonstration.
 const ENOUGH: usize = 10;
 
-/// A file, and the path that it gets.
+/// A file and its target path.
 #[derive(Debug, Clone)]
 pub(super) struct SourceFile {
     pub(super) source: Source,
@@ -23,15 +23,16 @@ pub(super) struct SourceFile {
     pub(super) size: u64,
 }
 
-/// What is uploaded.
+/// The files to upload.
 #[derive(Debug)]
 pub(super) struct Files {
     pub(super) files: Vec<SourceFile>,
-    /// What they are, for people.
+    /// Human-readable description.
     pub(super) what: String,
 }
 
-/// The files below `folder` or, without one, those that Git tracks here. Sample files are added if there are too few.
+/// Returns the files below `folder` or, without one, those that Git tracks here. Adds sample files if there
+/// are too few.
 pub(super) fn files(folder: Option<&Path>) -> anyhow::Result<Files> {
     let (found, root) = match folder {
         Some(folder) => (walk(folder)?, folder),
@@ -53,7 +54,8 @@ pub(super) fn files(folder: Option<&Path>) -> anyhow::Result<Files> {
     Ok(Files { files, what })
 }
 
-/// Every regular file below `root`, relative to it; links are not followed. Folders that cannot be read are skipped.
+/// Returns every regular file below `root`, relative to it. Does not follow links, and skips unreadable
+/// folders.
 fn walk(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
     std::fs::read_dir(root).with_context(|| format!("cannot read the folder '{}'", root.display()))?;
     let entries = WalkDir::new(root).sort_by_file_name().into_iter().filter_map(Result::ok);
@@ -61,7 +63,7 @@ fn walk(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
     Ok(files.filter_map(|entry| Some(entry.path().strip_prefix(root).ok()?.to_owned())).collect())
 }
 
-/// The files that Git tracks below `root`; none without Git or outside of a repository.
+/// Returns the files that Git tracks below `root`; none without Git or outside a repository.
 fn tracked(root: &Path) -> Vec<PathBuf> {
     let listed = Command::new("git").arg("-C").arg(root).args(["ls-files", "-z"]).output();
     let Some(listed) = listed.ok().filter(|listed| listed.status.success()) else { return Vec::new() };
@@ -77,7 +79,7 @@ fn source(root: &Path, relative: &Path) -> Option<SourceFile> {
     Some(SourceFile { source: Source::File(file), path, size })
 }
 
-/// Small tables, one per day of some months.
+/// Returns small sample tables, one per day for some months.
 fn samples() -> impl Iterator<Item = SourceFile> {
     let days = (1..=6_u32).flat_map(|month| (1..=20_u32).map(move |day| (month, day)));
     days.map(|(month, day)| {

@@ -1,4 +1,4 @@
-//! One repository as the demonstration uses it: many transfers at once, and what must be there.
+//! The demonstration's repository: concurrent transfers and verification of its contents.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -18,29 +18,29 @@ use tokio::io::AsyncWrite;
 
 use super::screen::Step;
 
-/// Objects that are asked for, or linked, in one call.
+/// Number of objects requested or linked in one call.
 const BATCH: usize = 1000;
-/// How often a list is read from its beginning.
+/// Maximum number of attempts to read a list.
 const READINGS: u32 = 5;
 
-/// What an object must read back as: length and SHA-256.
+/// Expected length and SHA-256 of an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Fingerprint {
     pub(super) size: u64,
     sha256: [u8; 32],
 }
 
-/// What a ref must have.
+/// Expected contents of a ref.
 pub(super) type Expected = BTreeMap<ObjectPath, Fingerprint>;
 
-/// Where the data of an upload is.
+/// Source of an upload's data.
 #[derive(Debug, Clone)]
 pub(super) enum Source {
     File(PathBuf),
     Bytes(Bytes),
 }
 
-/// A repository, and a client to it.
+/// A repository and its client.
 pub(super) struct Lake {
     pub(super) client: Client,
     repository: RepositoryName,
@@ -48,7 +48,7 @@ pub(super) struct Lake {
 }
 
 impl Lake {
-    /// A new repository `demo`, or `demo-2` and so on where that is taken.
+    /// Creates the repository `demo`, or `demo-2` and so on if the name is taken.
     pub(super) async fn create(client: Client, parallel: usize) -> anyhow::Result<Self> {
         for number in 1.. {
             let name = if number == 1 { "demo".to_owned() } else { format!("demo-{number}") };
@@ -70,7 +70,7 @@ impl Lake {
         &self.repository
     }
 
-    /// Uploads everything to `branch` and says what it must read back as.
+    /// Uploads everything to `branch` and returns the expected contents.
     pub(super) async fn upload(
         &self,
         branch: &BranchName,
@@ -106,8 +106,8 @@ impl Lake {
             .await?)
     }
 
-    /// Reads every object of a commit by its presigned URL and compares it with what must be there; gives the number of
-    /// bytes.
+    /// Reads every object of a commit by its presigned URL and compares it with the expected contents.
+    /// Returns the number of bytes.
     pub(super) async fn verify(
         &self,
         commit: &CommitId,
@@ -160,7 +160,7 @@ impl Lake {
     }
 }
 
-/// All items of a list. If the node that gives them goes away in the middle, another one is asked for all of them.
+/// Collects all items of a list. If the node fails midway, restarts the list on another node.
 pub(super) async fn whole<T>(list: impl Fn() -> Entries<T>) -> Result<Vec<T>, Error> {
     let mut more = 1..READINGS;
     loop {
@@ -213,7 +213,7 @@ impl std::io::Write for HashWriter<'_> {
     }
 }
 
-/// Takes a download and keeps only its fingerprint.
+/// A download sink that keeps only the fingerprint.
 #[derive(Default)]
 struct HashingSink {
     hasher: Sha256,

@@ -1,22 +1,22 @@
-//! What the demonstration prints: a line a step, with a bar while a long one runs.
+//! Output of the demonstration: one line per step, with a progress bar for long ones.
 
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-/// Where steps are shown.
+/// Display of the steps.
 #[derive(Debug)]
 pub(super) struct Screen {
     terminal: bool,
 }
 
-/// A step that is under way.
+/// A step in progress.
 pub(super) struct Step {
     what: String,
     started: Instant,
     bar: ProgressBar,
-    /// Off a terminal, the next share of ten that is worth a line.
+    /// The next tenth of progress at which to print a line, if output is not a terminal.
     next_tenth: u64,
     terminal: bool,
 }
@@ -43,7 +43,7 @@ impl Screen {
 }
 
 impl Step {
-    /// One more unit is done.
+    /// Advances by one unit.
     pub(super) fn advance(&mut self) {
         self.bar.inc(1);
         let (done, total) = (self.bar.position(), self.bar.length().unwrap_or(0));
@@ -54,20 +54,20 @@ impl Step {
         }
     }
 
-    /// The step is done.
+    /// Finishes the step.
     pub(super) fn end(self, result: &str) {
         self.bar.finish_and_clear();
         println!("  {:<28} {:>9}   {result}", self.what, time(self.started.elapsed()));
     }
 
-    /// How many a second, for `end`.
+    /// Formats the units per second, for `end`.
     pub(super) fn rate(&self, units: usize) -> String {
         let rate = units as f64 / self.started.elapsed().as_secs_f64().max(1e-6);
         format!("{}/s", count(rate.round() as usize))
     }
 }
 
-/// A number with thousands set apart.
+/// Formats a number with thousands separators.
 pub(super) fn count(number: usize) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -80,7 +80,7 @@ pub(super) fn count(number: usize) -> String {
     text
 }
 
-/// A duration to three figures.
+/// Formats a duration to three significant figures.
 pub(super) fn time(duration: Duration) -> String {
     let seconds = duration.as_secs_f64();
     match seconds {
@@ -91,7 +91,7 @@ pub(super) fn time(duration: Duration) -> String {
     }
 }
 
-/// A size in binary units.
+/// Formats a size in binary units.
 pub(super) fn bytes(number: u64) -> String {
     let mebibytes = number as f64 / f64::from(1 << 20);
     if mebibytes < 1.0 { format!("{:.1} KiB", number as f64 / 1024.0) } else { format!("{mebibytes:.1} MiB") }

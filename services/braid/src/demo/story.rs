@@ -1,4 +1,4 @@
-//! The story that the demonstration tells. Each step checks its result; the first that is not as it must be ends it.
+//! The steps of the demonstration. Each step checks its result, and the first failure ends the run.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use super::screen::{Screen, bytes, count};
 /// Added, changed and removed paths.
 type Counts = (usize, usize, usize);
 
-/// Tells the story and sums it up.
+/// Runs all steps and returns a summary.
 pub(super) async fn tell(lake: &Lake, screen: &Screen, files: Vec<SourceFile>) -> anyhow::Result<String> {
     let (main, work) = (BranchName::new("main")?, BranchName::new("work")?);
     let story = Story { lake, screen, main, work };
@@ -82,7 +82,7 @@ impl Story<'_> {
         Ok(commit)
     }
 
-    /// On a new branch one file of a hundred is changed, as many are deleted, and ten are added.
+    /// On a new branch, changes one file in a hundred, deletes as many, and adds ten.
     async fn change_on_a_branch(&self, original: &Expected) -> anyhow::Result<Expected> {
         let step = self.screen.begin("branch", 0);
         let request = CreateBranch {
@@ -167,7 +167,8 @@ impl Story<'_> {
         }
     }
 
-    /// Both branches change the same two files; the merge refuses, names them, and goes through with a strategy.
+    /// Changes the same two files on both branches. The merge fails and names them, then succeeds with a
+    /// strategy.
     async fn conflict(&self, before: &Expected) -> anyhow::Result<(CommitInfo, Expected)> {
         let both: Vec<&ObjectPath> = before.keys().take(2).collect();
         let write = |what: &str| both.iter().map(|path| ((*path).clone(), text(path, what))).collect();
@@ -234,7 +235,7 @@ impl Story<'_> {
         Ok(())
     }
 
-    /// Reverting the second merge gives main its own words back.
+    /// Reverts the second merge, which restores main's own content.
     async fn revert(&self, settled: &(CommitInfo, Expected), before: &Expected) -> anyhow::Result<()> {
         let step = self.screen.begin("revert the merge", 0);
         let request = Revert {

@@ -1,4 +1,4 @@
-//! Lines for programs: one JSON object each.
+//! Machine-readable logs: one JSON object per line.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use tracing_subscriber::registry::{LookupSpan, Scope};
 
 use super::text::is_of_traces;
 
-/// Writes an event with the fields of its spans beside its own. Of two fields with one name the inner one counts.
+/// Writes an event with its own fields and those of its spans. If names collide, the innermost field wins.
 pub(super) struct Lines;
 
 #[derive(Serialize)]
@@ -61,7 +61,7 @@ where
     }
 }
 
-/// Fields as they are kept with a span.
+/// Parses the fields stored with a span.
 fn object(text: &str) -> Map<String, Value> {
     serde_json::from_str(text).unwrap_or_default()
 }

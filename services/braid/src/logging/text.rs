@@ -1,4 +1,4 @@
-//! Lines for people.
+//! Human-readable logs.
 
 use std::fmt::{self, Debug};
 
@@ -38,7 +38,7 @@ impl Visit for WithoutTraces<'_> {
     }
 }
 
-/// Whether a field tells OpenTelemetry what a span is.
+/// Returns whether a field only describes a span to OpenTelemetry.
 pub(super) fn is_of_traces(name: &str) -> bool {
     name.starts_with("otel.")
 }

@@ -1,4 +1,4 @@
-//! Prometheus's text format: what was counted, under the names and with the descriptions of the [table](super::table).
+//! Prometheus's text format, with names and descriptions from the [table](super::table).
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -10,12 +10,12 @@ use super::table::Metric;
 struct Family<'a> {
     help: &'a str,
     kind: String,
-    /// Each without the name.
+    /// The samples, without the metric's name.
     samples: Vec<String>,
 }
 
-/// The page of what was `counted`, which is in the same format, and of what was read. With `aliases`, metrics are there under their older
-/// names as well.
+/// Renders `counted`, which is already in the text format, and `read` as one page. With `aliases`, metrics
+/// also appear under their older names.
 pub(super) fn page(counted: &str, read: &Samples, aliases: bool) -> String {
     let mut families = BTreeMap::new();
     for block in counted.split("# TYPE ").skip(1) {
@@ -37,7 +37,8 @@ pub(super) fn page(counted: &str, read: &Samples, aliases: bool) -> String {
     page
 }
 
-/// Adds what was counted under a name. What is not in the table keeps its name, and the kind that it was counted as.
+/// Adds the samples recorded under a name. A metric that is not in the table keeps its recorded name and
+/// kind.
 fn add<'a>(
     families: &mut BTreeMap<&'a str, Family<'a>>,
     name: &'a str,

@@ -1,8 +1,8 @@
-//! The process itself.
+//! Metrics of the process itself.
 
 use super::samples::Samples;
 
-/// Adds what the system knows of this process, and its version.
+/// Adds the operating system's statistics for this process, and its version.
 pub(super) fn read(samples: &mut Samples) {
     for (metric, value) in figures() {
         samples.add(metric, &[], value);
@@ -10,7 +10,7 @@ pub(super) fn read(samples: &mut Samples) {
     samples.add("braid_build_info", &[("version", env!("CARGO_PKG_VERSION"))], 1.0);
 }
 
-/// What Linux knows; nothing where `/proc` cannot be read.
+/// Returns the statistics from `/proc`; none if it cannot be read.
 #[cfg(target_os = "linux")]
 fn figures() -> Vec<(&'static str, f64)> {
     use procfs::process::{LimitValue, Process};

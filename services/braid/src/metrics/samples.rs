@@ -1,4 +1,4 @@
-//! Values that are read when somebody asks for the metrics, where something else counts them already.
+//! Values that are read at scrape time from components with their own counters.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -7,28 +7,28 @@ use std::sync::{Arc, Weak};
 use async_trait::async_trait;
 use parking_lot::Mutex;
 
-/// What is read, by metric and labels. Values of several sources for one are added up.
+/// Sampled values by metric and labels. Values from several sources are summed.
 #[derive(Debug, Default)]
 pub(crate) struct Samples(BTreeMap<&'static str, BTreeMap<String, f64>>);
 
-/// Something that counts for itself.
+/// A component with its own counters.
 #[async_trait]
 pub(crate) trait Source: Send + Sync {
-    /// Adds what it has counted so far.
+    /// Adds the current values to `samples`.
     async fn read(&self, samples: &mut Samples);
 }
 
 /// The sources of this process.
 static SOURCES: Mutex<Vec<Weak<dyn Source>>> = Mutex::new(Vec::new());
 
-/// Reads `source` from now on, until it is gone.
+/// Registers `source` until it is dropped.
 pub(crate) fn read_from<S: Source + 'static>(source: &Arc<S>) {
     let source = Arc::downgrade(source);
     SOURCES.lock().push(source);
 }
 
 impl Samples {
-    /// What all sources say now.
+    /// Collects the current values of all sources.
     pub(super) async fn of_sources() -> Self {
         let sources: Vec<Arc<dyn Source>> = {
             let mut sources = SOURCES.lock();
@@ -42,7 +42,7 @@ impl Samples {
         samples
     }
 
-    /// Adds a value. Those of labels need no escaping.
+    /// Adds a value. Label values must not need escaping.
     pub(crate) fn add(&mut self, metric: &'static str, labels: &[(&str, &str)], value: f64) {
         let mut text = String::new();
         for (name, value) in labels {
@@ -55,7 +55,7 @@ impl Samples {
         *self.0.entry(metric).or_default().entry(text).or_default() += value;
     }
 
-    /// The samples of each metric, as lines without its name.
+    /// Returns the samples of each metric, as lines without its name.
     pub(super) fn lines(&self) -> impl Iterator<Item = (&'static str, Vec<String>)> + '_ {
         self.0.iter().map(|(metric, samples)| {
             (*metric, samples.iter().map(|(labels, value)| format!("{labels} {value}")).collect())

@@ -1,4 +1,4 @@
-//! What parts of a process count for themselves, as metrics.
+//! Metric sources for components with their own counters.
 
 use async_trait::async_trait;
 use braid_cache::{RangeMemory, Workers};

@@ -1,14 +1,15 @@
 //! All metrics that Braid serves. `docs/metrics.md` has the same list.
 //!
-//! Names begin with `braid_`. Where the code counts under a name without it, as `tikv_calls_total`, the prefix is added when the metric is
-//! served; the shorter name was served before there was a prefix, and is served on as an alias.
+//! Names begin with `braid_`. If the code records a metric without the prefix, such as `tikv_calls_total`,
+//! the prefix is added when it is served. The shorter name predates the prefix and is still served as an
+//! alias.
 
 use std::fmt;
 
 use Kind::{Counter, Gauge, Histogram};
 use Unit::{Bytes, Count, Seconds};
 
-/// What all names begin with.
+/// Prefix of all metric names.
 const PREFIX: &str = "braid_";
 
 /// A metric.
@@ -16,33 +17,33 @@ const PREFIX: &str = "braid_";
 pub struct Metric {
     /// Its name.
     pub name: &'static str,
-    /// What its values are.
+    /// Its type.
     pub kind: Kind,
-    /// What is counted or measured.
+    /// Its unit.
     pub unit: Unit,
-    /// The names of its labels. Their values are few, and never those of users.
+    /// Its label names. Label values have low cardinality and never come from users.
     pub labels: &'static [&'static str],
-    /// What it tells.
+    /// Its help text.
     pub help: &'static str,
     /// Whether the name without its prefix is an alias.
     has_alias: bool,
 }
 
-/// What the values of a metric are.
+/// The type of a metric.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// They only grow.
+    /// A value that only increases.
     Counter,
-    /// They come and go.
+    /// A value that goes up and down.
     Gauge,
-    /// They are counted by size.
+    /// A distribution of values in buckets.
     Histogram,
 }
 
-/// What a metric counts or measures.
+/// The unit of a metric.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unit {
-    /// Things, which the name says.
+    /// A count of the things that the metric's name identifies.
     Count,
     /// Seconds.
     Seconds,
@@ -61,18 +62,18 @@ impl Metric {
         Self { name, kind, unit, labels, help, has_alias: false }
     }
 
-    /// The same for a metric that was served without the prefix.
+    /// Marks a metric that used to be served without the prefix.
     const fn with_alias(self) -> Self {
         Self { has_alias: true, ..self }
     }
 
-    /// The name under which it was served before there was a prefix.
+    /// Returns the older name, without the prefix.
     #[must_use]
     pub fn alias(&self) -> Option<&'static str> {
         self.name.strip_prefix(PREFIX).filter(|_| self.has_alias)
     }
 
-    /// The metric that the code counts under this name.
+    /// Returns the metric that the code records under this name.
     pub(super) fn counted_as(name: &str) -> Option<&'static Self> {
         METRICS.iter().find(|metric| metric.alias().unwrap_or(metric.name) == name)
     }
@@ -98,7 +99,7 @@ impl fmt::Display for Unit {
     }
 }
 
-/// All of them, by topic.
+/// All metrics, by topic.
 #[rustfmt::skip]
 pub const METRICS: &[Metric] = &[
     // Requests.

@@ -27,7 +27,7 @@ pub(super) const KEY: [u8; 32] = [7; 32];
 
 const PORT: u16 = 8003;
 
-/// Every group has addresses of its own, which nobody else takes while one of its members is down.
+/// Each group has its own addresses, so that no other test takes one while a member is down.
 static GROUPS: AtomicU8 = AtomicU8::new(0);
 
 pub(super) struct Ground {
@@ -53,7 +53,7 @@ impl Ground {
         ground
     }
 
-    /// Starts as many more as are missing, and waits until all are in the group.
+    /// Starts the missing coordinators, and waits until all are in the group.
     pub(super) async fn grow(&mut self, count: usize) {
         for place in self.running.len()..count {
             self.folders.push(tempfile::tempdir().unwrap());
@@ -101,7 +101,7 @@ impl Ground {
         timeout(LONG, members.wait_for(|members| members.epoch == epoch)).await.unwrap().unwrap();
     }
 
-    /// What a coordinator says of itself.
+    /// Returns whether a coordinator reports that it has a group.
     pub(super) async fn has_group(&self, place: usize) -> bool {
         self.running[place].as_ref().unwrap().core.has_group().await
     }
@@ -116,7 +116,7 @@ impl Ground {
         self.folders[place] = tempfile::tempdir().unwrap();
     }
 
-    /// The voters by their addresses, as one coordinator knows them between two changes.
+    /// Returns the voters by address, as one coordinator knows them between two changes.
     pub(super) async fn ids(&self, place: usize) -> BTreeMap<String, u64> {
         let mut metrics = self.running[place].as_ref().unwrap().core.raft.metrics();
         let is_settled = |metrics: &RaftMetrics<u64, BasicNode>| {
@@ -183,7 +183,7 @@ impl Drop for Ground {
     }
 }
 
-/// Somebody who watches the ring.
+/// A watcher of the ring.
 pub(super) struct Node {
     rings: mpsc::UnboundedReceiver<Ring>,
     task: JoinHandle<()>,

@@ -1,4 +1,4 @@
-//! Bodies in JSON.
+//! JSON bodies.
 
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use super::BODY_BYTES;
 use super::error::ApiError;
 
-/// A body in JSON, whatever its `Content-Type` says: not all clients say it.
+/// A JSON body, regardless of its `Content-Type`: not all clients set it.
 pub(crate) struct JsonBody<T>(pub(crate) T);
 
 impl<T, S> FromRequest<S> for JsonBody<T>
@@ -31,7 +31,7 @@ where
     }
 }
 
-/// A body in JSON that may be left out, or be null.
+/// Parses a JSON body that may be absent or null.
 pub(crate) fn optional<T: DeserializeOwned + Default>(bytes: &[u8]) -> Result<T, ApiError> {
     if bytes.is_empty() {
         return Ok(T::default());

@@ -26,7 +26,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(hard_reset))
 }
 
-/// Branches by name.
+/// List branches by name.
 #[utoipa::path(
     get, path = "/repositories/{repository}/branches", operation_id = "listBranches",
     params(PageQuery, ("show_hidden" = Option<bool>, Query)),
@@ -59,7 +59,7 @@ struct BranchCreation {
     hidden: bool,
 }
 
-/// Make a branch; answers with its commit's id.
+/// Create a branch; returns its commit id.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches", operation_id = "createBranch",
     request_body = BranchCreation, responses((status = 201, body = String), Writing, (status = 409)),
@@ -79,7 +79,7 @@ async fn create(
     Ok((StatusCode::CREATED, made.commit_id.to_hex()))
 }
 
-/// One branch.
+/// Get a branch.
 #[utoipa::path(
     get, path = "/repositories/{repository}/branches/{branch}", operation_id = "getBranch",
     responses((status = 200, body = RefView), Reading),
@@ -112,7 +112,7 @@ struct ResetCreation {
     path: String,
 }
 
-/// What is dropped: everything, an object, or what begins with a prefix.
+/// Scope of a reset: everything, one object, or a prefix.
 #[derive(Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum ResetKind {

@@ -1,4 +1,4 @@
-//! Who calls.
+//! Authentication of callers.
 
 use axum::extract::{Request, State};
 use axum::middleware::Next;
@@ -12,19 +12,19 @@ use http::header::{AUTHORIZATION, COOKIE};
 use super::App;
 use super::error::ApiError;
 
-/// The cookie that holds the token of a session, by lakeFS's name for it.
+/// The session cookie, named as in lakeFS.
 pub(crate) const SESSION_COOKIE: &str = "internal_auth_session";
 
-/// Who calls, and a client of the services that acts for them.
+/// The authenticated caller, and a client that acts on its behalf.
 #[derive(Clone)]
 pub(crate) struct Caller {
-    /// Whose key or session it is.
+    /// The owner of the key or session.
     pub(crate) principal: Principal,
-    /// Makes calls for them.
+    /// Client that acts for the principal.
     pub(crate) client: Client,
 }
 
-/// Lets requests through that show who makes them, with a [`Caller`] among their extensions.
+/// Passes on authenticated requests, with a [`Caller`] in their extensions.
 pub(crate) async fn authenticate(State(app): State<App>, mut request: Request, next: Next) -> Response {
     match principal(&app, request.headers()).await {
         Ok(principal) => {
@@ -36,7 +36,7 @@ pub(crate) async fn authenticate(State(app): State<App>, mut request: Request, n
     }
 }
 
-/// Tries what is shown in lakeFS's order: a token, a key, the cookie of a session.
+/// Tries the credentials in lakeFS's order: token, key, session cookie.
 async fn principal(app: &App, headers: &HeaderMap) -> Result<Principal, Error> {
     let given = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
     match given.map(|value| value.split_once(' ').unwrap_or((value, ""))) {

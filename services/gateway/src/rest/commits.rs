@@ -65,7 +65,7 @@ async fn commit(
     Ok((StatusCode::CREATED, Json(made.into())))
 }
 
-/// The commit that any ref names.
+/// Get the commit that a ref names.
 #[utoipa::path(
     get, path = "/repositories/{repository}/commits/{commit}", operation_id = "getCommit",
     responses((status = 200, body = CommitView), Reading),
@@ -78,7 +78,7 @@ async fn one(
     Ok(Json(caller.client.get_commit(&repository, &reference).await?.into()))
 }
 
-/// History, newest first.
+/// List commits, newest first.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{ref}/commits", operation_id = "logCommits",
     params(
@@ -107,7 +107,7 @@ async fn log(
         paths: query.all("objects")?.into_iter().map(ObjectPath::existing).collect::<Result<_, _>>()?,
         prefixes: query.all("prefixes")?.into_iter().map(PathPrefix::new).collect::<Result<_, _>>()?,
     };
-    // Clients that ask for the first ones only read pages until there are no more.
+    // Clients that set `limit` want only the first page, but keep reading while more are reported.
     let first_only = query.flag("limit")?;
     let found: Vec<_> = caller.client.log(request).take(amount as usize + 1).try_collect().await?;
     let more = found.len() > amount as usize && !first_only;
@@ -124,7 +124,7 @@ fn time(text: &str) -> Result<Time, ApiError> {
     Time::parse_rfc3339(text).ok_or_else(malformed)
 }
 
-/// The commit that the page begins after: the id that the page before ended with, or any other ref.
+/// Resolves the commit that the page begins after: the last id of the previous page, or any other ref.
 async fn after(
     caller: &Caller,
     repository: &RepositoryName,

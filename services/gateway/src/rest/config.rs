@@ -1,4 +1,4 @@
-//! What callers are told of the installation.
+//! The installation's configuration, as reported to callers.
 
 use axum::Json;
 use axum::extract::State;
@@ -10,10 +10,10 @@ use utoipa_axum::routes;
 use super::App;
 use super::openapi::Reading;
 
-/// What clients that speak this API take as its version; the newest whose behaviour is followed.
+/// The version reported to clients: the newest lakeFS version whose behaviour is followed.
 pub(crate) const API_VERSION: &str = "1.84.0";
 
-/// How long objects that nothing refers to are kept at least, in seconds.
+/// Minimum retention of unreferenced objects, in seconds.
 const GRACE_SECONDS: u64 = 24 * 3600;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -24,7 +24,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         .routes(routes!(collection_config))
 }
 
-/// The server and its storage.
+/// Get the server and storage configuration.
 #[utoipa::path(
     get, path = "/config", operation_id = "getConfig",
     responses((status = 200, body = Config), Reading),
@@ -39,7 +39,7 @@ async fn config(State(app): State<App>) -> Json<Config> {
     })
 }
 
-/// The server.
+/// Get the server version.
 #[utoipa::path(
     get, path = "/config/version", operation_id = "getVersionConfig",
     responses((status = 200, body = Version), Reading),
@@ -48,7 +48,7 @@ async fn version_config(State(app): State<App>) -> Json<Version> {
     Json(version(&app))
 }
 
-/// Its storage.
+/// Get the storage configuration.
 #[utoipa::path(
     get, path = "/config/storage", operation_id = "getStorageConfig",
     responses((status = 200, body = Storage), Reading),
@@ -57,7 +57,7 @@ async fn storage_config(State(app): State<App>) -> Json<Storage> {
     Json(storage(&app))
 }
 
-/// How long unused objects are kept at least.
+/// Get the minimum retention of unreferenced objects.
 #[utoipa::path(
     get, path = "/config/garbage-collection", operation_id = "getGarbageCollectionConfig",
     responses((status = 200, body = Collection), Reading),
@@ -111,7 +111,7 @@ struct Collection {
     grace_period: u64,
 }
 
-/// lakeFS's command line warns of every other context.
+/// Returns the version. lakeFS's command line warns about any other `version_context`.
 fn version(_: &App) -> Version {
     Version { version: API_VERSION, version_context: "lakeFS", upgrade_recommended: false }
 }

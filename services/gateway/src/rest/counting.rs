@@ -1,4 +1,4 @@
-//! Requests by the operations that the description names.
+//! Request metrics by OpenAPI operation.
 
 use axum::extract::{MatchedPath, Request};
 use braid_meters::Operations;
@@ -7,10 +7,10 @@ use utoipa::openapi::OpenApi;
 
 use super::openapi;
 
-/// Where the described operations are.
+/// Base path of the described operations.
 const ROOT: &str = "/api/v1";
 
-/// The operations of a description, by their methods and paths.
+/// Returns the operations of a description, by method and path.
 pub(crate) fn operations(description: &mut OpenApi) -> Operations {
     let mut named = Vec::new();
     for (path, item) in &mut description.paths.paths {
@@ -22,7 +22,7 @@ pub(crate) fn operations(description: &mut OpenApi) -> Operations {
     Operations::new("rest", named)
 }
 
-/// The key of a request's operation.
+/// Returns the key of a request's operation.
 pub(crate) fn key_of(request: &Request) -> String {
     key(request.method(), request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str))
 }

@@ -1,4 +1,4 @@
-//! What differs.
+//! Diffs.
 
 use axum::extract::Extension;
 use braid_client::{DiffMode, ListDiff};
@@ -22,7 +22,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(staged)).routes(routes!(between))
 }
 
-/// What is not committed.
+/// List uncommitted changes.
 #[utoipa::path(
     get, path = "/repositories/{repository}/branches/{branch}/diff", operation_id = "diffBranch",
     params(PathsQuery), responses((status = 200, body = DiffList), Reading),
@@ -33,7 +33,7 @@ async fn staged(
     query: Query,
 ) -> Result<DiffList, ApiError> {
     let (repository, branch) = branch_on(segments)?;
-    // An unknown name must be missed as a branch.
+    // An unknown name must be reported as a missing branch.
     caller.client.get_branch(&repository, &branch).await?;
     let (left, right) = (of(&branch, '@')?, of(&branch, '$')?);
     page(&caller, Sides { repository, left, right, mode: DiffMode::TwoDot }, query.paths()?, false).await
@@ -43,7 +43,7 @@ fn of(branch: &BranchName, view: char) -> Result<RefExpression, ApiError> {
     Ok(RefExpression::parse(&format!("{branch}{view}"))?)
 }
 
-/// All that differs, or only what a merge of the right side into the left one would change.
+/// Type of diff: all differences, or only the changes that merging the right side into the left would make.
 #[derive(Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum DiffType {
@@ -51,7 +51,7 @@ enum DiffType {
     ThreeDot,
 }
 
-/// What differs between two refs.
+/// List the differences between two refs.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{left}/diff/{right}", operation_id = "diffRefs",
     params(PathsQuery, ("type" = inline(Option<DiffType>), Query),
@@ -73,7 +73,7 @@ async fn between(
     page(&caller, Sides { repository, left, right, mode }, query.paths()?, right_stats).await
 }
 
-/// What is compared with what.
+/// The two sides of a diff.
 struct Sides {
     repository: RepositoryName,
     left: RefExpression,

@@ -63,7 +63,7 @@ impl Refs {
     }
 }
 
-/// What came of a task: the content of its id.
+/// Result of a task, encoded in its id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Done {
     at: i64,
@@ -101,7 +101,7 @@ async fn dump_now(
     Ok((StatusCode::CREATED, Json(refs)))
 }
 
-/// Dump the references; answered when it is done.
+/// Dump the references; responds when done.
 #[utoipa::path(
     post, path = "/repositories/{repository}/dump", operation_id = "dumpSubmit",
     responses((status = 202, body = Task), Reading),
@@ -141,7 +141,7 @@ async fn restore_now(
     Ok(StatusCode::OK)
 }
 
-/// Restore references; answered when it is done.
+/// Restore references; responds when done.
 #[utoipa::path(
     post, path = "/repositories/{repository}/restore", operation_id = "restoreSubmit",
     request_body = Refs, responses((status = 202, body = Task), Writing),
@@ -188,7 +188,7 @@ fn submitted(app: &App, ended: Result<Option<Refs>, ApiError>) -> (StatusCode, J
     (StatusCode::ACCEPTED, Json(Task { id: done.id() }))
 }
 
-/// What came of a dump or a restore.
+/// Get the result of a dump or a restore.
 #[utoipa::path(
     get, path = "/repositories/{repository}/dump", operation_id = "dumpStatus",
     params(("task_id" = String, Query, min_length = 1)),

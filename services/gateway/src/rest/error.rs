@@ -1,4 +1,4 @@
-//! Failures as lakeFS's clients know them: a status and `{"message": …}`.
+//! Errors in the form that lakeFS's clients expect: a status and `{"message": …}`.
 
 use axum::Json;
 use axum::response::{IntoResponse, Response};
@@ -7,14 +7,14 @@ use http::StatusCode;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// What a refusal says.
+/// Body of an error response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = Error)]
 pub(crate) struct Message {
     pub(crate) message: String,
 }
 
-/// A refused request.
+/// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ApiError {
     status: StatusCode,
@@ -22,27 +22,27 @@ pub(crate) struct ApiError {
 }
 
 impl ApiError {
-    /// A failure with this status and text.
+    /// Creates an error with this status and text.
     pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> Self {
         Self { status, message: message.into() }
     }
 
-    /// The request itself is malformed.
+    /// Creates the error for a malformed request.
     pub(crate) fn bad_request(message: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, message)
     }
 
-    /// What is asked for is not built.
+    /// Creates the error for an unimplemented feature.
     pub(crate) fn not_implemented() -> Self {
         Self::new(StatusCode::NOT_IMPLEMENTED, "Not Implemented")
     }
 
-    /// The status that it is answered with.
+    /// Returns the response status.
     pub(crate) fn status(&self) -> StatusCode {
         self.status
     }
 
-    /// The text that it is answered with.
+    /// Returns the response text.
     pub(crate) fn message(&self) -> &str {
         &self.message
     }
@@ -60,7 +60,7 @@ impl From<Error> for ApiError {
     }
 }
 
-/// The status that lakeFS has for what happened, where it differs from ours.
+/// Returns the HTTP status for a code, using lakeFS's where it differs from ours.
 fn status(code: Code) -> StatusCode {
     match code {
         Code::DefaultBranch => StatusCode::FORBIDDEN,
@@ -69,7 +69,7 @@ fn status(code: Code) -> StatusCode {
     }
 }
 
-/// The texts that clients and their tests look for; our own words follow where they say more.
+/// Returns the text that clients and their tests match on, followed by our message if it adds detail.
 fn text(error: &Error) -> String {
     let known = match error.code() {
         Code::NothingToCommit | Code::NothingToMerge => "no changes",

@@ -61,7 +61,7 @@ async fn watch(
         consumer: None,
         until_now: query.flag("until_now")?,
     });
-    // A refusal comes in the place of the first event, and has its status.
+    // An error arrives instead of the first event, and sets the response status.
     let first = events.try_next().await?;
     let messages = stream::iter(first.map(Ok))
         .chain(events)

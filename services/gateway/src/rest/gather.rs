@@ -1,9 +1,10 @@
-//! Pages as long as they were asked for. Those of the services may be shorter.
+//! Pages of the requested length, assembled from the services' pages, which may be shorter.
 
 use braid_client::Page;
 use braid_types::Error;
 
-/// Asks `page` for so many items after a page token, until there are `amount` or no more; whether more follow.
+/// Calls `page` with a size and a page token until there are `amount` items or no more. Also returns whether
+/// more follow.
 pub(crate) async fn gather<T, F>(
     amount: u32,
     mut page: impl FnMut(u32, Option<String>) -> F,
@@ -31,7 +32,7 @@ where
 mod tests {
     use super::*;
 
-    /// A list of ten numbers that gives at most three at a time.
+    /// Lists ten numbers, at most three per page.
     async fn numbers(size: u32, token: Option<String>) -> Result<Page<u32>, Error> {
         let from: u32 = token.map_or(0, |token| token.parse().unwrap());
         let to = (from + size.min(3)).min(10);

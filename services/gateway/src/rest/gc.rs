@@ -77,7 +77,7 @@ async fn commits(
     Ok((StatusCode::CREATED, Json(export_commits(&caller, repository).await?)))
 }
 
-/// Write a list of the retained commits; answered when it is done.
+/// Write a list of the retained commits; responds when done.
 #[utoipa::path(
     post, path = "/repositories/{repository}/gc/prepare_commits/async",
     operation_id = "prepareGarbageCollectionCommitsAsync", responses((status = 202, body = Task), Writing),
@@ -97,7 +97,7 @@ async fn commits_task(
     Ok((StatusCode::ACCEPTED, Json(Task { id: done.id() })))
 }
 
-/// Where the list of retained commits is.
+/// Get the location of the list of retained commits.
 #[utoipa::path(
     get, path = "/repositories/{repository}/gc/prepare_commits/status",
     operation_id = "prepareGarbageCollectionCommitsStatus",

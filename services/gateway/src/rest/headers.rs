@@ -1,4 +1,4 @@
-//! What every answer carries.
+//! Headers of every response.
 
 use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
@@ -11,7 +11,8 @@ use super::App;
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
-/// Names the request, by the caller's name for it if there is one, and keeps browsers from misreading the answer.
+/// Sets the request id, using the caller's if there is one, and headers that keep browsers from
+/// misinterpreting the response.
 pub(crate) async fn common(app: &App, request: Request, next: Next) -> Response {
     let id = request.headers().get(REQUEST_ID).cloned().unwrap_or_else(|| fresh_id(app));
     name_span(&request, &id);
@@ -23,7 +24,7 @@ pub(crate) async fn common(app: &App, request: Request, next: Next) -> Response 
     response
 }
 
-/// Names the span of the request by the endpoint, and the request in it.
+/// Names the request's span after the endpoint, and records the request id in it.
 fn name_span(request: &Request, id: &HeaderValue) {
     let span = Span::current();
     if let Some(endpoint) = request.extensions().get::<MatchedPath>()

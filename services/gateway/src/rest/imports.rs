@@ -22,7 +22,7 @@ use super::query::Query;
 use super::route::Segments;
 use super::view::CommitView;
 
-/// What a commit says when the caller has nothing to say.
+/// Default commit message.
 const MESSAGE: &str = "Import objects";
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -73,7 +73,7 @@ struct Started {
     id: String,
 }
 
-/// Give objects that are in a bucket already paths on a branch, in the background.
+/// Import objects that are already in a bucket into a branch, in the background.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/import", operation_id = "importStart",
     request_body = ImportCreation,
@@ -98,7 +98,7 @@ async fn start(
 }
 
 impl Place {
-    /// The source, where directories need not be written as such.
+    /// Converts to an import source. A destination directory may lack its trailing slash.
     fn source(self, settings: &crate::gateway::Settings) -> ImportSource {
         let Self { kind, path, mut destination } = self;
         let uri = settings.address(&path);
@@ -133,7 +133,7 @@ struct Status {
     error: Option<Message>,
 }
 
-/// How far an import is.
+/// Get the progress of an import.
 #[utoipa::path(
     get, path = "/repositories/{repository}/branches/{branch}/import", operation_id = "importStatus",
     params(("id" = String, Query)), responses((status = 200, body = Status), Reading),
@@ -166,7 +166,7 @@ async fn status(
     }))
 }
 
-/// End an import before it changes anything.
+/// Cancel an import before it changes anything.
 #[utoipa::path(
     delete, path = "/repositories/{repository}/branches/{branch}/import", operation_id = "importCancel",
     params(("id" = String, Query)), responses((status = 204), Reading, (status = 409)),
@@ -181,7 +181,7 @@ async fn cancel(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The import of the branch that the query names.
+/// Finds the branch's import that the query names.
 async fn find(
     caller: &Caller,
     segments: (String, String),

@@ -1,4 +1,4 @@
-//! Merging, and doing or undoing single commits again.
+//! Merges, reverts and cherry-picks.
 
 use std::collections::BTreeMap;
 
@@ -73,7 +73,7 @@ async fn merge(
     }
 }
 
-/// A conflict is answered in the shape of a result.
+/// Maps a failed merge to a response. A conflict has the body of a merge result.
 fn refused(error: Error) -> Result<Response, ApiError> {
     if error.code() == Code::MergeConflict {
         return Ok((StatusCode::CONFLICT, Json(MergeResult { reference: String::new() })).into_response());
@@ -103,7 +103,7 @@ struct FindMergeBaseResult {
     base_commit_id: String,
 }
 
-/// A best common ancestor.
+/// Find a best common ancestor.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{source}/merge/{destination}",
     operation_id = "findMergeBase",
@@ -149,7 +149,7 @@ struct RevertCreation {
 }
 
 impl CherryPickCreation {
-    /// The parent to compare with; 0 is none.
+    /// Returns the parent to compare with; 0 means none.
     fn parent(&self) -> Result<Option<u32>, ApiError> {
         let number = self.parent_number.unwrap_or_default();
         let out_of_range =
@@ -158,7 +158,7 @@ impl CherryPickCreation {
     }
 }
 
-/// Undo a commit in a new one.
+/// Revert a commit.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/revert", operation_id = "revertBranch",
     request_body = RevertCreation, responses((status = 204), Writing, (status = 409)),
@@ -184,7 +184,7 @@ async fn revert(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Do a commit again in a new one.
+/// Cherry-pick a commit.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/cherry-pick", operation_id = "cherryPick",
     request_body = CherryPickCreation,

@@ -1,4 +1,4 @@
-//! The names of a request as the services want them.
+//! Names in a request, parsed into the services' types.
 
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use utoipa::IntoParams;
@@ -6,7 +6,7 @@ use utoipa::IntoParams;
 use super::error::ApiError;
 use super::query::Query;
 
-/// A repository, a ref in it and a path of the query: what reads of objects name.
+/// Target of an object read: a repository, a ref and the query's path.
 pub(crate) struct ObjectAt {
     pub(crate) repository: RepositoryName,
     pub(crate) reference: RefExpression,
@@ -20,7 +20,7 @@ impl ObjectAt {
     }
 }
 
-/// A repository, a branch and a path of the query: what writes of objects name.
+/// Target of an object write: a repository, a branch and the query's path.
 pub(crate) struct ObjectOn {
     pub(crate) repository: RepositoryName,
     pub(crate) branch: BranchName,
@@ -34,21 +34,21 @@ impl ObjectOn {
     }
 }
 
-/// A repository and a ref in it.
+/// Parses a repository and a ref in it.
 pub(crate) fn ref_at(
     (repository, reference): (String, String),
 ) -> Result<(RepositoryName, RefExpression), ApiError> {
     Ok((RepositoryName::new(repository)?, RefExpression::parse(&reference)?))
 }
 
-/// A repository and a branch of it.
+/// Parses a repository and a branch of it.
 pub(crate) fn branch_on(
     (repository, branch): (String, String),
 ) -> Result<(RepositoryName, BranchName), ApiError> {
     Ok((RepositoryName::new(repository)?, BranchName::new(branch)?))
 }
 
-/// A path, as the query names it.
+/// The path parameter of a query.
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PathQuery {
@@ -56,30 +56,31 @@ pub(crate) struct PathQuery {
     path: ObjectPath,
 }
 
-/// A page of a list of paths, as it is asked for.
+/// Query parameters for a page of paths.
 #[derive(IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PathsQuery {
-    /// What the paths begin with.
+    /// Prefix of the paths.
     #[param(required = false, value_type = String)]
     pub(crate) prefix: PathPrefix,
     /// The path that the page begins after.
     #[param(value_type = Option<String>)]
     pub(crate) after: Option<PathPrefix>,
-    /// How many items there are at most; -1 and 0 leave it to the server.
+    /// Maximum number of items; -1 and 0 use the server's default.
     #[param(required = false, value_type = i32, minimum = -1, maximum = 1000)]
     pub(crate) amount: u32,
-    /// Paths that are equal up to this are listed as one.
+    /// Paths that are equal up to this delimiter are listed as one.
     pub(crate) delimiter: Option<String>,
 }
 
 impl Query {
-    /// The path that is named. It may be one that a move made longer than new ones may be: the services know which are new.
+    /// Returns the path. A move may have made it longer than the limit for new paths, so the services check
+    /// that limit.
     fn path(&self) -> Result<PathQuery, ApiError> {
         Ok(PathQuery { path: ObjectPath::existing(self.required("path")?)? })
     }
 
-    /// The page that is wanted of a list of paths.
+    /// Returns the requested page of paths.
     pub(crate) fn paths(&self) -> Result<PathsQuery, ApiError> {
         Ok(PathsQuery {
             prefix: PathPrefix::new(self.text("prefix")?.unwrap_or_default())?,

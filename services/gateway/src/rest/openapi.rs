@@ -1,7 +1,8 @@
-//! The description of what is served, for those who make clients from it.
+//! The OpenAPI description, for generating clients.
 //!
-//! Each handler describes its operation, and what is routed is what is described: [`OpenApiRouter`] takes both at once.
-//! The types of bodies and answers describe themselves. Clients know operations and schemas by lakeFS's names for them.
+//! Each handler describes its own operation, and [`OpenApiRouter`] registers route and description together,
+//! so they always match. Request and response types describe themselves. Operations and schemas have lakeFS's
+//! names, which clients rely on.
 //!
 //! [`OpenApiRouter`]: utoipa_axum::router::OpenApiRouter
 
@@ -30,7 +31,7 @@ use super::config::API_VERSION;
 use super::error::Message;
 use complete::{Access, completed};
 
-/// The whole description: of the operations that everybody may ask for, and of the others.
+/// Builds the whole description from the public and the authenticated operations.
 pub(crate) fn description(open: OpenApi, closed: OpenApi) -> OpenApi {
     let mut whole = completed(open, Access::Open);
     whole.merge(completed(closed, Access::Closed));
@@ -52,7 +53,7 @@ pub(crate) fn description(open: OpenApi, closed: OpenApi) -> OpenApi {
     whole
 }
 
-/// Serves a description: one text, made once, with a tag by which it is known again.
+/// Serves a description, serialized once, with an entity tag.
 pub(crate) fn routes<S: Clone + Send + Sync + 'static>(description: &OpenApi) -> Router<S> {
     let text = Bytes::from(serde_json::to_vec(description).expect("a description is JSON"));
     let tag = format!("\"{}\"", hex::encode(Md5::digest(&text)));

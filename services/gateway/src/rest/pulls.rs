@@ -26,7 +26,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, update)).routes(routes!(merge))
 }
 
-/// Pull requests, the newest first.
+/// List pull requests, newest first.
 #[utoipa::path(
     get, path = "/repositories/{repository}/pulls", operation_id = "listPullRequests",
     params(PageQuery, ("status" = inline(Option<Shown>), Query)),
@@ -46,7 +46,7 @@ async fn list(
     Ok(Json(Listed::new(pulls, page.next_page_token.is_some(), |pull: &PullView| pull.id.clone())))
 }
 
-/// Which pull requests are listed.
+/// Status filter for pull requests.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum Shown {
@@ -102,7 +102,7 @@ async fn create(
     Ok((StatusCode::CREATED, Json(PullRequestCreationResponse { id: made.id.to_string() })))
 }
 
-/// One pull request.
+/// Get a pull request.
 #[utoipa::path(
     get, path = "/repositories/{repository}/pulls/{pull_request}", operation_id = "getPullRequest",
     responses((status = 200, body = PullView), Reading),
@@ -122,7 +122,7 @@ struct Update {
     status: Option<NewStatus>,
 }
 
-/// What the status of a pull request may be set to.
+/// The statuses that a pull request may be set to.
 #[derive(Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum NewStatus {
@@ -139,7 +139,7 @@ impl From<NewStatus> for PullRequestStatus {
     }
 }
 
-/// Change what is said of a pull request, close it or open it again.
+/// Update, close or reopen a pull request.
 #[utoipa::path(
     patch, path = "/repositories/{repository}/pulls/{pull_request}", operation_id = "updatePullRequest",
     request_body = Update, responses((status = 204), Writing),
@@ -158,7 +158,7 @@ async fn update(
 
 /// Merge a pull request.
 ///
-/// A conflict is answered as an error, unlike that of a merge of refs.
+/// A conflict is returned as an error, unlike in a merge of refs.
 #[utoipa::path(
     put, path = "/repositories/{repository}/pulls/{pull_request}/merge", operation_id = "mergePullRequest",
     responses((status = 200, body = MergeResult), Writing, (status = 409)),

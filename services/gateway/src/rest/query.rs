@@ -1,4 +1,4 @@
-//! Query parameters, as the many clients write them.
+//! Query parameters, in the forms that different clients send.
 
 use std::borrow::Cow;
 use std::convert::Infallible;
@@ -13,27 +13,27 @@ use utoipa::IntoParams;
 
 use super::error::ApiError;
 
-/// How many items a page has when nothing is said.
+/// Default number of items on a page.
 const DEFAULT_AMOUNT: u32 = 100;
 
-/// Most items on a page.
+/// Maximum number of items on a page.
 pub(crate) const MAX_AMOUNT: u32 = 1000;
 
-/// A page of a list, as it is asked for.
+/// Query parameters for a page of a list.
 #[derive(Debug, Clone, PartialEq, Eq, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PageQuery {
-    /// What the names begin with.
+    /// Prefix of the names.
     #[param(required = false)]
     pub(crate) prefix: String,
     /// The name that the page begins after.
     pub(crate) after: Option<String>,
-    /// How many items there are at most; -1 and 0 leave it to the server.
+    /// Maximum number of items; -1 and 0 use the server's default.
     #[param(required = false, value_type = i32, minimum = -1, maximum = 1000)]
     pub(crate) amount: u32,
 }
 
-/// The parameters of a request in their order. Blanks come as `+` or as `%20`.
+/// The parameters of a request, in order. Spaces are encoded as `+` or `%20`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Query(Vec<(String, Result<String, String>)>);
 
@@ -43,7 +43,7 @@ impl Query {
         Self(pairs.map(|pair| pair.split_once('=').unwrap_or((pair, ""))).map(decoded).collect())
     }
 
-    /// A parameter's value; an empty one is none.
+    /// Returns a parameter's value; an empty value counts as absent.
     pub(crate) fn text(&self, name: &str) -> Result<Option<&str>, ApiError> {
         let found = self.0.iter().find(|(key, _)| key == name);
         let Some((_, value)) = found else { return Ok(None) };
@@ -51,13 +51,13 @@ impl Query {
         Ok(Some(value.as_str()).filter(|value| !value.is_empty()))
     }
 
-    /// A parameter that must be there.
+    /// Returns a required parameter.
     pub(crate) fn required(&self, name: &str) -> Result<&str, ApiError> {
         let missing = || ApiError::bad_request(format!("query parameter '{name}' is required"));
         self.text(name)?.ok_or_else(missing)
     }
 
-    /// All values of a parameter that may be repeated.
+    /// Returns all values of a repeatable parameter.
     pub(crate) fn all(&self, name: &str) -> Result<Vec<&str>, ApiError> {
         let named = self.0.iter().filter(|(key, _)| key == name);
         named
@@ -65,7 +65,7 @@ impl Query {
             .collect()
     }
 
-    /// A parameter that is one of few words or follows a rule.
+    /// Parses a parameter from its text.
     pub(crate) fn parsed<T>(&self, name: &str) -> Result<Option<T>, ApiError>
     where
         T: FromStr,
@@ -78,7 +78,7 @@ impl Query {
         parsed.map(Some)
     }
 
-    /// A parameter that is one of few words.
+    /// Parses a parameter that has a fixed set of values.
     pub(crate) fn word<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, ApiError> {
         let Some(text) = self.text(name)? else { return Ok(None) };
         let unknown = |error: WordError| {
@@ -89,12 +89,12 @@ impl Query {
         T::deserialize(text.into_deserializer()).map(Some).map_err(unknown)
     }
 
-    /// A yes or no, `false` if it is not there: in every form that Go's `ParseBool` takes.
+    /// Parses a boolean in any form that Go's `ParseBool` accepts; `false` if absent.
     pub(crate) fn flag(&self, name: &str) -> Result<bool, ApiError> {
         self.flag_or(name, false)
     }
 
-    /// A yes or no with its default.
+    /// Parses a boolean with a default.
     pub(crate) fn flag_or(&self, name: &str, default: bool) -> Result<bool, ApiError> {
         match self.text(name)? {
             None => Ok(default),
@@ -106,7 +106,7 @@ impl Query {
         }
     }
 
-    /// The page that is wanted of a list of names.
+    /// Returns the requested page of names.
     pub(crate) fn page(&self) -> Result<PageQuery, ApiError> {
         Ok(PageQuery {
             prefix: self.text("prefix")?.unwrap_or_default().to_owned(),
@@ -115,7 +115,7 @@ impl Query {
         })
     }
 
-    /// How many items are wanted: 1 to [`MAX_AMOUNT`].
+    /// Returns the requested number of items: 1 to [`MAX_AMOUNT`].
     pub(crate) fn amount(&self) -> Result<u32, ApiError> {
         let Some(text) = self.text("amount")? else { return Ok(DEFAULT_AMOUNT) };
         match text.parse::<i64>() {
@@ -138,7 +138,7 @@ impl<S: Sync> FromRequestParts<S> for Query {
     }
 }
 
-/// A pair without its encoding; a value that is not UTF-8 stays as it came.
+/// Decodes a name and value. A value that is not UTF-8 stays encoded.
 fn decoded((name, value): (&str, &str)) -> (String, Result<String, String>) {
     let plain = |text: &str| {
         let blanks = text.replace('+', " ");

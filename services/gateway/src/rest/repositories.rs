@@ -20,14 +20,14 @@ use super::route::Segments;
 use super::samples;
 use super::view::{Listed, RepositoryList, RepositoryView};
 
-/// How namespaces of the local store are written by those who know lakeFS's.
+/// lakeFS's scheme for namespaces in the local store.
 const LOCAL_SCHEME: &str = "local://";
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, delete))
 }
 
-/// Repositories by name.
+/// List repositories by name.
 #[utoipa::path(
     get, path = "/repositories", operation_id = "listRepositories",
     params(PageQuery, ("search" = Option<String>, Query)),
@@ -72,7 +72,7 @@ struct RepositoryCreation {
     read_only: bool,
 }
 
-/// Make a repository.
+/// Create a repository.
 #[utoipa::path(
     post, path = "/repositories", operation_id = "createRepository",
     params(("bare" = Option<bool>, Query)), request_body = RepositoryCreation,
@@ -104,7 +104,7 @@ async fn create(
 }
 
 impl crate::gateway::Settings {
-    /// A namespace as it was asked for; where the store is local, also in lakeFS's words for one.
+    /// Resolves a requested namespace. With the local store, lakeFS's `local://` form is also accepted.
     fn storage_namespace(&self, asked: &str) -> Result<String, ApiError> {
         if asked.is_empty() {
             return Err(ApiError::bad_request("the field 'storage_namespace' is required"));
@@ -112,7 +112,7 @@ impl crate::gateway::Settings {
         Ok(self.address(asked))
     }
 
-    /// An address as it was asked for; where the store is local, also in lakeFS's words for one.
+    /// Resolves a requested address. With the local store, lakeFS's `local://` form is also accepted.
     pub(crate) fn address(&self, asked: &str) -> String {
         match asked.strip_prefix(LOCAL_SCHEME) {
             Some(rest) if self.is_local() => format!("{}{rest}", self.default_storage_prefix),
@@ -121,7 +121,7 @@ impl crate::gateway::Settings {
     }
 }
 
-/// One repository.
+/// Get a repository.
 #[utoipa::path(
     get, path = "/repositories/{repository}", operation_id = "getRepository",
     responses((status = 200, body = RepositoryView), Reading),

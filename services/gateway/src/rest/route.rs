@@ -1,4 +1,4 @@
-//! What the segments of a path name.
+//! Extractors for path segments.
 
 use axum::extract::rejection::PathRejection;
 use axum::extract::{FromRequestParts, Path};
@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::error::ApiError;
 
-/// The segments of a path, decoded; refused as the API does if they are not UTF-8.
+/// The decoded segments of a path. Invalid UTF-8 is rejected with the API's error format.
 pub(crate) struct Segments<T>(pub(crate) T);
 
 impl<T, S> FromRequestParts<S> for Segments<T>
@@ -24,15 +24,15 @@ where
     }
 }
 
-/// What the segments of a path name, as the services want it.
+/// Path segments, parsed into the services' types.
 pub(crate) struct Names<T>(pub(crate) T);
 
-/// A thing that segments can name.
+/// A value that can be parsed from path segments.
 pub(crate) trait Named: Sized {
     /// The segments.
     type Segments: DeserializeOwned + Send;
 
-    /// The thing that they name, if they follow its rules.
+    /// Parses and validates the segments.
     fn named(segments: Self::Segments) -> Result<Self, ApiError>;
 }
 

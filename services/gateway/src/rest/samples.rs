@@ -10,7 +10,7 @@ use super::error::ApiError;
 use super::objects::{target, unconditional};
 use crate::data::Place;
 
-/// What lakeFS says of its own.
+/// The commit message that lakeFS uses for its samples.
 const MESSAGE: &str = "Add sample data";
 
 /// A file of the sample.
@@ -20,7 +20,7 @@ struct Sample {
     data: &'static [u8],
 }
 
-/// By the paths that lakeFS's tutorials read.
+/// The samples, at the paths that lakeFS's tutorials read.
 const SAMPLES: [Sample; 5] = [
     Sample { path: "README.md", content_type: "text/markdown", data: include_bytes!("samples/README.md") },
     Sample { path: "data/lakes.csv", content_type: "text/csv", data: include_bytes!("samples/lakes.csv") },

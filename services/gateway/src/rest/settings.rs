@@ -1,4 +1,4 @@
-//! What can be set of a repository: metadata, protected branches, how long commits are kept.
+//! Repository settings: metadata, branch protection and retention.
 
 use std::collections::BTreeMap;
 
@@ -51,7 +51,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
         ))
 }
 
-/// A repository's metadata.
+/// Get a repository's metadata.
 #[utoipa::path(
     get, path = "/repositories/{repository}/metadata", operation_id = "getRepositoryMetadata",
     responses((status = 200, body = BTreeMap<String, String>), Reading),
@@ -118,7 +118,7 @@ struct Rule {
     retention_days: u32,
 }
 
-/// Retention rules.
+/// Get the retention rules.
 #[utoipa::path(
     get, path = "/repositories/{repository}/settings/gc_rules", operation_id = "getGCRules",
     responses((status = 200, body = Rules), Reading),
@@ -167,7 +167,7 @@ async fn post_retention(
     set_retention(caller, repository, rules).await
 }
 
-/// Forget the retention rules.
+/// Delete the retention rules.
 #[utoipa::path(
     delete, path = "/repositories/{repository}/settings/gc_rules", operation_id = "deleteGCRules",
     responses((status = 204), Writing),
@@ -180,7 +180,7 @@ async fn delete_retention(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Whether rules may be set: whoever may call may set everything.
+/// Check whether rules may be set; every authenticated caller may set them.
 #[utoipa::path(
     get, path = "/repositories/{repository}/gc/rules/set_allowed",
     operation_id = "setGarbageCollectionRulesPreflight",
@@ -200,7 +200,7 @@ struct Pattern {
     pattern: String,
 }
 
-/// Protected branches.
+/// Get the branch protection rules.
 #[utoipa::path(
     get, path = "/repositories/{repository}/settings/branch_protection",
     operation_id = "getBranchProtectionRules",
@@ -283,7 +283,7 @@ async fn remove_protection(
     change_protection(&caller, repository, remove).await
 }
 
-/// Changes the rules, if nobody else did so in between.
+/// Changes the rules, unless they were changed concurrently.
 async fn change_protection(
     caller: &Caller,
     repository: RepositoryName,

@@ -1,4 +1,4 @@
-//! Before there is a key, and in place of one: setting the installation up, and logging in.
+//! Initial setup and login.
 
 use axum::Json;
 use axum::extract::State;
@@ -46,7 +46,7 @@ enum Installation {
     NotInitialized,
 }
 
-/// Whether the installation has its first key.
+/// Check whether the installation has its first key.
 #[utoipa::path(
     get, path = "/setup_lakefs", operation_id = "getSetupState",
     responses((status = 200, body = SetupState)),
@@ -81,7 +81,7 @@ struct Key {
     secret_access_key: String,
 }
 
-/// Make the first user and key.
+/// Create the first user and key.
 #[utoipa::path(
     post, path = "/setup_lakefs", operation_id = "setup",
     request_body = SetUp, responses((status = 200, body = NewKeyView), (status = 400), (status = 409)),
@@ -103,7 +103,7 @@ async fn set_up(
     }))
 }
 
-/// Preferences, which nobody is asked for.
+/// Communication preferences, which are not used.
 ///
 /// None are missing and none can be set.
 #[utoipa::path(
@@ -127,7 +127,7 @@ struct Token {
     token_expiration: i64,
 }
 
-/// A session for an access key.
+/// Create a session for an access key.
 #[utoipa::path(
     post, path = "/auth/login", operation_id = "login",
     request_body = Key, responses((status = 200, body = Token), (status = 400), (status = 401)),
@@ -148,7 +148,7 @@ struct AuthCapabilities {
     forgot_password: bool,
 }
 
-/// What the login page offers.
+/// Get the login options.
 #[utoipa::path(
     get, path = "/auth/capabilities", operation_id = "getAuthCapabilities",
     responses((status = 200, body = AuthCapabilities)),

@@ -1,4 +1,4 @@
-//! What clients tell of their use: it is taken and forgotten, so there is nothing to report of it.
+//! Client telemetry. It is accepted and discarded, so there is no usage to report.
 
 use http::StatusCode;
 use utoipa_axum::router::OpenApiRouter;
@@ -12,7 +12,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(take)).routes(routes!(usage))
 }
 
-/// Telemetry of clients, which is forgotten.
+/// Accept and discard client telemetry.
 #[utoipa::path(
     post, path = "/statistics", operation_id = "postStatsEvents",
     responses((status = 204), Reading),
@@ -21,7 +21,7 @@ async fn take() -> StatusCode {
     StatusCode::NO_CONTENT
 }
 
-/// What was used: it is not kept.
+/// Get the usage report; usage is not recorded.
 #[utoipa::path(
     get, path = "/usage-report/summary", operation_id = "getUsageReportSummary",
     responses((status = 404)),

@@ -23,7 +23,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, delete))
 }
 
-/// Tags by name.
+/// List tags by name.
 #[utoipa::path(
     get, path = "/repositories/{repository}/tags", operation_id = "listTags",
     params(PageQuery), responses((status = 200, body = RefList), Reading),
@@ -48,7 +48,7 @@ struct TagCreation {
     reference: String,
 }
 
-/// Make a tag.
+/// Create a tag.
 #[utoipa::path(
     post, path = "/repositories/{repository}/tags", operation_id = "createTag",
     request_body = TagCreation, responses((status = 201, body = RefView), Writing, (status = 409)),
@@ -66,7 +66,7 @@ async fn create(
     Ok((StatusCode::CREATED, Json(caller.client.create_tag(request).await?.into())))
 }
 
-/// One tag.
+/// Get a tag.
 #[utoipa::path(
     get, path = "/repositories/{repository}/tags/{tag}", operation_id = "getTag",
     responses((status = 200, body = RefView), Reading),

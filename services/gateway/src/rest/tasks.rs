@@ -1,7 +1,7 @@
-//! Tasks, which lakeFS does in the background while clients ask how they go.
+//! Tasks, which lakeFS runs in the background while clients poll their status.
 //!
-//! Here the work is done before the first answer, and the id of the task holds its result: any gateway can tell it, and none has to
-//! remember it.
+//! Here the work finishes before the first response, and the task id encodes the result. Any gateway can
+//! report it without storing it.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -35,7 +35,7 @@ struct StorageUri {
     location: String,
 }
 
-/// Where a file of a tree is.
+/// Get the location of a tree's file.
 #[utoipa::path(
     get, path = "/repositories/{repository}/metadata/meta_range/{id}", operation_id = "getMetaRange",
     responses((status = 200, body = StorageUri), Reading),
@@ -51,7 +51,7 @@ async fn location(
     Ok(([(LOCATION, location.clone())], Json(StorageUri { location })))
 }
 
-/// A file of a tree.
+/// Get a tree's file.
 #[utoipa::path(
     get, path = "/repositories/{repository}/metadata/object/{type}/{id}",
     operation_id = "getMetadataObject",
@@ -83,7 +83,8 @@ async fn file(
     Ok((headers, Body::from_stream(reading.body)).into_response())
 }
 
-/// Where a tree's file is. Nothing but ids is looked for: other objects of the namespace are not for everybody.
+/// Returns the address of a tree's file. Only ids are accepted, so that other objects in the namespace are
+/// not exposed.
 async fn address(caller: &Caller, repository: String, id: &str) -> Result<String, ApiError> {
     let repository = caller.client.get_repository(&RepositoryName::new(repository)?).await?;
     if id.len() != 64 || !id.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {

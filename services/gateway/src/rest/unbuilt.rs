@@ -1,4 +1,5 @@
-//! What this API has elsewhere and not here. It is said, where an empty answer would be taken for one.
+//! Unimplemented parts of lakeFS's API. They fail explicitly, because an empty response would look like a
+//! result.
 
 use axum::Router;
 use axum::routing::any;
@@ -6,7 +7,7 @@ use axum::routing::any;
 use super::App;
 use super::error::ApiError;
 
-/// Paths whose every method answers `501 Not Implemented`.
+/// Paths that return `501 Not Implemented` for every method.
 const PATHS: &[&str] = &[
     "/auth/external/principal/login",
     "/sts/login",

@@ -48,9 +48,9 @@ struct CurrentUser {
     user: UserView,
 }
 
-/// Who calls.
+/// Get the current user.
 ///
-/// A user who was deleted while their key is still taken is told so.
+/// Fails if the user was deleted while their key is still accepted.
 #[utoipa::path(
     get, path = "/user", operation_id = "getCurrentUser",
     responses((status = 200, body = CurrentUser), Reading),
@@ -60,7 +60,7 @@ async fn current(Extension(caller): Extension<Caller>) -> Result<Json<CurrentUse
     Ok(Json(CurrentUser { user }))
 }
 
-/// Users by name.
+/// List users by name.
 #[utoipa::path(
     get, path = "/auth/users", operation_id = "listUsers",
     params(PageQuery), responses((status = 200, body = UserList), Reading),
@@ -78,7 +78,7 @@ struct UserCreation {
     id: String,
 }
 
-/// Make a user.
+/// Create a user.
 #[utoipa::path(
     post, path = "/auth/users", operation_id = "createUser",
     request_body = UserCreation, responses((status = 201, body = UserView), (status = 400), (status = 409)),
@@ -90,7 +90,7 @@ async fn create(
     Ok((StatusCode::CREATED, Json(caller.client.create_user(&asked.id).await?.into())))
 }
 
-/// One user.
+/// Get a user.
 #[utoipa::path(
     get, path = "/auth/users/{user}", operation_id = "getUser",
     responses((status = 200, body = UserView), Reading),
@@ -115,7 +115,7 @@ async fn delete(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// A user's keys by id.
+/// List a user's keys by id.
 #[utoipa::path(
     get, path = "/auth/users/{user}/credentials", operation_id = "listUserCredentials",
     params(PageQuery), responses((status = 200, body = KeyList), Reading),
@@ -132,7 +132,7 @@ async fn list_keys(
     Ok(Json(Listed::new(keys, found.more, |key: &KeyView| key.access_key_id.clone())))
 }
 
-/// Make a key; its secret is told only now.
+/// Create a key; its secret is returned only once.
 #[utoipa::path(
     post, path = "/auth/users/{user}/credentials", operation_id = "createCredentials",
     responses((status = 201, body = NewKeyView), Reading),
@@ -144,7 +144,7 @@ async fn create_key(
     Ok((StatusCode::CREATED, Json(caller.client.create_access_key(&user).await?.into())))
 }
 
-/// One key.
+/// Get a key.
 #[utoipa::path(
     get, path = "/auth/users/{user}/credentials/{key}", operation_id = "getCredentials",
     responses((status = 200, body = KeyView), Reading),

@@ -1,4 +1,4 @@
-//! Answers as lakeFS's clients read them: strict about types, and about fields that must be there.
+//! Response types for lakeFS's clients, which are strict about types and required fields.
 
 mod commit;
 mod diff;

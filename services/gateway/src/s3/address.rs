@@ -1,4 +1,4 @@
-//! From a bucket and a key to a repository, a ref and a path.
+//! Mapping of a bucket and key to a repository, ref and path.
 
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use s3s::{S3Result, s3_error as refuse};
@@ -21,12 +21,12 @@ pub(super) struct WriteAddress {
     pub(super) path: ObjectPath,
 }
 
-/// The repository that a bucket is.
+/// Returns the repository for a bucket name.
 pub(super) fn repository(bucket: &str) -> S3Result<RepositoryName> {
     RepositoryName::new(bucket).map_err(|_| refuse!(NoSuchBucket, "there is no repository \"{bucket}\""))
 }
 
-/// The object that a key names, at any ref.
+/// Parses a key into an object at any ref.
 pub(super) fn read_address(bucket: &str, key: &str) -> S3Result<ReadAddress> {
     let repository = repository(bucket)?;
     let (reference, path) = split(key)?;
@@ -38,7 +38,7 @@ pub(super) fn read_address(bucket: &str, key: &str) -> S3Result<ReadAddress> {
     })
 }
 
-/// The object that a key names, on a branch.
+/// Parses a key into an object on a branch.
 pub(super) fn write_address(bucket: &str, key: &str) -> S3Result<WriteAddress> {
     let repository = repository(bucket)?;
     let (branch, path) = split(key)?;
@@ -50,16 +50,16 @@ pub(super) fn write_address(bucket: &str, key: &str) -> S3Result<WriteAddress> {
     })
 }
 
-/// The prefix of a listing: of names of refs, or of paths at one.
+/// The prefix of a listing: of ref names, or of paths at one ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum ListAddress {
-    /// Names of branches that begin so.
+    /// Branch names with this prefix.
     Refs(String),
-    /// Paths at a ref that begin so; `None` if there can be no such ref.
+    /// Paths with this prefix at a ref; `None` if the ref is invalid.
     Paths(Option<RefExpression>, PathPrefix),
 }
 
-/// What the prefix of a listing asks for.
+/// Parses the prefix of a listing.
 pub(super) fn list_address(prefix: &str) -> S3Result<ListAddress> {
     let Some((reference, path)) = prefix.split_once('/') else {
         return Ok(ListAddress::Refs(prefix.to_owned()));

@@ -1,4 +1,4 @@
-//! Who asks: users' access keys, by Signature Version 4.
+//! Authentication with users' access keys and Signature Version 4.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ impl S3Auth for UserKeys {
     }
 }
 
-/// Lets signed requests through, with the principal who signed them among their extensions.
+/// Passes on signed requests, with the signer's principal in their extensions.
 pub(super) struct SignedOnly {
     shared: Arc<Shared>,
 }

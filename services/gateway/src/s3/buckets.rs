@@ -14,7 +14,7 @@ use super::LakeS3;
 use super::address::repository;
 use super::error::s3_error;
 
-/// The region that buckets say they are in. Requests may be signed for any.
+/// The region reported for buckets. Requests may be signed for any region.
 const REGION: &str = "us-east-1";
 
 impl LakeS3 {
@@ -28,7 +28,7 @@ impl LakeS3 {
         let after = continuation_token.as_deref().map(from_token).transpose()?.unwrap_or_default();
         let later = client.repositories(prefix.as_deref().unwrap_or_default());
         let later = later.try_filter(|found| std::future::ready(found.name.as_str() > after.as_str()));
-        // Only whoever asks for pages goes on behind the first.
+        // Only callers that ask for pagination fetch further pages.
         let most = if max_buckets.is_some() { limit + 1 } else { usize::MAX };
         let found = later.take(most).try_collect::<Vec<_>>().await;
         let mut found = found.map_err(|error| s3_error(&error))?;
@@ -59,7 +59,7 @@ impl LakeS3 {
         Ok(S3Response::new(HeadBucketOutput { bucket_region, ..HeadBucketOutput::default() }))
     }
 
-    /// Repositories are in no region, which S3 says of those in its first one.
+    /// Returns an empty location, as S3 does for its default region.
     pub(super) async fn bucket_location(
         &self,
         request: S3Request<GetBucketLocationInput>,
@@ -68,7 +68,7 @@ impl LakeS3 {
         Ok(S3Response::new(GetBucketLocationOutput::default()))
     }
 
-    /// Versions are commits, of which S3 has no word.
+    /// Reports no versioning: versions are commits, which S3 cannot express.
     pub(super) async fn bucket_versioning(
         &self,
         request: S3Request<GetBucketVersioningInput>,
@@ -77,7 +77,7 @@ impl LakeS3 {
         Ok(S3Response::new(GetBucketVersioningOutput::default()))
     }
 
-    /// Repositories are made by other means: S3 has no word for what they need.
+    /// Repositories are created through other APIs: S3 cannot express their parameters.
     pub(super) async fn new_bucket(
         &self,
         request: S3Request<CreateBucketInput>,

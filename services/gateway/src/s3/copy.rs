@@ -1,4 +1,4 @@
-//! Copying objects, within a repository and across.
+//! Copying objects, within and between repositories.
 
 use braid_client::Client;
 use braid_objects::protocol::{ReadConditions, copied_output};
@@ -45,7 +45,7 @@ impl LakeS3 {
     }
 }
 
-/// The object to be copied.
+/// Finds the source object and checks its conditions.
 pub(super) async fn source(
     client: &Client,
     source: &CopySource,
@@ -56,7 +56,7 @@ pub(super) async fn source(
     };
     let found = find(client, bucket, key).await?;
     let other = |_: S3Error| refuse!(PreconditionFailed, "the source is another than the one asked for");
-    // What is known already cannot be left out of a copy.
+    // A copy has no "not modified" response, so any unmet condition is a failed precondition.
     found.check(conditions).map_err(other)?;
     Ok(found)
 }

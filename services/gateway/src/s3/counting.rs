@@ -1,10 +1,10 @@
-//! Requests by operation. Which one a request is for is known when its signature has been checked.
+//! Request metrics by operation. The operation is known once the signature has been verified.
 
 use std::sync::{Arc, OnceLock};
 
 use braid_meters::Operations;
 
-/// The operations that the gateway does, by their names in the protocol.
+/// The supported operations, by their protocol names.
 const NAMES: [&str; 23] = [
     "AbortMultipartUpload",
     "CompleteMultipartUpload",
@@ -31,12 +31,12 @@ const NAMES: [&str; 23] = [
     "UploadPartCopy",
 ];
 
-/// The operations, each found by its name.
+/// Returns the operations, keyed by name.
 pub(super) fn operations() -> Operations {
     Operations::new("s3", NAMES.map(|name| (name.to_owned(), name.to_owned())))
 }
 
-/// Which operation a request turned out to be for: among its extensions, so that whoever finds out can say so.
+/// A request extension in which the operation is recorded once it is known.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Found(Arc<OnceLock<String>>);
 
@@ -45,7 +45,7 @@ impl Found {
         self.0.get_or_init(|| name);
     }
 
-    /// The name; empty for a request that was refused before.
+    /// Returns the name; empty if the request was rejected before it was known.
     pub(super) fn name(&self) -> &str {
         self.0.get().map_or("", String::as_str)
     }

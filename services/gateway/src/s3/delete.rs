@@ -1,5 +1,5 @@
-//! Removing objects. An object that is not there counts as removed, as in S3: Hadoop removes the markers of all parents of a
-//! file, up to `main/`, and tries again for minutes if that fails.
+//! Deleting objects. As in S3, deleting a missing object succeeds: Hadoop deletes the markers of all parents
+//! of a file, up to `main/`, and retries for minutes if that fails.
 
 use std::collections::BTreeMap;
 
@@ -18,10 +18,10 @@ use super::error::{s3_error, write_error};
 use super::read::find;
 use super::write::{check_condition, condition_of};
 
-/// The most objects that one request removes, as in S3.
+/// Maximum number of objects that one request deletes, as in S3.
 const MOST: usize = 1000;
 
-/// What is to be removed of one branch, with the keys as they were given.
+/// Paths to delete, by branch, with their original keys.
 type OfBranch = BTreeMap<(RepositoryName, BranchName), Vec<(String, ObjectPath)>>;
 
 impl LakeS3 {
@@ -88,8 +88,8 @@ impl LakeS3 {
         }))
     }
 
-    /// Removes an object that comes with a condition or is on no branch; puts any other to those of its branch. Says whether
-    /// it was removed.
+    /// Deletes an object at once if it has a condition or is not on a branch; otherwise adds it to its
+    /// branch's batch. Returns whether it was deleted.
     async fn sort(
         &self,
         client: &Client,
@@ -139,8 +139,9 @@ async fn remove_at(client: &Client, at: &WriteAddress, condition: WriteCondition
     removed.map_err(|error| write_error(&error))
 }
 
-/// Passes over `error`, by which the removal of an object failed, if the object was not there: a key may name the root of a
-/// branch, or no branch at all. What is there at another ref than a branch stays, and the error says so.
+/// Ignores the `error` of a failed delete if the object does not exist: a key may name the root of a branch,
+/// or no branch at all. An object that exists at a ref other than a branch is not deleted, and the error is
+/// returned.
 async fn unless_absent(client: &Client, bucket: &str, key: &str, error: S3Error) -> S3Result<()> {
     if !matches!(error.code(), S3ErrorCode::NoSuchBucket | S3ErrorCode::NoSuchKey) {
         return Err(error);

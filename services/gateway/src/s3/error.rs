@@ -1,4 +1,4 @@
-//! From the services' errors, and the object store's, to S3's.
+//! Mapping of service and object store errors to S3 errors.
 
 use braid_objects::ObjectError;
 use braid_types::{Code, Error};
@@ -7,12 +7,12 @@ use s3s::{S3Error, S3ErrorCode};
 
 use crate::stored::DataError;
 
-/// The S3 error that says what `error` says of a read.
+/// Converts the error of a read.
 pub(super) fn s3_error(error: &Error) -> S3Error {
     coded(error, error.code().s3(), error.code().http())
 }
 
-/// The same of a write, which wants a branch: where there is none, there is no such bucket.
+/// Converts the error of a write. A missing branch is reported as a missing bucket.
 pub(super) fn write_error(error: &Error) -> S3Error {
     match error.code() {
         Code::BranchNotFound | Code::RefNotFound => coded(error, "NoSuchBucket", 404),
@@ -22,7 +22,7 @@ pub(super) fn write_error(error: &Error) -> S3Error {
 
 fn coded(error: &Error, code: &str, status: u16) -> S3Error {
     let code = S3ErrorCode::from_bytes(code.as_bytes()).expect("codes of S3 are ASCII");
-    // Whoever asks S3 for what is gone is told that it is not there.
+    // S3 reports data that is gone as not found.
     let status = if code == S3ErrorCode::NoSuchKey { 404 } else { status };
     let mut said = S3Error::with_message(code, error.message().to_owned());
     if let Ok(status) = StatusCode::from_u16(status) {
@@ -31,7 +31,7 @@ fn coded(error: &Error, code: &str, status: u16) -> S3Error {
     said
 }
 
-/// The S3 error for a failure of the object store about the object at `key`.
+/// Converts an object store error for the object at `key`.
 pub(super) fn store_error(error: &ObjectError, key: &str) -> S3Error {
     let code = match error {
         ObjectError::NotFound { .. } => S3ErrorCode::NoSuchKey,
@@ -62,7 +62,7 @@ pub(super) fn store_error(error: &ObjectError, key: &str) -> S3Error {
     said
 }
 
-/// The same of data that an object has.
+/// Converts an error in accessing an object's data.
 pub(super) fn data_error(error: &DataError, key: &str) -> S3Error {
     match error {
         DataError::Store(error) => store_error(error, key),

@@ -14,7 +14,7 @@ use tower::Service;
 use super::counting::{self, Found};
 use super::host;
 
-/// The gateway's S3 API. It answers every request, if only with an error in S3's form.
+/// The gateway's S3 API. It responds to every request, if only with an S3 error.
 #[derive(Debug, Clone)]
 pub struct S3Gateway {
     inner: Front,
@@ -27,14 +27,14 @@ impl S3Gateway {
         Self { inner, domain, operations: counting::operations() }
     }
 
-    /// Whether a request comes by a host's name that is kept for the S3 API.
+    /// Returns whether the request's host name is reserved for the S3 API.
     #[must_use]
     pub fn has_host(&self, headers: &HeaderMap) -> bool {
         let host = headers.get(HOST).and_then(|host| host.to_str().ok());
         self.domain.as_deref().zip(host).is_some_and(|(domain, host)| host::is_of(domain, host))
     }
 
-    /// The bucket that a request's host names.
+    /// Returns the bucket that a request's host names.
     fn bucket(&self, headers: &HeaderMap) -> Option<String> {
         let host = headers.get(HOST).and_then(|host| host.to_str().ok());
         self.domain.as_deref().zip(host).and_then(|(domain, host)| host::bucket(domain, host))

@@ -1,9 +1,9 @@
-//! Buckets in the names of hosts.
+//! Virtual-hosted bucket addressing.
 
 use s3s::S3Result;
 use s3s::host::{S3Host, VirtualHost};
 
-/// A domain that the S3 API is served under: a host below it names a bucket, any other is nothing but an address.
+/// A domain of the S3 API. A subdomain names a bucket; any other host is only an address.
 pub(super) struct Domain {
     domain: String,
 }
@@ -24,14 +24,14 @@ impl S3Host for Domain {
     }
 }
 
-/// The bucket that a host below `domain`, with or without a port, names.
+/// Returns the bucket named by a subdomain of `domain`, with or without a port.
 pub(super) fn bucket(domain: &str, host: &str) -> Option<String> {
     let host = without_port(host).to_ascii_lowercase();
     let bucket = host.strip_suffix(domain)?.strip_suffix('.')?;
     (!bucket.is_empty()).then(|| bucket.to_owned())
 }
 
-/// Whether a host is `domain`, or below it.
+/// Returns whether a host is `domain` or a subdomain of it.
 pub(super) fn is_of(domain: &str, host: &str) -> bool {
     without_port(host).eq_ignore_ascii_case(domain) || bucket(domain, host).is_some()
 }

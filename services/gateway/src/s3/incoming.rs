@@ -1,7 +1,7 @@
-//! Content as it comes in: counted, and held against what is declared of it before the last of it goes on.
+//! Incoming content, counted and verified against its declared length and checksums.
 //!
-//! The last chunk is held back until all checks have passed. So content that is not what it is declared to be never
-//! reaches the object store whole, and leaves nothing there.
+//! The last chunk is held back until all checks pass, so invalid content never reaches the object store in
+//! full and leaves nothing there.
 
 use std::io;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use s3s::dto::{Checksum, StreamingBlob};
 use s3s::{S3Error, S3ErrorCode, S3Result, StdError, TrailingHeaders, s3_error as refuse};
 
-/// Content, and what is declared of it.
+/// Content with its declared length and checksums.
 pub(super) struct Incoming {
     body: Option<StreamingBlob>,
     length: Option<i64>,
@@ -24,11 +24,11 @@ pub(super) struct Incoming {
     trailers: Option<TrailingHeaders>,
 }
 
-/// What was found of content that came whole, or why it did not.
+/// Result of receiving the content.
 #[derive(Clone, Default)]
 pub(super) struct Outcome(Arc<Mutex<Option<S3Result<Received>>>>);
 
-/// Content that came whole.
+/// Fully received content.
 #[derive(Default)]
 pub(super) struct Received {
     /// Length in bytes.
@@ -38,7 +38,7 @@ pub(super) struct Received {
 }
 
 impl Outcome {
-    /// What came, once all of it was taken.
+    /// Returns the result, once all content has been consumed.
     pub(super) fn received(&self) -> S3Result<Received> {
         self.0
             .lock()
@@ -46,7 +46,7 @@ impl Outcome {
             .unwrap_or_else(|| Err(refuse!(IncompleteBody, "the content was not taken whole")))
     }
 
-    /// Why the content failed, if it did; else `error`, by which the write of it failed.
+    /// Returns the content's own error if there is one, otherwise the write's `error`.
     pub(super) fn or(&self, error: S3Error) -> S3Error {
         match self.0.lock().take() {
             Some(Err(reason)) => reason,
@@ -61,7 +61,7 @@ impl Outcome {
     }
 }
 
-/// Content being checked as it passes.
+/// Content that is verified as it streams.
 struct Passing {
     body: Option<StreamingBlob>,
     held: Option<Bytes>,
@@ -78,7 +78,8 @@ struct Checks {
 }
 
 impl Incoming {
-    /// Content of the length that a request declares. One in chunks says it apart, and may leave `content-length` out.
+    /// Wraps content of the declared length. A chunked request declares it separately and may omit
+    /// `content-length`.
     pub(super) fn new(
         body: Option<StreamingBlob>,
         length: Option<i64>,
@@ -89,12 +90,12 @@ impl Incoming {
         Self { length: length.or_else(decoded), body, headers, trailers }
     }
 
-    /// Whether the request says how long its content is.
+    /// Returns whether the request declares its content length.
     pub(super) fn has_length(&self) -> bool {
         self.length.is_some()
     }
 
-    /// The content as the object store takes it, and where what becomes of it is found.
+    /// Returns the content as a source for the object store, and a handle to its outcome.
     pub(super) fn into_source(self) -> S3Result<(Source, Outcome)> {
         let negative = |_| refuse!(InvalidArgument, "a length is not negative");
         let declared = self.length.map(u64::try_from).transpose().map_err(negative)?;
@@ -106,7 +107,7 @@ impl Incoming {
             declared,
             size: 0,
         };
-        // No body is an empty one.
+        // A missing body counts as empty.
         let length = if self.body.is_none() { Some(0) } else { declared };
         let passing = Passing { body: self.body, held: None, checks: Some(checks), outcome: outcome.clone() };
         let chunks = futures::stream::try_unfold(passing, |mut passing| async move {
@@ -117,7 +118,7 @@ impl Incoming {
 }
 
 impl Passing {
-    /// The chunk before the one that comes next.
+    /// Returns the held chunk once the next one has arrived.
     async fn next(&mut self) -> io::Result<Option<Bytes>> {
         loop {
             let Some(body) = &mut self.body else {
@@ -137,7 +138,7 @@ impl Passing {
         }
     }
 
-    /// Checks all of it, and lets the last chunk go.
+    /// Verifies the whole content and releases the last chunk.
     fn finish(&mut self) -> io::Result<Option<Bytes>> {
         let Some(checks) = self.checks.take() else { return Ok(None) };
         let received = checks.finish().map_err(|error| self.outcome.fail(error))?;
@@ -165,7 +166,7 @@ impl Checks {
     }
 }
 
-/// What a body that fails says of its request. The library's own errors are told by their texts alone.
+/// Converts a body error into an S3 error. The library's own errors can be recognized only by their text.
 fn broken(error: StdError) -> S3Error {
     let text = format!("{error} {error:?}");
     let (code, status) = if text.contains("SignatureMismatch") {

@@ -12,7 +12,7 @@ use super::address::{ListAddress, list_address, repository};
 use super::error::s3_error;
 use super::read::signed;
 
-/// What is asked for, in either version.
+/// A list request of either version.
 struct Query {
     bucket: String,
     prefix: String,
@@ -37,7 +37,7 @@ impl LakeS3 {
             limit: page_limit(input.max_keys)?,
         };
         let lines = lines(&client, query, input.max_keys, names).await?;
-        // The next marker is there without a delimiter, too: branches come as common prefixes all the same.
+        // The next marker is set even without a delimiter, because branches are always common prefixes.
         Ok(S3Response::new(lines.into_v1(input, names)))
     }
 
@@ -80,7 +80,8 @@ async fn lines(client: &Client, query: Query, asked: Option<i32>, names: Names) 
     }
 }
 
-/// Branches as common prefixes, whatever the delimiter: all paths of all branches would be no listing of use.
+/// Lists branches as common prefixes, regardless of the delimiter: a listing of all paths of all branches
+/// would be useless.
 async fn branches(
     client: &Client,
     repository: &RepositoryName,
@@ -103,7 +104,7 @@ async fn branches(
     Ok(lines)
 }
 
-/// Where a listing of paths at a ref goes on.
+/// Position at which a listing of paths at a ref resumes.
 enum Start {
     Everywhere,
     After(PathPrefix),
@@ -135,7 +136,7 @@ async fn paths(
     };
     let page = match client.list_objects(request).await {
         Ok(page) => page,
-        // In S3 a prefix of nothing is an empty listing.
+        // In S3, a prefix that matches nothing is an empty listing.
         Err(error) if is_no_ref(error.code()) => return Ok(Lines::default()),
         Err(error) => return Err(s3_error(&error)),
     };
@@ -156,7 +157,8 @@ fn is_no_ref(code: Code) -> bool {
     matches!(code, Code::RefNotFound | Code::BranchNotFound | Code::TagNotFound | Code::CommitNotFound)
 }
 
-/// Where among the paths at a ref, whose keys begin with `root`, the keys after `after` begin.
+/// Returns the position of the first key after `after` among the paths at a ref, whose keys begin with
+/// `root`.
 fn start(root: &str, after: Option<&str>) -> S3Result<Start> {
     let Some(after) = after.filter(|after| !after.is_empty()) else { return Ok(Start::Everywhere) };
     if let Some(path) = after.strip_prefix(root) {

@@ -1,5 +1,5 @@
-//! What is said of an object beside its data: kept among its metadata, under the name of the header that it came with, as lakeFS
-//! keeps user metadata.
+//! Object metadata from headers. Each value is stored under its header's name, as lakeFS stores user
+//! metadata.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -7,13 +7,14 @@ use braid_objects::protocol::description;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use s3s::{S3Result, s3_error as refuse};
 
-/// What the names of user metadata begin with.
+/// Prefix of the names of user metadata.
 const PREFIX: &str = braid_types::S3_METADATA_PREFIX;
 
-/// The most user metadata of one object, keys and values together, in bytes.
+/// Maximum size of an object's user metadata, keys and values together, in bytes.
 const MOST: usize = 2048;
 
-/// What is kept of a request's user metadata, and of the headers that describe the object, such as `Content-Encoding`.
+/// Returns the metadata to store from a request's user metadata and object headers, such as
+/// `Content-Encoding`.
 pub(super) fn kept(
     metadata: Option<HashMap<String, String>>,
     headers: &HeaderMap,
@@ -28,13 +29,14 @@ pub(super) fn kept(
     Ok(metadata.into_iter().map(named).chain(described).chain(super::tags::in_headers(headers)?).collect())
 }
 
-/// The header of this name that a read answers. Other protocols may have put in what is no header's value.
+/// Returns the value of this header for a read. Other protocols may have stored text that is not a valid
+/// header value.
 pub(super) fn header(metadata: &BTreeMap<String, String>, name: &str) -> Option<String> {
     let (_, value) = metadata.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))?;
     HeaderValue::from_str(value).is_ok().then(|| value.clone())
 }
 
-/// What a read of an object answers of its metadata. What was not given by this protocol is not for it.
+/// Returns the user metadata for a read. Metadata that was not set through S3 is omitted.
 pub(super) fn answered(metadata: &BTreeMap<String, String>) -> Option<HashMap<String, String>> {
     let found = metadata.iter().filter_map(|(name, value)| {
         let (prefix, rest) = name.split_at_checked(PREFIX.len())?;

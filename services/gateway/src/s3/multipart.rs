@@ -1,4 +1,4 @@
-//! Uploads in parts: beginning, completing, giving up.
+//! Multipart uploads: creating, completing and aborting.
 
 use braid_client::{CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress};
 use braid_objects::protocol::{asked_parts, etag, write_condition};
@@ -61,7 +61,7 @@ impl LakeS3 {
             if_etag,
             if_generation: None,
         };
-        // What was asked for whole is done whole, also if the caller goes away.
+        // A fully received request runs to completion, even if the caller disconnects.
         let completing =
             tokio::spawn(async move { client.complete_multipart_upload_as(&id, complete).await });
         let ended = completing.await.map_err(|_| refuse!(InternalError, "the upload was not completed"))?;
@@ -86,7 +86,7 @@ impl LakeS3 {
     }
 }
 
-/// The upload that a key and an id name.
+/// Returns the upload that a key and an id name.
 pub(super) fn upload_address(bucket: &str, key: &str, id: &str) -> S3Result<UploadAddress> {
     let at = write_address(bucket, key)?;
     Ok(UploadAddress {
@@ -97,7 +97,7 @@ pub(super) fn upload_address(bucket: &str, key: &str, id: &str) -> S3Result<Uplo
     })
 }
 
-/// An upload is completed once, however often the caller asks: S3 has no ids of requests.
+/// Derives a request id from the upload, so that completion is idempotent: S3 requests have no ids.
 fn completion_id(upload: &str) -> RequestId {
     let hash = IdentityHasher::new().string("s3 completion").string(upload).finish();
     RequestId::new(hex::encode(&hash[..16])).expect("hexadecimal digits are an id")

@@ -71,7 +71,7 @@ impl LakeS3 {
         Ok(S3Response::new(parts_output(input, parts, found.more)?))
     }
 
-    /// Where the data of an upload goes.
+    /// Returns the location of an upload's data.
     async fn upload_place(&self, client: &Client, bucket: &str, key: &str, id: &str) -> S3Result<Place> {
         let upload = client.get_multipart_upload(upload_address(bucket, key, id)?).await;
         let MultipartUpload { physical_address, .. } = upload.map_err(|error| write_error(&error))?;

@@ -28,7 +28,8 @@ pub(super) struct Found {
     client: Client,
 }
 
-/// An answer that describes an object. A macro, because the answers to GET and HEAD have these fields in common and no trait.
+/// Builds a response that describes an object. A macro, because the GET and HEAD responses share these fields
+/// but no trait.
 macro_rules! described {
     ($output:ident, $found:expr, $range:expr) => {{
         let (found, range): (&Found, Option<std::ops::Range<u64>>) = ($found, $range);
@@ -84,7 +85,7 @@ impl LakeS3 {
         Ok(S3Response::new(described!(HeadObjectOutput, &found, range)))
     }
 
-    /// The data of an object, or of a range of it, as it comes from the object store.
+    /// Streams an object's data, or a range of it, from the object store.
     async fn body(
         &self,
         found: &Found,
@@ -94,14 +95,14 @@ impl LakeS3 {
         body.map_err(|error| data_error(&error, &found.key))
     }
 
-    /// The data of an object.
+    /// Returns a handle to an object's data.
     pub(super) fn stored(&self, found: &Found) -> S3Result<Stored> {
         let stored = Stored::of(&*self.shared.parts.stores, &found.client, &found.repository, &found.object);
         stored.map_err(|error| s3_error(&error))
     }
 }
 
-/// The object that a key names.
+/// Finds the object that a key names.
 pub(super) async fn find(client: &Client, bucket: &str, key: &str) -> S3Result<Found> {
     let at = read_address(bucket, key)?;
     let object = client.stat_object(&at.repository, &at.reference, &at.path).await;
@@ -133,7 +134,7 @@ fn length(range: Option<&std::ops::Range<u64>>, size: u64) -> S3Result<i64> {
     signed(range.map_or(size, |range| range.end - range.start))
 }
 
-/// A length as the protocol library has it.
+/// Converts a length to the protocol library's type.
 pub(super) fn signed(length: u64) -> S3Result<i64> {
     i64::try_from(length).map_err(|_| refuse!(InternalError, "{length} bytes are more than can be"))
 }

@@ -67,7 +67,7 @@ async fn replace<T: Default>(
     set: Metadata,
 ) -> S3Result<S3Response<T>> {
     let WriteAddress { repository, branch, path } = write_address(bucket, key)?;
-    // A directory is no object in S3, unless it has a marker.
+    // In S3, a directory is not an object unless it has a marker.
     if key.ends_with('/') {
         find(client, bucket, key).await?;
     }
@@ -79,14 +79,14 @@ async fn replace<T: Default>(
     Ok(S3Response::new(T::default()))
 }
 
-/// The tags that a write asks for.
+/// Parses the tags in a write's headers.
 pub(super) fn in_headers(headers: &HeaderMap) -> S3Result<Metadata> {
     checked(
         form_urlencoded::parse(headers.get("x-amz-tagging").map_or(&[], HeaderValue::as_bytes)).into_owned(),
     )
 }
 
-/// Gives `metadata` the tags that `source` has.
+/// Copies the tags of `source` to `metadata`.
 pub(super) fn copy(source: &Metadata, metadata: &mut Metadata) {
     metadata.retain(|key, _| !key.starts_with(PREFIX));
     metadata.extend(source.clone().into_iter().filter(|(key, _)| key.starts_with(PREFIX)));

@@ -1,4 +1,4 @@
-//! Listing uploads in parts that are under way.
+//! Listing multipart uploads in progress.
 
 use braid_client::{Client, ListMultipartUploads, MultipartUpload as Found};
 use braid_objects::protocol::{Names, listed_upload, page_limit, uploads_output};
@@ -11,7 +11,7 @@ use super::LakeS3;
 use super::address::repository;
 use super::error::s3_error;
 
-/// Where a listing goes on.
+/// Position at which a listing resumes.
 struct Marker {
     key: String,
     upload: Option<String>,
@@ -44,7 +44,7 @@ impl LakeS3 {
     }
 }
 
-/// Up to `limit` uploads to keys that begin with `prefix`, branch by branch.
+/// Returns up to `limit` uploads to keys that begin with `prefix`, branch by branch.
 async fn under_way(
     client: &Client,
     repository: &RepositoryName,
@@ -72,7 +72,7 @@ async fn under_way(
         };
         match client.list_multipart_uploads(list).await {
             Ok(page) => found.extend(page.uploads),
-            // In S3 a prefix of nothing is an empty listing.
+            // In S3, a prefix that matches nothing is an empty listing.
             Err(error) if error.code() == Code::BranchNotFound => {}
             Err(error) => return Err(s3_error(&error)),
         }
@@ -83,7 +83,7 @@ async fn under_way(
     Ok(found)
 }
 
-/// Where the uploads to a branch go on behind a marker; `None` if there are none behind it.
+/// Returns the position after a marker among a branch's uploads; `None` if none can follow it.
 fn after(
     branch: &BranchName,
     marker: Option<&Marker>,

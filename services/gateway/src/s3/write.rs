@@ -1,4 +1,4 @@
-//! Writing objects: the data goes to a fresh place in the object store, and then it is staged.
+//! Writing objects: the data is written to a new address in the object store, then staged.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,10 @@ use super::incoming::{Incoming, Received};
 use super::{LakeS3, metadata};
 use crate::fresh::Fresh;
 
-/// The MD5 of nothing.
+/// The MD5 of empty content.
 const EMPTY_MD5: &str = "d41d8cd98f00b204e9800998ecf8427e";
 
-/// What is said of an object beside its data.
+/// An object's properties other than its data.
 pub(super) struct Described {
     pub(super) content_type: String,
     pub(super) metadata: BTreeMap<String, String>,
@@ -56,7 +56,7 @@ impl LakeS3 {
         Ok(S3Response::new(put_output(&written, checksum)))
     }
 
-    /// A place for the data of an object that is to be staged at `at`.
+    /// Allocates an address for the data of an object to be staged at `at`.
     pub(super) async fn fresh(
         &self,
         client: &Client,
@@ -72,13 +72,14 @@ impl LakeS3 {
     }
 }
 
-/// The branch whose root a key names.
+/// Returns the branch whose root a key names.
 fn root_of(key: &str) -> Option<&str> {
     let branch = key.strip_suffix('/')?;
     (!branch.contains('/')).then_some(branch)
 }
 
-/// Answers clients that make a directory, as an empty object, of each part of a key: the root of a branch is there.
+/// Handles a directory marker for the root of a branch, which already exists. Some clients create an empty
+/// object for each part of a key.
 async fn put_root(client: &Client, bucket: &str, branch: &str) -> S3Result<S3Response<PutObjectOutput>> {
     let no_branch = || refuse!(NoSuchBucket, "\"{branch}\" is no branch of \"{bucket}\"");
     let name = BranchName::new(branch).map_err(|_| no_branch())?;
@@ -86,8 +87,8 @@ async fn put_root(client: &Client, bucket: &str, branch: &str) -> S3Result<S3Res
     Ok(S3Response::new(PutObjectOutput { e_tag: Some(etag(EMPTY_MD5)), ..PutObjectOutput::default() }))
 }
 
-/// Stages data of `size` bytes with entity tag `checksum`. This goes on if the caller goes away: data that is there is
-/// staged, or it is removed.
+/// Stages data of `size` bytes with entity tag `checksum`. Continues if the caller disconnects, so written
+/// data is either staged or removed.
 pub(super) async fn stage(
     client: Client,
     at: WriteAddress,
@@ -117,7 +118,8 @@ pub(super) async fn stage(
     }
 }
 
-/// A condition as the services take it. They know no condition that any object will do: whichever is there is named.
+/// Converts a condition for the services. They have no "any object" condition, so that becomes a match on the
+/// current object.
 pub(super) async fn condition_of(
     client: &Client,
     at: &WriteAddress,
@@ -138,7 +140,7 @@ pub(super) async fn condition_of(
     }
 }
 
-/// Refuses a write whose condition does not hold before any data is taken. The stage decides again.
+/// Checks a write's condition before any data is accepted. Staging checks it again.
 pub(super) async fn check_condition(
     client: &Client,
     at: &WriteAddress,
@@ -162,7 +164,7 @@ pub(super) async fn check_condition(
     }
 }
 
-/// The checksum of the object at a path of a branch.
+/// Returns the checksum of the object at a path of a branch.
 async fn current(client: &Client, at: &WriteAddress) -> Result<Option<String>, Error> {
     let reference = RefExpression::parse(at.branch.as_str())?;
     match client.stat_object(&at.repository, &reference, &at.path).await {
@@ -172,7 +174,7 @@ async fn current(client: &Client, at: &WriteAddress) -> Result<Option<String>, E
     }
 }
 
-/// The condition that a request's headers give, for operations whose input lacks them.
+/// Parses the condition from a request's headers, for operations whose input lacks them.
 pub(super) fn condition_in(headers: &HeaderMap) -> S3Result<WriteCondition> {
     write_condition(header_condition(headers, "if-match")?, header_condition(headers, "if-none-match")?)
 }

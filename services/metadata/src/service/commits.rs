@@ -147,7 +147,7 @@ impl CommitService for Core {
     ) -> Result<Response<Self::ListConflictsStream>, Status> {
         let span = span!("grpc.commit.list_conflicts", conflicting_repository(request.get_ref()));
         let open = |asked: wire::ListConflicts| async move {
-            // Nothing is committed, so it does not matter by whom.
+            // Nothing is committed, so the committer does not matter.
             let nobody = "";
             let found = match asked {
                 wire::ListConflicts::Merge(asked) => {
@@ -230,7 +230,7 @@ impl Core {
         light_page(request, read).await
     }
 
-    /// A commit that was made just now.
+    /// Reads a commit that was just created.
     async fn made(&self, repository: &RepositoryName, id: CommitId) -> Result<wire::CommitInfo, Error> {
         let reference = RefExpression::parse(&id.to_hex())?;
         let (id, commit) =
@@ -239,7 +239,7 @@ impl Core {
     }
 }
 
-/// The repository of a set's first member.
+/// Returns the repository of a set's first member.
 fn first_repository(set: &proto::CommitSetRequest) -> &str {
     use proto::commit_set_member::Member;
     let first = set.members.first().and_then(|member| member.member.as_ref());
@@ -251,7 +251,7 @@ fn first_repository(set: &proto::CommitSetRequest) -> &str {
     })
 }
 
-/// The repository of the request whose conflicts are asked for.
+/// Returns the repository of the request whose conflicts are listed.
 fn conflicting_repository(list: &proto::ListConflictsRequest) -> &str {
     use proto::list_conflicts_request::Operation;
     list.operation.as_ref().map_or("", |operation| match operation {

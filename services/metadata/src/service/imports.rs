@@ -66,7 +66,7 @@ fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {
     let wire::ImportSource { kind, mut uri, destination } = source;
     Ok(match kind {
         wire::ImportSourceKind::Prefix => {
-            // A bucket alone is all that is in it.
+            // A bare bucket name means the whole bucket.
             if uri.split_once("://").is_some_and(|(_, place)| !place.contains('/')) {
                 uri.push('/');
             }

@@ -1,4 +1,4 @@
-//! Uploads in parts.
+//! Multipart uploads.
 
 use braid_catalog::RequestContext;
 use braid_wire::proto::multipart_service_server::MultipartService;
@@ -8,7 +8,7 @@ use tonic::{Request, async_trait};
 use super::Core;
 use crate::call_handler::{Answer, span};
 
-/// The repository that a message about an upload names.
+/// Returns the repository of an upload address.
 fn repository(upload: &Option<proto::UploadAddress>) -> &str {
     upload.as_ref().map_or("", |upload| upload.repository.as_str())
 }

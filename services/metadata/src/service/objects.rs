@@ -274,7 +274,7 @@ impl ObjectService for Core {
 }
 
 impl Core {
-    /// A page of a listing, smaller than asked for if it would weigh too much.
+    /// Returns a page of a listing, shorter than requested if it would be too large.
     async fn page_of_objects(&self, asked: wire::ListObjects) -> Result<wire::Page<wire::ListItem>, Error> {
         let list = list_request(asked.prefix, asked.delimiter, asked.after);
         let request = convert::page_request(asked.page_size, asked.page_token);
@@ -287,7 +287,7 @@ impl Core {
         light_page(request, read).await
     }
 
-    /// Deletes in one transaction; says for each path whether there was something.
+    /// Deletes in one transaction. Returns for each path whether it existed.
     async fn delete(
         &self,
         repository: &RepositoryName,
@@ -317,7 +317,7 @@ fn list_request(prefix: PathPrefix, delimiter: Option<String>, after: Option<Pat
     }
 }
 
-/// The answer to a batch of one.
+/// Returns the only result of a batch of one.
 fn only<T>(answers: Vec<T>) -> T {
     answers.into_iter().next().expect("one question has one answer")
 }

@@ -105,7 +105,7 @@ fn filter(filter: PullRequestFilter) -> PullFilter {
     }
 }
 
-/// Whether one with this status, which a caller asks for, is open.
+/// Returns whether a requested status means open.
 fn is_open(status: PullRequestStatus) -> Result<bool, Error> {
     match status {
         PullRequestStatus::Open => Ok(true),

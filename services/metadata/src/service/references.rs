@@ -1,4 +1,4 @@
-//! Branches, tags and what ref expressions name.
+//! Branches, tags and the resolution of ref expressions.
 
 use braid_catalog::{Names, RequestContext};
 use braid_types::Error;

@@ -14,7 +14,7 @@ use crate::namespaces::{canonical, parse};
 use crate::refs_dump;
 use crate::stream::{Answers, items_of};
 
-/// The first branch of a repository that was given none.
+/// The first branch of a repository if none is specified.
 const DEFAULT_BRANCH: &str = "main";
 
 #[async_trait]
@@ -146,7 +146,7 @@ impl RepositoryService for Core {
 }
 
 impl Core {
-    /// The namespace that was asked for, or one of the repository's own.
+    /// Returns the requested namespace, or generates one for the repository.
     fn storage_namespace(
         &self,
         asked: &wire::CreateRepository,
@@ -159,8 +159,8 @@ impl Core {
     }
 }
 
-/// Tells apart the namespaces of repositories that have the same name one after the other. It is the same for every try
-/// of one request: a retry must ask for what the first try asked for.
+/// Returns a suffix that distinguishes the namespaces of successive repositories with the same name. It is
+/// the same for every attempt of a request, because a retry must ask for the same namespace.
 fn suffix(name: &RepositoryName, by: &RequestContext) -> String {
     let parts = [name.as_str(), &by.principal, by.request.as_str()];
     hex::encode(&IdentityHasher::new().string("default namespace").strings(&parts).finish()[..4])

@@ -1,4 +1,4 @@
-//! What can be set of a repository.
+//! Repository settings.
 
 use braid_catalog::{Protection, RequestContext};
 use braid_wire::proto::settings_service_server::SettingsService;

@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 use super::support::*;
 use crate::Settings;
 
-/// More than a small directory has: moving so many adds a layer to the branch.
+/// More objects than a small directory has, so that moving them adds a layer to the branch.
 const MANY: usize = 40;
 
 #[tokio::test]

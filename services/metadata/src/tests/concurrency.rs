@@ -10,7 +10,7 @@ use super::support::*;
 const WRITERS: usize = 6;
 const WRITES: usize = 8;
 
-/// What a committer may be told beside that it committed.
+/// Returns whether this error is acceptable for a concurrent commit.
 fn tolerable(code: Code) -> bool {
     matches!(code, Code::NothingToCommit | Code::Conflict)
 }

@@ -103,7 +103,7 @@ async fn a_prefix_without_objects_is_named_and_empties_a_directory_only_if_that_
     assert_eq!((emptied.objects, emptied.replaced_objects), (0, Some(1)), "{emptied:?}");
     let stat = client.stat_object(&lake(), &reference("main"), &path("a/old")).await;
     assert_eq!(code(stat), Code::ObjectNotFound);
-    // A bucket alone is all that is in it.
+    // A bare bucket name means the whole bucket.
     let whole = client.start_import(import(vec![prefix_of("s3://theirs", "a/")], None)).await.unwrap();
     let whole = ended(&client, whole).await;
     assert_eq!((whole.objects, whole.replaced_objects), (3, Some(0)), "{whole:?}");
@@ -135,13 +135,13 @@ async fn an_import_that_fails_says_why_and_the_branch_stays() {
     assert!(failed.error_message.unwrap().contains("'main' has uncommitted changes"));
     let stat = client.stat_object(&lake(), &reference("main"), &path("a/1")).await;
     assert_eq!(code(stat), Code::ObjectNotFound);
-    // Without a commit it goes beside what is there.
+    // Without a commit, the import is added next to the existing objects.
     let started = client.start_import(import(vec![prefix_of("s3://theirs/raw/", "a/")], None)).await;
     assert_eq!(ended(&client, started.unwrap()).await.status, ImportStatus::Finished);
     assert!(client.stat_object(&lake(), &reference("main"), &path("a/1")).await.is_ok());
 }
 
-/// What a node began that is gone, another does.
+/// A node resumes an import that a lost node began.
 #[tokio::test]
 async fn a_node_takes_over_what_nobody_does() {
     let (node, client) = Node::with_lake().await;

@@ -1,4 +1,4 @@
-//! What the service checks of inline objects, and the copies that it makes of them.
+//! Validation of inline objects, and their copies in the object store.
 
 use braid_catalog::{Folder, Storage};
 use braid_client::{Link, UpdateOptions, UploadTarget};

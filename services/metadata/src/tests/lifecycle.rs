@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use super::support::*;
 use crate::Settings;
 
-/// A store that answers some questions only when it is let.
+/// A store that blocks some requests until they are released.
 #[derive(Debug)]
 struct Held {
     inner: Arc<MemoryStore>,
@@ -31,7 +31,7 @@ enum Seen {
     GaveUp,
 }
 
-/// Tells when the question that it belongs to is dropped.
+/// Reports when its request is dropped.
 struct Question(mpsc::UnboundedSender<Seen>);
 
 impl Drop for Question {
@@ -100,7 +100,7 @@ struct Slow {
     seen: mpsc::UnboundedReceiver<Seen>,
 }
 
-/// A node with a lake, over a store that is held.
+/// Starts a node with a lake, over a blocking store.
 async fn slow(settings: Settings) -> Slow {
     let installation = Installation::new();
     let (sender, seen) = mpsc::unbounded_channel();

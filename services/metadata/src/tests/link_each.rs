@@ -1,4 +1,4 @@
-//! Links that come in one call, each for itself.
+//! Independent links in one call.
 
 use braid_types::Code;
 use braid_wire::{Link, LinkAnswer, Object, proto};

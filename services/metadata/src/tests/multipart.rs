@@ -65,7 +65,7 @@ async fn uploads(client: &Client) -> Vec<String> {
     found.uploads.into_iter().map(|upload| upload.path.to_string()).collect()
 }
 
-/// How many uploads the object store knows, and how many objects it has for users.
+/// Returns the number of uploads and of user objects in the object store.
 async fn kept(node: &Node) -> (usize, usize) {
     let objects = &node.installation.objects;
     let found = objects.list("", None, 1000).await.unwrap().items;

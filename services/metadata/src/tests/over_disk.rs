@@ -8,7 +8,7 @@ use tokio::net::TcpListener;
 use super::support::*;
 use crate::Settings;
 
-/// The whole way of data: presigned URLs of the local store, served by its own S3 endpoint.
+/// The data path end to end: presigned URLs of the local store, served by its own S3 endpoint.
 #[tokio::test]
 async fn data_goes_up_and_comes_down_by_presigned_url() {
     let folder = tempfile::tempdir().unwrap();

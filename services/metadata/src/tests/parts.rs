@@ -36,7 +36,7 @@ fn settings() -> Settings {
     Settings { catalog, ..Settings::default() }
 }
 
-/// A worker of an installation, and how many parts it has computed.
+/// Starts a worker. Returns its address and its count of computed parts.
 async fn worker(installation: &Installation) -> (SocketAddr, Arc<AtomicU64>) {
     let computed = Arc::new(AtomicU64::new(0));
     let computer = metadata(installation, settings()).await.part_computer();
@@ -91,7 +91,7 @@ async fn workers_compute_commits_and_a_silent_one_is_replaced() {
     let alone = commit_many(&Installation::new(), None).await;
     let installation = Installation::new();
     let (address, computed) = worker(&installation).await;
-    // It takes connections and never answers.
+    // It accepts connections and never responds.
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let addresses = [silent.local_addr().unwrap(), address].map(|address| address.to_string());
     let workers = Arc::new(braid_worker::connect(&addresses, KEY).unwrap());

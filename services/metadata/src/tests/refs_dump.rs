@@ -76,7 +76,7 @@ async fn the_lake_is_deleted_and_comes_back_from_its_bucket() {
     let events: Vec<FsckEvent> = client.fsck(check).try_collect().await.unwrap();
     assert!(events.iter().all(|event| matches!(event, FsckEvent::Progress(_))), "{events:?}");
 
-    // Another one is not opened over the same place, nor is one that has something overwritten.
+    // A restore neither opens a second repository in the same namespace nor overwrites a non-empty one.
     assert_eq!(code(restored(&client, into("two", Some(namespace))).await), Code::NamespaceInUse);
     assert_eq!(code(restored(&client, into("lake", Some("s3://lake/other"))).await), Code::RepositoryExists);
     assert_eq!(code(restored(&client, into("lake", None)).await), Code::RepositoryNotEmpty);
@@ -87,7 +87,7 @@ async fn a_place_that_others_hold_is_opened_only_when_told_so() {
     let (node, client) = used().await;
     let dump = dumped(&client).await;
     let objects = &node.installation.objects;
-    // What lakeFS leaves: its marker, its trees, its dump.
+    // The files that lakeFS leaves: its marker, trees and dump.
     let from = dump.manifest_uri.strip_prefix("s3://").unwrap().strip_suffix("refs_manifest.json").unwrap();
     for meta in objects.list(from, None, 1000).await.unwrap().items {
         let file = match meta.key.ends_with("/dummy") {

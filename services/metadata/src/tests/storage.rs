@@ -1,4 +1,4 @@
-//! How much is stored, what differs directory by directory, and whether what is stored is sound.
+//! Storage usage, diffs by directory, and integrity checks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -222,7 +222,7 @@ async fn a_check_needs_a_key_as_every_read_does() {
     assert_eq!(code(refused), Code::Unauthenticated);
 }
 
-/// A store whose files of trees are read only after the check began, and which tells when a read is given up.
+/// A store that blocks reads once `sticks` is set, and reports when a read is cancelled.
 #[derive(Debug)]
 struct Stuck {
     inner: Arc<MemoryStore>,

@@ -31,7 +31,7 @@ use crate::{Metadata, Parts, ServeError, Settings};
 /// Two o'clock in the afternoon of some day.
 pub(crate) const START: Time = Time::from_seconds(1_790_000_000);
 
-/// What nodes of one installation share.
+/// State shared by the nodes of one installation.
 #[derive(Clone)]
 pub(crate) struct Installation {
     pub(crate) kv: Arc<dyn Kv>,
@@ -134,13 +134,13 @@ impl Node {
         self.client_as(&self.key.id, self.key.secret.expose())
     }
 
-    /// A client that tries everything once.
+    /// Returns a client that does not retry.
     pub(crate) fn client_as(&self, id: &str, secret: &str) -> Client {
         let credentials = Some(Credentials::new(id, secret).unwrap());
         self.connect(&ClientConfig { credentials, ..self.config() })
     }
 
-    /// The configuration of a client without a key that tries everything once.
+    /// Returns the configuration of a client that has no key and does not retry.
     pub(crate) fn config(&self) -> ClientConfig {
         let retry = RetryPolicy { attempts: 1, ..RetryPolicy::default() };
         ClientConfig { retry, ..ClientConfig::new(format!("http://{}", self.address)) }
@@ -179,14 +179,14 @@ impl Node {
         request
     }
 
-    /// Puts data where an upload says.
+    /// Puts data at an upload's address.
     pub(crate) async fn put(&self, upload: &Upload, body: &str) -> String {
         let key = upload.physical_address.strip_prefix("s3://").unwrap();
         let put = self.installation.objects.put(key, body.to_owned().into(), PutOptions::if_absent());
         put.await.unwrap().etag
     }
 
-    /// Uploads data for a path of `main`; what is to be linked.
+    /// Uploads data for a path and returns the link to send.
     pub(crate) async fn uploaded(&self, client: &Client, on: &BranchName, at: &str, body: &str) -> Link {
         let upload = client.create_upload(&lake(), on, target(at)).await.unwrap();
         let checksum = self.put(&upload, body).await;
@@ -209,7 +209,7 @@ impl Node {
         self.ended().await.unwrap();
     }
 
-    /// How serving ended.
+    /// Returns the result of serving.
     pub(crate) async fn ended(self) -> Result<(), ServeError> {
         self.serving.await.unwrap()
     }
@@ -290,13 +290,13 @@ pub(crate) async fn entry(client: &Client, at: &str, path_text: &str) -> Entry {
     client.stat_object(&lake(), &reference(at), &path(path_text)).await.unwrap().entry
 }
 
-/// The code of a refusal.
+/// Returns the code of an error.
 #[track_caller]
 pub(crate) fn code<T: std::fmt::Debug>(result: Result<T, Error>) -> Code {
     result.unwrap_err().code()
 }
 
-/// The error that a status tells.
+/// Decodes the error in a status.
 pub(crate) fn told(status: &Status) -> Error {
     error_from_status(status, Call::Write)
 }
@@ -333,5 +333,5 @@ pub(crate) fn at_commit(id: &CommitId) -> RefExpression {
     reference(&id.to_hex())
 }
 
-/// A moment long enough for anything in this process, to fail instead of hanging.
+/// A timeout long enough for anything in this process, so that tests fail instead of hanging.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(20);

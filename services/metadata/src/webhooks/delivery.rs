@@ -17,7 +17,7 @@ const DEFAULT_ATTEMPTS: u32 = 12;
 /// Pauses between attempts double from the first to the longest.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(600);
-/// The progress is stored at most so often, and during a pause at least every `RENEWAL`.
+/// Minimum interval between saves of the progress. During a pause it is saved at least every `RENEWAL`.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
 const RENEWAL: Duration = Duration::from_secs(10);
 
@@ -51,7 +51,7 @@ impl Delivery {
         let mut events = events(catalog, self.handle.repository.clone(), request).await?;
         let (mut saved, mut error) = (Instant::now(), None);
         while let Some(event) = events.try_next().await? {
-            // Before the event: a webhook that was deleted during the wait must not get it.
+            // Save before sending: a webhook that was deleted during the wait must not get the event.
             if saved.elapsed() >= SAVE_INTERVAL {
                 self.handle.save(&self.from, error.clone()).await?;
                 saved = Instant::now();
@@ -65,7 +65,7 @@ impl Delivery {
         Ok(())
     }
 
-    /// Tries until the event has arrived or is a dead letter. Returns the error of a dead letter.
+    /// Retries until the event is delivered or becomes a dead letter. Returns the error of a dead letter.
     async fn deliver(&mut self, event: &Event, next: &WatchFrom) -> Result<Option<String>> {
         let (id, body) = (event_id(event), cloud_event(&self.handle.repository.name, event).to_string());
         let (mut left, mut pause) = (self.handle.webhook.attempts.unwrap_or(DEFAULT_ATTEMPTS), FIRST_PAUSE);

@@ -69,7 +69,7 @@ impl WebhookSender {
         WebhookSecret { secret: format!("whsec_{}", STANDARD.encode(key_of(self.keys.signing(), webhook))) }
     }
 
-    /// Posts an event. The error tells why it was not accepted.
+    /// Posts an event. The error is the reason it was not accepted.
     pub(super) async fn send(&self, handle: &WebhookHandle, id: &str, body: &str) -> Result<(), String> {
         let (url, time) =
             (self.check(&handle.webhook.url).map_err(|error| error.to_string())?, self.clock.now().seconds);
@@ -99,7 +99,7 @@ impl WebhookSender {
     }
 }
 
-/// No upload intent, which the same key signs, begins with these words.
+/// The same key signs upload intents, but none of them begins with this prefix.
 fn key_of(key: &[u8; 32], webhook: &str) -> [u8; 32] {
     digest(key, &format!("webhook secret {webhook}"))
 }

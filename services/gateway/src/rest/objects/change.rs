@@ -1,4 +1,4 @@
-//! Deleting and copying objects, and changing what is said of them.
+//! Deleting and copying objects, and changing their metadata.
 
 use std::collections::BTreeMap;
 
@@ -19,12 +19,12 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{ObjectStats, Shown};
 
-/// How many paths one request may delete.
+/// Maximum number of paths that one request may delete.
 const MOST_PATHS: usize = 1000;
 
 /// Delete an object.
 ///
-/// What is not there is deleted.
+/// Deleting a missing object succeeds.
 #[utoipa::path(
     delete, path = "/repositories/{repository}/branches/{branch}/objects", operation_id = "deleteObject",
     params(PathQuery), responses((status = 204), Writing),
@@ -44,7 +44,7 @@ pub(crate) struct PathList {
     paths: Vec<String>,
 }
 
-/// What could not be deleted.
+/// Objects that could not be deleted.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ObjectErrorList {
     errors: Vec<ObjectError>,
@@ -59,7 +59,7 @@ struct ObjectError {
 
 /// Delete up to 1,000 objects.
 ///
-/// All of the paths that are paths are deleted in one transaction.
+/// All valid paths are deleted in one transaction.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/objects/delete",
     operation_id = "deleteObjects",
@@ -76,7 +76,8 @@ pub(crate) async fn delete_many(
         return Err(ApiError::bad_request(format!("{count} paths are too many: at most {MOST_PATHS}")));
     }
     let (mut paths, mut errors) = (Vec::new(), Vec::new());
-    // Nothing is at the empty path, so that is deleted: Hadoop's clients name it for the root of a branch.
+    // The empty path holds nothing, so it counts as deleted. Hadoop's clients send it for the root of a
+    // branch.
     for path in asked.paths.into_iter().filter(|path| !path.is_empty()) {
         match ObjectPath::existing(path.clone()) {
             Ok(path) => paths.push(path),

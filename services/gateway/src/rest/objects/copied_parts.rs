@@ -68,7 +68,7 @@ pub(crate) async fn copy(
     Ok((StatusCode::NO_CONTENT, [(ETAG, format!("\"{}\"", put.etag))]))
 }
 
-/// The bytes of a source of `size` bytes that a text names.
+/// Parses a byte range within a source of `size` bytes.
 fn within(asked: &str, size: u64) -> Result<std::ops::Range<u64>, ApiError> {
     let range = range::parse(asked).ok_or_else(|| {
         ApiError::bad_request(format!("invalid range '{asked}': it must be one range, such as bytes=0-1023"))

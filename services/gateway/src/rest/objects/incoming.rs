@@ -19,17 +19,17 @@ use crate::rest::openapi::Data;
 /// The part of a form that holds the data.
 const FORM_FIELD: &str = "content";
 
-/// Data to be written, and what was said of it.
+/// Data to be written, and its declared length and type.
 pub(super) struct Incoming {
     pub(super) body: BoxStream<'static, io::Result<Bytes>>,
     /// In bytes, if it is known before the data is read.
     pub(super) length: Option<u64>,
-    /// Empty if nothing was said of it.
+    /// Empty if not declared.
     pub(super) content_type: String,
 }
 
 impl Incoming {
-    /// What a request brings.
+    /// Extracts the data from a request.
     pub(super) async fn of(request: Request) -> Result<Self, ApiError> {
         let (parts, body) = request.into_parts();
         let body = body.into_data_stream().map_err(io::Error::other).boxed();
@@ -43,7 +43,7 @@ impl Incoming {
         }
     }
 
-    /// Finds out the length of a small upload that does not declare it, since that decides whether it can be inline.
+    /// Measures a small upload with no declared length, since the length decides whether it can be inline.
     pub(super) async fn measured(mut self) -> Self {
         let (mut head, mut bytes) = (Vec::new(), 0);
         while self.length.is_none()
@@ -59,7 +59,7 @@ impl Incoming {
         Self { body: stream::iter(head).chain(self.body).boxed(), ..self }
     }
 
-    /// The data of a form. The fields before it are passed by, those after it are not read.
+    /// Extracts the data from a form. Earlier fields are skipped, later ones are not read.
     async fn in_form(
         body: BoxStream<'static, io::Result<Bytes>>,
         boundary: String,
@@ -83,7 +83,7 @@ fn text(headers: &HeaderMap, name: HeaderName) -> String {
     headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned()
 }
 
-/// A form with data, for descriptions.
+/// A form with data, for the OpenAPI description.
 pub(super) enum Form {}
 
 impl PartialSchema for Form {

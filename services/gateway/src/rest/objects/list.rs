@@ -16,7 +16,7 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown};
 
-/// Objects by path.
+/// List objects by path.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{ref}/objects/ls", operation_id = "listObjects",
     params(PathsQuery, ("presign" = Option<bool>, Query), ("user_metadata" = Option<bool>, Query)),

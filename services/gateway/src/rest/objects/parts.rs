@@ -1,4 +1,4 @@
-//! Writing a large object past the gateway, in parts.
+//! Multipart uploads that bypass the gateway.
 
 use std::collections::BTreeMap;
 
@@ -21,13 +21,13 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{ObjectStats, Shown};
 
-/// Most parts of an upload.
+/// Maximum number of parts in an upload.
 const MOST_PARTS: u32 = 10_000;
 
-/// How many URLs are asked for at once.
+/// Number of URLs requested at once.
 const URLS_AT_ONCE: usize = 1000;
 
-/// An upload that has begun.
+/// A started multipart upload.
 #[derive(Serialize, ToSchema)]
 #[schema(as = PresignMultipartUpload)]
 pub(crate) struct Begun {
@@ -37,7 +37,7 @@ pub(crate) struct Begun {
     presigned_urls: Vec<String>,
 }
 
-/// Begin an upload in parts.
+/// Start a multipart upload.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/staging/pmpu",
     operation_id = "createPresignMultipartUpload",
@@ -69,7 +69,7 @@ pub(crate) async fn create(
     Ok((StatusCode::CREATED, Json(Begun { upload_id, physical_address, presigned_urls })))
 }
 
-/// The upload of this id to an object.
+/// Returns the address of an object's upload with this id.
 pub(super) fn address(on: ObjectOn, upload_id: String) -> UploadAddress {
     UploadAddress { repository: on.repository, branch: on.branch, path: on.path, upload_id }
 }
@@ -93,7 +93,7 @@ pub(crate) struct PartUrl {
     presigned_url: String,
 }
 
-/// A place to put a part to.
+/// Get a URL for uploading a part.
 #[utoipa::path(
     put, path = "/repositories/{repository}/branches/{branch}/staging/pmpu/{upload}/parts/{part}",
     operation_id = "uploadPart",
@@ -110,7 +110,7 @@ pub(crate) async fn presign(
     Ok(Json(PartUrl { presigned_url: urls.remove(0) }))
 }
 
-/// The part that the segment of a path names.
+/// Parses a part number from a path segment.
 pub(super) fn part_number(segment: &str) -> Result<u16, ApiError> {
     let number = segment.parse().ok().filter(|number| (1..=MOST_PARTS).contains(&u32::from(*number)));
     number.ok_or_else(|| {
@@ -135,7 +135,7 @@ struct PartTag {
     etag: String,
 }
 
-/// Make an object of parts.
+/// Complete a multipart upload.
 #[utoipa::path(
     put, path = "/repositories/{repository}/branches/{branch}/staging/pmpu/{upload}",
     operation_id = "completePresignMultipartUpload",
@@ -168,7 +168,7 @@ pub(crate) async fn complete(
     Ok(Json(ObjectStats::of(object, Shown { metadata: true })))
 }
 
-/// Give an upload up.
+/// Abort a multipart upload.
 #[utoipa::path(
     delete, path = "/repositories/{repository}/branches/{branch}/staging/pmpu/{upload}",
     operation_id = "abortPresignMultipartUpload",

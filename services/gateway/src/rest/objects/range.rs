@@ -1,17 +1,17 @@
-//! The part of an object that a request asks for.
+//! Range requests.
 
 use braid_objects::ByteRange;
 use http::HeaderMap;
 use http::header::RANGE;
 
-/// What a `Range` header asks for.
+/// A parsed `Range` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Asked {
     /// The whole object.
     All,
     /// One part of it.
     Part(ByteRange),
-    /// Nothing that can be answered: several parts, or what is no range at all.
+    /// Unsatisfiable: several ranges, or a malformed one.
     Unanswerable,
 }
 
@@ -21,7 +21,7 @@ pub(super) fn asked(headers: &HeaderMap) -> Asked {
     value.to_str().ok().and_then(parse).map_or(Asked::Unanswerable, Asked::Part)
 }
 
-/// The bytes that a text such as `bytes=0-9` names.
+/// Parses a range such as `bytes=0-9`.
 pub(super) fn parse(value: &str) -> Option<ByteRange> {
     let (first, last) = value.strip_prefix("bytes=")?.trim().split_once('-')?;
     let number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?;

@@ -23,7 +23,7 @@ use crate::rest::route::Segments;
 use crate::rest::view::content_type;
 use crate::stored::Stored;
 
-/// An object's data.
+/// Get an object's data.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{ref}/objects", operation_id = "getObject",
     params(PathQuery, ("presign" = Option<bool>, Query),
@@ -61,7 +61,7 @@ pub(crate) async fn read(
     Ok((answer.status, answer.headers(), body).into_response())
 }
 
-/// The headers of the same; nothing is read.
+/// Get an object's headers without reading its data.
 #[utoipa::path(
     head, path = "/repositories/{repository}/refs/{ref}/objects", operation_id = "headObject",
     params(PathQuery, ("Range" = Option<String>, Header, nullable = false)),
@@ -80,16 +80,16 @@ pub(crate) async fn head(
     Ok((answer.status, answer.headers()).into_response())
 }
 
-/// What an object is answered with.
+/// The response for an object.
 struct Answer {
     object: Object,
     status: StatusCode,
-    /// The bytes of the answer; none if it has no body for lack of need or of bytes.
+    /// Byte range of the body; `None` if the object is not modified or the range is unsatisfiable.
     part: Option<std::ops::Range<u64>>,
 }
 
 impl Answer {
-    /// Decides by the request's headers.
+    /// Chooses the response from the request's headers.
     fn to(object: Object, headers: &HeaderMap) -> Self {
         let size = object.entry.size;
         if is_known(&object, headers) {
@@ -151,7 +151,7 @@ impl Answer {
     }
 }
 
-/// Whether the caller has this object already.
+/// Returns whether the caller already has this object.
 fn is_known(object: &Object, headers: &HeaderMap) -> bool {
     headers.get(IF_NONE_MATCH).is_some_and(|tag| *tag == etag(object))
 }
@@ -161,8 +161,8 @@ fn etag(object: &Object) -> HeaderValue {
     HeaderValue::from_str(&format!("\"{}\"", object.entry.checksum)).unwrap_or_else(|_| unfit())
 }
 
-/// Whether a browser may show what has this type, and not only save it: nothing that can hold a script, since it would run with the
-/// rights of whoever is logged in here.
+/// Returns whether a browser may display this content type inline. Types that can hold a script are excluded,
+/// since it would run with the rights of the logged-in user.
 fn is_shown(content_type: &str) -> bool {
     let kind = content_type.split(';').next().unwrap_or_default().trim();
     let plain = ["text/plain", "text/markdown", "text/csv", "application/json", "application/pdf"];

@@ -1,4 +1,5 @@
-//! Writing an object past the gateway: a place to put the data, then the link. Or the link alone, to data that is in a bucket already.
+//! Uploads that bypass the gateway: get an upload address, then link it. Data already in a bucket needs only
+//! the link.
 
 use std::collections::BTreeMap;
 
@@ -21,10 +22,10 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{ObjectStats, Shown};
 
-/// Stands between an address and the proof that it was given out. Neither holds one.
+/// Separator between an address and the proof that it was issued. Neither contains it.
 const PROOF: char = ',';
 
-/// Where the data of an object is to be put.
+/// Upload location for an object's data.
 #[derive(Serialize, ToSchema)]
 #[schema(as = StagingLocation)]
 pub(crate) struct Location {
@@ -37,7 +38,7 @@ pub(crate) struct Location {
     presigned_url_expiry: Option<i64>,
 }
 
-/// A place to put data to.
+/// Get an upload location.
 #[utoipa::path(
     get, path = "/repositories/{repository}/branches/{branch}/staging/backing",
     operation_id = "getPhysicalAddress",
@@ -60,7 +61,7 @@ pub(crate) async fn place(
     }))
 }
 
-/// What is to be linked, as both ways to ask for it say.
+/// The content to link, common to both kinds of link request.
 #[derive(Deserialize, ToSchema)]
 #[schema(as = StagedContent)]
 pub(crate) struct Content {
@@ -88,7 +89,7 @@ struct Address {
     physical_address: String,
 }
 
-/// Link what was put there.
+/// Link uploaded data.
 #[utoipa::path(
     put, path = "/repositories/{repository}/branches/{branch}/staging/backing",
     operation_id = "linkPhysicalAddress",
@@ -142,7 +143,7 @@ pub(crate) async fn stage(
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
-/// A link on its way.
+/// A link in progress.
 struct Linking {
     on: ObjectOn,
     if_absent: bool,
@@ -151,7 +152,7 @@ struct Linking {
 }
 
 impl Linking {
-    /// Links an address that was given out, by its proof, or one of another place.
+    /// Links an issued address by its proof, or an external address.
     async fn link(self, app: &App, caller: &Caller, address: &str) -> Result<Object, ApiError> {
         let ObjectOn { repository, branch, path } = self.on;
         let Content { checksum, size_bytes, content_type, mtime } = self.content;
@@ -178,7 +179,8 @@ impl Linking {
                 if_etag,
             };
             let linked = caller.client.link_object(request).await;
-            // As of an address in the repository's own storage namespace that no upload was given.
+            // For example, an address in the repository's own storage namespace that was not issued for an
+            // upload.
             return linked.map_err(|error| match error.code() {
                 Code::InvalidArgument => {
                     ApiError::bad_request(format!("link address invalid: {}", error.message()))
@@ -193,7 +195,8 @@ impl Linking {
     }
 }
 
-/// The proof that an address of the form that is given out comes with. Any other address may hold commas of its own.
+/// Returns the proof attached to an address in the issued form. Other addresses may contain commas of their
+/// own.
 fn proof(address: &str) -> Option<&str> {
     let (place, proof) = address.rsplit_once(PROOF)?;
     let mut parts = place.rsplit('/');

@@ -1,4 +1,4 @@
-//! What is known of an object.
+//! Object metadata.
 
 use axum::Json;
 use axum::extract::Extension;
@@ -14,7 +14,7 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{ObjectStats, Shown};
 
-/// What is known of an object.
+/// Get an object's metadata.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{ref}/objects/stat", operation_id = "statObject",
     params(PathQuery, ("presign" = Option<bool>, Query), ("user_metadata" = Option<bool>, Query)),
@@ -42,7 +42,7 @@ pub(crate) struct UnderlyingObjectProperties {
     storage_class: Option<&'static str>,
 }
 
-/// What the storage says of an object: nothing is known of storage classes.
+/// Get an object's storage properties; storage classes are not known.
 #[utoipa::path(
     get, path = "/repositories/{repository}/refs/{ref}/objects/underlyingProperties",
     operation_id = "getUnderlyingProperties",
@@ -58,7 +58,7 @@ pub(crate) async fn properties(
     Ok(Json(UnderlyingObjectProperties { storage_class: None }))
 }
 
-/// Whether an object may be stored.
+/// Check whether an object may be stored.
 #[utoipa::path(
     get, path = "/repositories/{repository}/branches/{branch}/objects/stage_allowed",
     operation_id = "uploadObjectPreflight",

@@ -24,10 +24,10 @@ use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::{ObjectStats, Shown};
 
-/// Headers that become the user's own keys and values.
+/// Prefix of headers that become user metadata.
 const METADATA_HEADER: &str = "x-lakefs-meta-";
 
-/// Headers that become keys of lakeFS's own, and what those begin with.
+/// Prefix of headers that become lakeFS's internal metadata, and the prefix of those keys.
 const INTERNAL_HEADER: &str = "x-lakefs-internal-";
 const INTERNAL_KEY: &str = "::lakefs::";
 
@@ -75,7 +75,7 @@ pub(crate) async fn upload(
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
-/// Every object has the storage class that its bucket gives it.
+/// Rejects any storage class but `STANDARD`: every object has its bucket's default.
 fn refuse_storage_class(asked: Option<&str>) -> Result<(), ApiError> {
     match asked {
         None | Some("STANDARD") => Ok(()),
@@ -87,12 +87,12 @@ fn refuse_storage_class(asked: Option<&str>) -> Result<(), ApiError> {
     }
 }
 
-/// What is to be uploaded to `path`; its type is told only when it is linked.
+/// Returns the upload target for `path`. The content type is set only when it is linked.
 pub(crate) fn target(path: ObjectPath) -> UploadTarget {
     UploadTarget { path, content_type: String::new(), size: None }
 }
 
-/// The link of an upload of which nothing is known yet.
+/// Returns an unconditional link for an upload whose content is not known yet.
 pub(crate) fn unconditional(upload: Upload) -> Link {
     Link {
         path: upload.path,
@@ -107,7 +107,7 @@ pub(crate) fn unconditional(upload: Upload) -> Link {
     }
 }
 
-/// Whether the path must be free. No other condition is known to this API.
+/// Returns whether the path must be absent, the only condition that this API supports.
 pub(crate) fn if_absent(headers: &HeaderMap) -> Result<bool, ApiError> {
     if headers.contains_key(IF_MATCH) {
         return Err(ApiError::not_implemented());

@@ -1,4 +1,4 @@
-//! Answers and bodies that many operations have, for their descriptions.
+//! Responses and bodies shared by the descriptions of many operations.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,10 @@ use utoipa::{IntoResponses, PartialSchema, ToSchema};
 
 type Responses = BTreeMap<String, RefOr<Response>>;
 
-/// How reading is refused: the request is malformed, or there is no such thing.
+/// Error responses of reads: malformed request, or not found.
 pub(crate) enum Reading {}
 
-/// How writing is refused: as reading is, or because the thing may not be changed.
+/// Error responses of writes: those of reads, or the change is not allowed.
 pub(crate) enum Writing {}
 
 impl IntoResponses for Reading {
@@ -26,12 +26,13 @@ impl IntoResponses for Writing {
     }
 }
 
-/// Answers of these statuses. What they say is the same everywhere, and added when the description is whole.
+/// Returns responses with these statuses. Their texts are the same everywhere and are added when the
+/// description is complete.
 fn refusals<const N: usize>(statuses: [&str; N]) -> Responses {
     statuses.into_iter().map(|status| (status.to_owned(), Response::default().into())).collect()
 }
 
-/// Bytes as they are.
+/// Raw bytes.
 pub(crate) enum Data {}
 
 impl PartialSchema for Data {

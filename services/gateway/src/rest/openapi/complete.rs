@@ -1,4 +1,4 @@
-//! What no handler has to say of its operation: what follows from where it is routed, and what holds for all.
+//! Parts of an operation's description that follow from its route or apply to all operations.
 
 use http::Method;
 use utoipa::ToSchema;
@@ -9,19 +9,19 @@ use utoipa::openapi::{Content, OpenApi, Ref, RefOr, Required, Response};
 use super::operations::operations;
 use crate::rest::error::Message;
 
-/// The answer that stands for all that are not named.
+/// The response that covers all unlisted statuses.
 const ANY_OTHER: &str = "default";
 
-/// Who may ask for an operation.
+/// Authentication requirement of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Access {
-    /// Everybody.
+    /// No authentication.
     Open,
-    /// Whoever has a key or a session.
+    /// A key or a session is required.
     Closed,
 }
 
-/// Adds to all operations the segments of their paths, who may ask for them, and what it means when they are refused.
+/// Adds path parameters, security requirements and error descriptions to all operations.
 pub(super) fn completed(mut described: OpenApi, door: Access) -> OpenApi {
     for (path, item) in &mut described.paths.paths {
         for (method, operation) in operations(item) {
@@ -40,7 +40,7 @@ pub(super) fn completed(mut described: OpenApi, door: Access) -> OpenApi {
     described
 }
 
-/// The segments of a path are texts, and come before the other parameters.
+/// Adds the path parameters, as strings, before the other parameters.
 fn name_segments(operation: &mut Operation, path: &str) {
     let names = path.split('/').filter_map(|part| part.strip_prefix('{')?.strip_suffix('}'));
     let segments = names.map(|name| {
@@ -56,7 +56,7 @@ fn may_answer(operation: &mut Operation, status: &str) {
     operation.responses.responses.entry(status.to_owned()).or_insert_with(|| Response::default().into());
 }
 
-/// Says what an answer means, and that a refusal comes with a message, where the handler says nothing of it.
+/// Adds a response's description, and the message body of an error, unless the handler has its own.
 fn explain(response: &mut Response, status: &str, has_body: bool) {
     if response.description.is_empty() {
         response.description = meaning(status).to_owned();

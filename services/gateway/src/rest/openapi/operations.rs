@@ -6,7 +6,7 @@ use utoipa_axum::router::UtoipaMethodRouter;
 
 use crate::rest::App;
 
-/// The operations of a path, by method.
+/// Returns the operations of a path, by method.
 pub(crate) fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operation)> {
     let all = [
         (Method::GET, &mut item.get),
@@ -19,7 +19,7 @@ pub(crate) fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &
     all.into_iter().filter_map(|(method, operation)| Some((method, operation.as_mut()?)))
 }
 
-/// The same handlers at another path, where their operations go by other ids: `ids` has each with the one in its place.
+/// Mounts the same handlers at another path. `ids` maps each operation id to its id there.
 pub(crate) fn again(
     path: &str,
     ids: &[(&str, &str)],

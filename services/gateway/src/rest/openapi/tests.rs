@@ -1,4 +1,4 @@
-//! What holds for the description, whatever is served.
+//! Invariants of the OpenAPI description.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,7 +105,7 @@ fn every_reference_leads_somewhere() {
     assert_eq!(named.collect::<BTreeSet<_>>(), there.keys().map(String::as_str).collect());
 }
 
-/// Of two types with one name, the description would have but one.
+/// If two types had the same name, the description would contain only one.
 #[test]
 fn no_two_types_go_by_one_name() {
     let mut seen = BTreeMap::new();

@@ -23,7 +23,7 @@ pub(crate) struct DiffView {
     right: Option<ObjectStats>,
 }
 
-/// How a path differs.
+/// Type of a difference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = DiffKind)]
 #[serde(rename_all = "snake_case")]
@@ -39,7 +39,7 @@ enum DiffKindView {
 pub(crate) type DiffList = Listed<DiffView>;
 
 impl DiffView {
-    /// A difference; `right` says whether to tell all of what the right side has.
+    /// Converts a difference. `right` includes the full details of the right side.
     pub(crate) fn of(item: DiffItem, right: bool) -> Self {
         match item {
             DiffItem::Entry(entry) => Self::entry(entry, right),

@@ -17,7 +17,7 @@ pub(crate) struct KeyView {
 /// A page of access keys.
 pub(crate) type KeyList = Listed<KeyView>;
 
-/// An access key that was just made, with the secret that is told only now.
+/// A new access key with its secret, which is returned only once.
 #[derive(Clone, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = CredentialsWithSecret)]
 pub(crate) struct NewKeyView {

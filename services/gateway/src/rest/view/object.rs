@@ -9,10 +9,10 @@ use utoipa::ToSchema;
 
 use super::Listed;
 
-/// What an object without a type of its own is said to be.
+/// Content type reported for objects that have none.
 pub(crate) const DEFAULT_CONTENT_TYPE: &str = "application/octet-stream";
 
-/// What a path maps to, or what several paths begin with.
+/// An object or a common prefix.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
 pub(crate) struct ObjectStats {
     pub(crate) path: String,
@@ -37,7 +37,7 @@ pub(crate) struct ObjectStats {
 /// A page of objects.
 pub(crate) type ObjectList = Listed<ObjectStats>;
 
-/// What there is at a path.
+/// Type of a listed path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum PathType {
@@ -45,15 +45,15 @@ pub(crate) enum PathType {
     CommonPrefix,
 }
 
-/// What of an object is shown.
+/// The optional fields of an object to include.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Shown {
-    /// The user's own keys and values.
+    /// Whether to include user metadata.
     pub(crate) metadata: bool,
 }
 
 impl ObjectStats {
-    /// An object.
+    /// Converts an object.
     pub(crate) fn of(object: Object, shown: Shown) -> Self {
         let entry = object.entry;
         Self {
@@ -69,7 +69,7 @@ impl ObjectStats {
         }
     }
 
-    /// What several paths begin with. All fields that an object must have are there.
+    /// Creates a common prefix, with all fields that are required of an object.
     pub(crate) fn common_prefix(prefix: String) -> Self {
         Self {
             path: prefix,
@@ -84,13 +84,13 @@ impl ObjectStats {
         }
     }
 
-    /// The same with a URL to read it by in place of its address.
+    /// Replaces the address with a presigned URL.
     pub(crate) fn presigned(self, url: String, expires: Time) -> Self {
         Self { physical_address: url, physical_address_expiry: Some(expires.seconds), ..self }
     }
 }
 
-/// A content type, or what stands for none.
+/// Returns the content type, or the default if there is none.
 pub(crate) fn content_type(given: String) -> String {
     if given.is_empty() { DEFAULT_CONTENT_TYPE.to_owned() } else { given }
 }

@@ -26,7 +26,7 @@ struct Pagination {
     max_per_page: u32,
 }
 
-/// Long pages are written into a buffer that need not grow, which is faster than [`axum::Json`].
+/// Serializes into a preallocated buffer, which is faster than [`axum::Json`] for long pages.
 impl<T: Serialize> IntoResponse for Listed<T> {
     fn into_response(self) -> Response {
         let mut body = Vec::with_capacity(400 * (self.results.len() + 1));
@@ -47,7 +47,8 @@ impl<T: ToSchema> PartialSchema for Listed<T> {
     }
 }
 
-/// Named by its items, as lakeFS's lists are: write it by an alias where an operation is described, or the items are named twice.
+/// The schema is named after its items, as in lakeFS. Refer to it by an alias in an operation's description,
+/// or the item name appears twice.
 impl<T: ToSchema> ToSchema for Listed<T> {
     fn name() -> Cow<'static, str> {
         format!("{}List", T::name()).into()
@@ -61,7 +62,7 @@ impl<T: ToSchema> ToSchema for Listed<T> {
 }
 
 impl<T> Listed<T> {
-    /// A page with these items, which `name` orders; `has_more` if others follow.
+    /// Creates a page of items ordered by `name`; `has_more` is set if more follow.
     pub(crate) fn new(results: Vec<T>, has_more: bool, name: impl Fn(&T) -> String) -> Self {
         let last = results.last().filter(|_| has_more).map(name);
         let pagination = Pagination {

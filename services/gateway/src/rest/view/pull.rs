@@ -28,7 +28,7 @@ pub(crate) struct PullView {
     merged_commit_id: Option<String>,
 }
 
-/// What became of a pull request.
+/// Status of a pull request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[schema(as = PullRequestStatus)]
 #[serde(rename_all = "snake_case")]
