@@ -1,8 +1,9 @@
-//! `cargo bench -p braid-benches [-- range tree tree/PART service merging gateway]`: prints the figures of the suites named, or of all.
+//! `cargo bench -p braid-benches [-- range tree tree/PART service merging gateway]`: prints the figures of
+//! the named suites, or of all suites.
 
 use mimalloc::MiMalloc;
 
-/// As in the `braid` binary.
+/// The same allocator as in the `braid` binary.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 

@@ -1,6 +1,7 @@
-//! A lake's paths, entries and changes: the same from the same seed, and none of it held in memory but what is asked for.
+//! Deterministic generators for a lake's paths, entries and changes. Only the requested items are held in
+//! memory.
 //!
-//! Paths are 46 bytes long and numbered in their order; [`PARTS_A_DAY`] of them are a directory.
+//! Paths are 46 bytes long and numbered in order. Each directory has [`PARTS_A_DAY`] of them.
 
 mod dice;
 mod uploads;
@@ -12,17 +13,18 @@ use braid_tree::{Change, Record};
 use dice::Dice;
 pub(crate) use uploads::{Addresses, Uploads};
 
-/// Goes up with every change of what the generator gives.
+/// Incremented whenever the generator's output changes.
 pub(crate) const GENERATOR_VERSION: u32 = 1;
 
-/// How many parts a day has: the paths of one directory.
+/// Parts per day, that is, paths per directory.
 pub(crate) const PARTS_A_DAY: usize = 10_000;
 /// Parts are numbered with gaps, so that the digits of neighbours differ by more than one.
 const PART_GAP: usize = 100;
-/// Days of a month: every month has them.
+/// Days per month, the same for all months.
 const DAYS: usize = 28;
 
-/// The `index`-th path: 46 bytes, in byte order. Works for some eight thousand years of 28-day months.
+/// Returns the `index`-th path in byte order, 46 bytes long. Works for about eight thousand years of 28-day
+/// months.
 pub(crate) fn path(index: usize) -> String {
     let (day, part) = (index / PARTS_A_DAY, index % PARTS_A_DAY);
     let (month, day) = (day / DAYS, day % DAYS + 1);
@@ -31,7 +33,7 @@ pub(crate) fn path(index: usize) -> String {
     format!("lake/events/day={year}-{month:02}-{day:02}/part-{part:06}.parquet")
 }
 
-/// The first `count` paths with their entries, in key order.
+/// Returns the first `count` paths with their entries, in key order.
 pub(crate) fn records(
     seed: u64,
     count: usize,
@@ -41,8 +43,8 @@ pub(crate) fn records(
     (0..count).map(move |index| Record::new(path(index), &uploads.next_entry()))
 }
 
-/// Changes of the paths with these numbers, which ascend: of ten, eight put other content, one deletes, and one puts a path
-/// that is new.
+/// Returns changes for the paths with these ascending indexes. Of every ten, eight overwrite, one deletes and
+/// one adds a path.
 pub(crate) fn mixed(seed: u64, indexes: impl IntoIterator<Item = usize>) -> Vec<Change> {
     let mut uploads = Uploads::new(seed, Addresses::Batched);
     let change = |(number, index)| match number % 10 {
@@ -53,13 +55,13 @@ pub(crate) fn mixed(seed: u64, indexes: impl IntoIterator<Item = usize>) -> Vec<
     indexes.into_iter().enumerate().map(change).collect()
 }
 
-/// Other content for the paths with these numbers, which ascend.
+/// Returns overwrites of the paths with these ascending indexes.
 pub(crate) fn rewritten(seed: u64, indexes: impl IntoIterator<Item = usize>) -> Vec<Change> {
     let mut uploads = Uploads::new(seed, Addresses::Batched);
     indexes.into_iter().map(|index| Change::put(path(index), &uploads.next_entry())).collect()
 }
 
-/// So many bytes without pattern.
+/// Returns `len` pseudorandom bytes.
 pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
     let mut dice = Dice::new(seed);
     let mut bytes: Vec<u8> = (0..len.div_ceil(8)).flat_map(|_| dice.roll().to_le_bytes()).collect();
@@ -67,14 +69,15 @@ pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
     bytes
 }
 
-/// `count` numbers spread evenly over the first `among`, one by chance in each stretch.
+/// Returns `count` indexes spread evenly below `among`, one chosen at random from each interval.
 pub(crate) fn spread(seed: u64, count: usize, among: usize) -> impl Iterator<Item = usize> {
     let stride = among / count;
     let mut dice = Dice::new(seed);
     (0..count).map(move |number| number * stride + dice.below(stride))
 }
 
-/// The numbers of the paths at `parts` of `count` directories, which are spread evenly over the first `among` paths.
+/// Returns the indexes of the paths at `parts` in `count` directories spread evenly over the first `among`
+/// paths.
 pub(crate) fn in_directories(
     count: usize,
     among: usize,

@@ -1,9 +1,9 @@
-//! Where figures go: one line each, `figure NAME VALUE UNIT`.
+//! Output of figures, one per line: `figure NAME VALUE UNIT`.
 
 use std::io::Write;
 use std::time::Duration;
 
-/// Prints figures as they come.
+/// Prints figures as they are measured.
 pub(crate) struct Figures {
     out: Box<dyn Write>,
 }
@@ -13,32 +13,32 @@ impl Figures {
         Self { out: Box::new(out) }
     }
 
-    /// A number of things that were counted.
+    /// Prints a count.
     pub(crate) fn count(&mut self, name: &str, count: u64, unit: &str) -> anyhow::Result<()> {
         self.line(name, &count.to_string(), unit)
     }
 
-    /// A time, in milliseconds.
+    /// Prints a time in milliseconds.
     pub(crate) fn time(&mut self, name: &str, time: Duration) -> anyhow::Result<()> {
         self.line(name, &rounded(time.as_secs_f64() * 1e3), "ms")
     }
 
-    /// A short time, in microseconds.
+    /// Prints a time in microseconds.
     pub(crate) fn short_time(&mut self, name: &str, time: Duration) -> anyhow::Result<()> {
         self.line(name, &rounded(time.as_secs_f64() * 1e6), "us")
     }
 
-    /// A size, in KiB.
+    /// Prints a size in KiB.
     pub(crate) fn kib(&mut self, name: &str, bytes: f64) -> anyhow::Result<()> {
         self.line(name, &rounded(bytes / 1024.0), "KiB")
     }
 
-    /// A size, in MiB.
+    /// Prints a size in MiB.
     pub(crate) fn mib(&mut self, name: &str, bytes: u64) -> anyhow::Result<()> {
         self.line(name, &rounded(bytes as f64 / f64::from(1 << 20)), "MiB")
     }
 
-    /// How many units were done in each second; the rate.
+    /// Prints and returns a rate in units per second.
     pub(crate) fn rate(
         &mut self,
         name: &str,
@@ -51,17 +51,17 @@ impl Figures {
         Ok(rate)
     }
 
-    /// How much of one thing goes to each of another.
+    /// Prints `all` divided by `things`.
     pub(crate) fn per(&mut self, name: &str, all: f64, things: f64, unit: &str) -> anyhow::Result<()> {
         self.line(name, &rounded(all / things), unit)
     }
 
-    /// How often `floor` goes into `figure`.
+    /// Prints the ratio of `figure` to `floor`.
     pub(crate) fn ratio(&mut self, name: &str, figure: f64, floor: f64) -> anyhow::Result<()> {
         self.per(name, figure, floor, "ratio")
     }
 
-    /// A figure that another process measured.
+    /// Prints a figure that another process measured.
     pub(crate) fn pass_on(&mut self, figure: &Figure) -> anyhow::Result<()> {
         self.line(&figure.name, &figure.value, &figure.unit)
     }
@@ -81,7 +81,7 @@ pub(crate) struct Figure {
 }
 
 impl Figure {
-    /// The figure that a line is, if it is one.
+    /// Parses a line, or returns `None` if it is not a figure.
     pub(crate) fn parse(line: &str) -> Option<Self> {
         let mut words = line.split(' ').map(str::to_owned);
         if words.next()? != "figure" {
@@ -91,13 +91,13 @@ impl Figure {
         (words.next().is_none() && figure.number().is_some()).then_some(figure)
     }
 
-    /// Its value, which is finite.
+    /// Returns the value if it is a finite number.
     pub(crate) fn number(&self) -> Option<f64> {
         self.value.parse().ok().filter(|value: &f64| value.is_finite())
     }
 }
 
-/// Three decimals for small numbers, none for large ones: the rest is noise.
+/// Rounds small numbers to three decimals and large ones to none; more digits would be noise.
 fn rounded(value: f64) -> String {
     match value.abs() {
         ..10.0 => format!("{value:.3}"),

@@ -1,5 +1,5 @@
-//! What every file of ranges costs whoever writes it: its records hashed, and its blocks, without what keys share with the ones
-//! before them, compressed and checksummed.
+//! The minimum cost of writing a range file: hashing its records, and compressing and checksumming its
+//! prefix-compressed blocks.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub(crate) struct Block {
     checksum: u32,
 }
 
-/// The id of a range of these records.
+/// Returns the id of a range with these records.
 pub(crate) fn hash(records: &[Record]) -> [u8; 32] {
     let mut hasher = RecordHasher::new();
     for Record { key, value } in records {
@@ -22,7 +22,7 @@ pub(crate) fn hash(records: &[Record]) -> [u8; 32] {
     hasher.finish(&BTreeMap::from([("type".to_owned(), "ranges".to_owned())]))
 }
 
-/// The file of a range of these records, without its id.
+/// Encodes a range file with these records, without its id.
 pub(crate) fn encode(records: &[Record], options: WriterOptions) -> anyhow::Result<Vec<u8>> {
     let mut writer = Writer::new(options);
     for Record { key, value } in records {
@@ -31,7 +31,7 @@ pub(crate) fn encode(records: &[Record], options: WriterOptions) -> anyhow::Resu
     Ok(writer.finish(&BTreeMap::from([("type".to_owned(), b"ranges".to_vec())]))?)
 }
 
-/// Blocks with these records, about as long as these make them, uncompressed.
+/// Splits records into uncompressed blocks of about the size that `ends` produces.
 pub(crate) fn blocks(records: &[Record], ends: BlockEnds) -> Vec<Vec<u8>> {
     let block_bytes = match ends {
         BlockEnds::Size(size) => size,
@@ -51,12 +51,12 @@ pub(crate) fn blocks(records: &[Record], ends: BlockEnds) -> Vec<Vec<u8>> {
     blocks
 }
 
-/// With how many equal bytes two keys begin.
+/// Returns the length of the common prefix of two keys.
 fn shared(one: &[u8], other: &[u8]) -> usize {
     one.iter().zip(other).take_while(|(one, other)| one == other).count()
 }
 
-/// Compresses in room that it keeps.
+/// A compressor that reuses its buffers.
 pub(crate) struct Packer {
     kind: Kind,
     room: Vec<u8>,
@@ -78,7 +78,7 @@ impl Packer {
         Ok(Self { kind, room: Vec::new() })
     }
 
-    /// The block compressed, with its checksum.
+    /// Compresses and checksums a block.
     pub(crate) fn pack(&mut self, block: &[u8]) -> anyhow::Result<Block> {
         let compressed = match &mut self.kind {
             Kind::None => block.to_vec(),

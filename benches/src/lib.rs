@@ -1,4 +1,4 @@
-//! The project's benchmarks: each figure beside a floor that was measured in the same run.
+//! The project's benchmarks. Each figure is reported with a floor, a baseline measured in the same run.
 
 mod data;
 mod figures;

@@ -1,4 +1,4 @@
-//! What the measurements ask of the machine: one core to run on, time by thread, memory by process.
+//! Operating system helpers: CPU pinning, CPU time and memory usage.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use anyhow::Context;
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 use rustix::time::{ClockId, clock_gettime};
 
-/// Keeps this thread, and every thread that it starts from now on, on one core: the last one that it may use.
+/// Pins this thread, and every thread that it starts from now on, to the last core available to it.
 pub(crate) fn stay_on_one_core() -> anyhow::Result<()> {
     let allowed = sched_getaffinity(None).context("the cores of this process")?;
     let last = (0..CpuSet::MAX_CPU).rev().find(|&core| allowed.is_set(core));
@@ -15,12 +15,12 @@ pub(crate) fn stay_on_one_core() -> anyhow::Result<()> {
     sched_setaffinity(None, &one).context("to stay on one core")
 }
 
-/// How long all threads of this process have computed so far.
+/// Returns the CPU time of all threads of this process.
 pub(crate) fn process_time() -> Duration {
     computed(ClockId::ProcessCPUTime)
 }
 
-/// How long this thread has computed so far.
+/// Returns the CPU time of this thread.
 pub(crate) fn thread_time() -> Duration {
     computed(ClockId::ThreadCPUTime)
 }
@@ -34,23 +34,23 @@ fn computed(clock: ClockId) -> Duration {
     )
 }
 
-/// Bytes of memory that this process has now.
+/// Returns the resident memory of this process, in bytes.
 pub(crate) fn resident_bytes() -> anyhow::Result<u64> {
     status("self", "VmRSS:")
 }
 
-/// The most bytes of memory that this process had at a time since [`forget_peak`], or its start.
+/// Returns the peak memory of this process since [`forget_peak`] or its start, in bytes.
 pub(crate) fn peak_bytes() -> anyhow::Result<u64> {
     status("self", "VmHWM:")
 }
 
-/// The same of another process.
+/// Returns the peak memory of another process, in bytes.
 #[cfg(feature = "service")]
 pub(crate) fn peak_bytes_of(process: u32) -> anyhow::Result<u64> {
     status(&process.to_string(), "VmHWM:")
 }
 
-/// Lets the peak be what is resident now.
+/// Resets the peak to the current resident memory.
 pub(crate) fn forget_peak() -> anyhow::Result<()> {
     std::fs::write("/proc/self/clear_refs", "5").context("to forget the peak of memory")
 }
@@ -61,7 +61,7 @@ fn status(process: &str, field: &str) -> anyhow::Result<u64> {
     kib_of(&status, field).map(|kib| kib * 1024).with_context(|| format!("the kernel does not say '{field}'"))
 }
 
-/// The field's value in a text of lines `FIELD VALUE kB`.
+/// Returns a field's value from lines of the form `FIELD VALUE kB`.
 fn kib_of(status: &str, field: &str) -> Option<u64> {
     let value = status.lines().find_map(|line| line.strip_prefix(field))?;
     value.trim().strip_suffix(" kB")?.parse().ok()

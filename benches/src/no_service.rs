@@ -1,4 +1,4 @@
-//! The suites of the whole server, where this program is built without it.
+//! A stub for the server suites in builds without the server.
 
 use crate::figures::Figures;
 

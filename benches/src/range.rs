@@ -1,5 +1,5 @@
-//! Range files in memory: writing them, ids included, and scanning them. The floor of reading them is that their blocks are
-//! checked and decompressed.
+//! Writing (including ids) and scanning of range files in memory. The floor for scans is verifying and
+//! decompressing the blocks.
 
 use braid_sstable::{Table, WriterOptions};
 use braid_tree::Record;
@@ -10,7 +10,7 @@ use crate::floor::{self, Block, Packer};
 use crate::timing::median;
 
 const RECORDS: usize = 200_000;
-/// About as many as a range of a tree has.
+/// Approximate number of records in a tree's range.
 const RECORDS_A_RANGE: usize = 8192;
 
 pub(crate) fn measure(figures: &mut Figures) -> anyhow::Result<()> {
@@ -30,7 +30,7 @@ pub(crate) fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     figures.ratio("range_scan_of_floor", scan, floor)
 }
 
-/// Files of ranges with these records, as many as that takes.
+/// Writes these records to as many range files as needed.
 fn write(records: &[Record]) -> anyhow::Result<Vec<Vec<u8>>> {
     records.chunks(RECORDS_A_RANGE).map(write_range).collect()
 }
@@ -40,7 +40,7 @@ fn write_range(records: &[Record]) -> anyhow::Result<Vec<u8>> {
     floor::encode(records, WriterOptions::default())
 }
 
-/// The number of records that the tables have, each read.
+/// Reads every record of the tables and returns the count.
 fn scan(tables: &[Table]) -> anyhow::Result<usize> {
     let mut count = 0;
     for table in tables {

@@ -1,8 +1,8 @@
-//! A whole server in this process, called over gRPC by clients with a connection each, all on one machine: client and server
-//! share its processors.
+//! Benchmarks of an in-process server, called over gRPC by clients with one connection each. Clients and
+//! server share the machine's cores.
 //!
-//! The floors are a call that does nothing but answer, and appending a page to a file and syncing it in the folder of the data.
-//! A staged put is durable when it is answered; that its rate can be above that of syncs is group commit.
+//! The floors are a no-op call, and appending a page to a file in the data folder and syncing it. A staged
+//! put is durable once acknowledged; group commit lets its rate exceed the sync rate.
 
 mod backend;
 mod cluster;
@@ -38,11 +38,11 @@ use floor::Floors;
 use pool::Pool;
 
 const CLIENTS: usize = 64;
-/// Objects that are uploaded, staged and read.
+/// Number of objects uploaded, staged and read.
 const OBJECTS: usize = 5000;
-/// Changes of one commit.
+/// Changes per commit.
 const CHANGES: usize = 1000;
-/// Calls of a round that only reads.
+/// Calls per read-only round.
 const STATS: usize = 20_000;
 
 /// Runs one suite.
@@ -68,7 +68,7 @@ fn block_on(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()
     tokio::runtime::Runtime::new()?.block_on(Box::pin(work))
 }
 
-/// Starts a server with its clients for `work`, which is given a folder on the disk of the server's data.
+/// Starts a server and its clients and runs `work`, which receives a folder on the server's data disk.
 fn serve(work: impl AsyncFnOnce(&Server, &Fleet, &Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     let folder = tempfile::Builder::new()
@@ -96,7 +96,7 @@ async fn measure_server(figures: &mut Figures, fleet: &Fleet, folder: &Path) -> 
     floors.print(figures)
 }
 
-/// Asks for every object several times, at the branch.
+/// Looks up every object on the branch several times.
 async fn stats(
     figures: &mut Figures,
     state: &str,

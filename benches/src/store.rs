@@ -1,4 +1,4 @@
-//! Object stores around others: one that takes its time, one that leaves what is below it as it is.
+//! Object store wrappers: one adds latency, the other leaves the underlying store unchanged.
 
 mod delayed;
 mod overlay;

@@ -4,13 +4,13 @@ use crate::figures::Figures;
 use crate::tree::Part;
 use crate::{range, service, tikv, tree};
 
-/// Before the name of a part: measure it in this process.
+/// Argument before a part's name that measures it in this process.
 pub(crate) const HERE: &str = "here";
 
-/// Before the name of a role: run as that server.
+/// Argument before a role's name that runs this process as that server.
 pub(crate) const ROLE: &str = "role";
 
-/// What is measured together.
+/// A group of benchmarks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Suite {
     /// Range files in memory.
@@ -19,11 +19,11 @@ enum Suite {
     Tree(Vec<Part>),
     /// One of [`SERVERS`].
     Service(&'static str),
-    /// The client for TiKV against the protocol server of its tests.
+    /// The TiKV client against the protocol server from its tests.
     Tikv,
 }
 
-/// Those of whole servers.
+/// The suites that run a whole server.
 const SERVERS: [&str; 12] = [
     "service",
     "merging",
@@ -39,7 +39,7 @@ const SERVERS: [&str; 12] = [
     "inline",
 ];
 
-/// A suite was asked for that there is not.
+/// The error for an unknown suite name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "there is no suite '{name}'; there are range, tree, {} and tikv, and tree/PART with {}",
@@ -47,19 +47,19 @@ const SERVERS: [&str; 12] = [
     parts()
 )]
 pub struct UnknownSuite {
-    /// What was asked for.
+    /// The requested name.
     pub name: String,
 }
 
-/// Measures the suites named, or all if none is, and prints a line `figure NAME VALUE UNIT` for each figure. `tree/PART` is one
-/// part of the trees.
+/// Measures the named suites, or all if none is named, and prints a line `figure NAME VALUE UNIT` for each
+/// figure. `tree/PART` selects one part of the tree suite.
 ///
-/// Files are kept in a temporary folder, which `TMPDIR` places, and cleared away; but trees are in the folder that
-/// `BRAID_BENCH_DATA` names (by default in the user's cache folder), have as many entries as `ENTRIES` says, and stay there for
-/// the next run. A folder in memory makes nothing durable: `fdatasync_per_s` shows it.
+/// Files go to a temporary folder under `TMPDIR` and are removed afterwards. Trees are the exception: they
+/// have `ENTRIES` entries and stay in `BRAID_BENCH_DATA` (by default in the user's cache folder) for the next
+/// run. An in-memory folder provides no durability, which shows in `fdatasync_per_s`.
 ///
 /// # Errors
-/// [`UnknownSuite`], before anything is measured; whatever a suite fails with.
+/// [`UnknownSuite`] before anything is measured, or any error of a suite.
 pub fn run(names: &[String]) -> anyhow::Result<()> {
     let mut figures = Figures::new(std::io::stdout());
     if let [here, name] = names

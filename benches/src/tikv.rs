@@ -1,7 +1,8 @@
-//! The transaction client for TiKV against the protocol server of its tests, in this process: what the client and the protocol cost,
-//! not what a cluster does. Server and client share the machine's processors, and the processor time is that of both.
+//! The TiKV transaction client against the in-process protocol server from its tests. The figures show the
+//! cost of the client and the protocol, not the performance of a cluster. Server and client share the
+//! machine's cores, and the CPU time includes both.
 //!
-//! The floor is a timestamp: the shortest question and answer of the protocol, one message each way.
+//! The floor is fetching a timestamp, the protocol's shortest exchange: one message each way.
 
 use std::future::Future;
 use std::time::{Duration, Instant};
@@ -16,15 +17,15 @@ use crate::figures::Figures;
 use crate::machine::process_time;
 use crate::timing::{ROUNDS, middle};
 
-/// Operations of a round, one after another, and by so many callers at once.
+/// Operations per round, and the number of concurrent callers.
 const OPERATIONS: usize = 1000;
 const CALLERS: usize = 16;
-/// Keys of a larger operation, and pairs of a scan.
+/// Keys per multi-key operation, and pairs per scan.
 const KEYS: usize = 10;
 const SCANNED: usize = 100;
-/// Bytes of a value.
+/// Size of a value, in bytes.
 const VALUE: usize = 200;
-/// With these the second and the third region begin.
+/// Start keys of the second and third region.
 const SPLITS: [&str; 2] = ["m", "t"];
 
 pub(crate) fn measure(figures: &mut Figures) -> anyhow::Result<()> {
@@ -45,7 +46,7 @@ struct Bench<'a> {
     figures: &'a mut Figures,
 }
 
-/// What a round took.
+/// The cost of a round.
 #[derive(Clone, Copy)]
 struct Round {
     time: Duration,
@@ -72,7 +73,7 @@ impl Bench<'_> {
         self.reads(state, echo).await
     }
 
-    /// Pairs to be read, and a state that has them.
+    /// Writes the pairs to be read and returns a timestamp at which they are visible.
     async fn fill(&self) -> anyhow::Result<Timestamp> {
         for start in (0..OPERATIONS).step_by(SCANNED) {
             let keys: Vec<String> = (start..start + SCANNED).map(read_key).collect();
@@ -81,7 +82,7 @@ impl Bench<'_> {
         Ok(self.client.timestamp().await?)
     }
 
-    /// Reads of one state, which take no timestamp.
+    /// Measures reads of one snapshot, which fetch no timestamp.
     async fn reads(&mut self, state: Timestamp, echo: f64) -> anyhow::Result<()> {
         let get = async |client: &Client, at: usize| {
             let value = client.snapshot_at(state).get(read_key(at).as_bytes()).await?;
@@ -108,8 +109,8 @@ impl Bench<'_> {
         self.figures.ratio("tikv_scan_100_of_echo", scan, echo)
     }
 
-    /// Does an operation again and again, each with another number: one after another, then by several callers. Gives how many
-    /// a second one caller does.
+    /// Repeats an operation, each time with a different number: first sequentially, then from concurrent
+    /// callers. Returns the sequential rate per second.
     async fn each(
         &mut self,
         name: &str,

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-/// How often everything is measured.
+/// Number of rounds per measurement.
 pub(crate) const ROUNDS: usize = 5;
 
-/// The median time of [`ROUNDS`] rounds of `work`, and what the last one gave.
+/// Returns the median time of [`ROUNDS`] rounds of `work`, and the last round's result.
 pub(crate) fn median<T>(mut work: impl FnMut() -> anyhow::Result<T>) -> anyhow::Result<(Duration, T)> {
     let mut times = Vec::with_capacity(ROUNDS);
     loop {
@@ -17,14 +17,14 @@ pub(crate) fn median<T>(mut work: impl FnMut() -> anyhow::Result<T>) -> anyhow::
     }
 }
 
-/// How long `work` takes, and what it gives.
+/// Returns the duration and the result of `work`.
 pub(crate) fn timed<T>(work: impl FnOnce() -> anyhow::Result<T>) -> anyhow::Result<(Duration, T)> {
     let started = Instant::now();
     let result = std::hint::black_box(work()?);
     Ok((started.elapsed(), result))
 }
 
-/// The median of what these rounds of `work`, which is given the round's number, say that their measured part took.
+/// Runs `work` with each round's number and returns the median of the durations that it reports.
 pub(crate) fn median_of(
     rounds: usize,
     work: impl FnMut(usize) -> anyhow::Result<Duration>,
@@ -32,7 +32,7 @@ pub(crate) fn median_of(
     Ok(middle((0..rounds).map(work).collect::<Result<_, _>>()?))
 }
 
-/// The middle one of these times, which must not be none; of an even number the upper of the middle two.
+/// Returns the median of a non-empty list; for an even length, the upper of the middle two.
 pub(crate) fn middle(mut times: Vec<Duration>) -> Duration {
     times.sort_unstable();
     times[times.len() / 2]

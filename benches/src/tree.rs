@@ -1,12 +1,12 @@
 //! Trees in a local object store, read and written through the product's own cache.
 //!
-//! The lake is 1,000 directories of 10,000 paths (`ENTRIES` makes it smaller), written once and kept between runs in the folder
-//! that `BRAID_BENCH_DATA` names. What measurements write goes to a scratch store beside it.
+//! The lake has 1,000 directories of 10,000 paths (`ENTRIES` makes it smaller). It is written once and kept
+//! between runs in the folder `BRAID_BENCH_DATA`. Benchmarks write to a scratch store next to it.
 //!
-//! Words: *warm* is from this process' memory, or the machine's; *cold* is with empty caches, and each request to the object
-//! store takes 5 ms. Each part runs in a process of its own, so that memory is that part's alone; a part that measures one core
-//! is kept on one core, with all of its threads. The peak of memory is the process' own resident memory, with what the part
-//! keeps at hand: changes not yet made, and its caches.
+//! *Warm* means served from the memory of this process or the machine. *Cold* means empty caches and 5 ms per
+//! object store request. Each part runs in its own process, so that its memory is measured in isolation;
+//! single-core parts have all their threads pinned to one core. Peak memory is the process's resident memory,
+//! including the part's pending changes and caches.
 
 mod build;
 mod diff;
@@ -28,7 +28,7 @@ use settings::Settings;
 
 pub(crate) use parts::Part;
 
-/// Measures these parts, each in a process of its own, over a lake that is made if it is not there.
+/// Measures these parts, each in its own process. Creates the lake if it does not exist.
 pub(crate) fn measure(figures: &mut Figures, parts: &[Part]) -> anyhow::Result<()> {
     parts::run_apart(Part::Lakes, figures)?;
     let mut printed = Vec::new();
@@ -57,7 +57,7 @@ pub(crate) fn measure_here(figures: &mut Figures, part: Part) -> anyhow::Result<
     }
 }
 
-/// What stands beside a figure of another part.
+/// Prints comparisons between figures of different parts.
 fn across_parts(printed: &[Figure], figures: &mut Figures) -> anyhow::Result<()> {
     let number = |name: &str| printed.iter().find(|figure| figure.name == name).and_then(Figure::number);
     let pairs = [("fold_scattered_of_build", "fold_scattered_entries_per_s_per_core", "build_entries_per_s")];

@@ -1,4 +1,4 @@
-//! Holds the tables of `ARCHITECTURE.md` against the dependencies that the rooms really have.
+//! Checks of the tables in `ARCHITECTURE.md` against the crates' actual dependencies.
 
 mod folders;
 
@@ -11,7 +11,7 @@ use crate::checkout::manifest_dir;
 
 type Table = BTreeMap<String, BTreeSet<String>>;
 
-/// Rooms that may use everything: no product code lives in them.
+/// Crates that may depend on anything, since they contain no product code.
 const FREE: [&str; 3] = ["braid-tests", "braid-history-checker", "braid-benches"];
 
 fn root() -> PathBuf {
@@ -32,12 +32,12 @@ fn page() -> String {
     std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap()
 }
 
-/// The words between backticks of a cell.
+/// Returns the backticked words of a cell.
 fn quoted(cell: &str) -> BTreeSet<String> {
     cell.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
-/// Rows of the table whose header begins with `header`: the cell that names the row to the cell that lists.
+/// Parses the table whose header begins with `header` into a map from column `name` to column `list`.
 fn table(page: &str, header: &str, name: usize, list: usize) -> Table {
     let rows = page.lines().skip_while(|line| !line.starts_with(header)).skip(2);
     let rows = rows.take_while(|line| line.starts_with('|'));

@@ -1,8 +1,9 @@
-//! Where this checkout is.
+//! The location of this checkout.
 
 use std::path::PathBuf;
 
-/// This package's folder. Asked at run time: a binary may be shared by checkouts that build into one target folder.
+/// Returns this package's folder. Resolved at run time, since checkouts that share a target folder may share
+/// a binary.
 pub(crate) fn manifest_dir() -> PathBuf {
     std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo says where the package is").into()
 }

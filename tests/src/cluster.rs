@@ -14,7 +14,7 @@ use tokio::runtime::Runtime;
 
 use crate::lake::{impatient, patient};
 
-/// What the nodes of one installation share.
+/// The state shared by the nodes of one installation.
 struct Installation {
     place: TestPlace,
     store: StoreServer,
@@ -22,7 +22,7 @@ struct Installation {
     _folder: tempfile::TempDir,
 }
 
-/// A node on a runtime of its own, which can end as suddenly as a process.
+/// A node on its own runtime, which can be killed as abruptly as a process.
 struct Node {
     runtime: Option<Runtime>,
     server: Option<Server>,
@@ -73,17 +73,17 @@ impl Node {
         self.server.as_ref().expect("the node runs")
     }
 
-    /// A client that tries everything once.
+    /// Returns a client that does not retry.
     fn client(&self, key: &NewKey) -> Client {
         impatient(&self.server().grpc_url(), &key.id, key.secret.expose())
     }
 
-    /// Ends everything that the node is at, wherever it is, and says goodbye to nobody.
+    /// Aborts all of the node's work, without a graceful shutdown.
     fn kill(mut self) {
         self.runtime.take().expect("the node runs").shutdown_background();
     }
 
-    /// Lets the node finish what it is at.
+    /// Stops the node gracefully.
     async fn stop(mut self) {
         let (runtime, server) = (self.runtime.take().unwrap(), self.server.take().unwrap());
         runtime.spawn(server.stop()).await.unwrap().unwrap();
@@ -93,7 +93,7 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // A runtime must not be waited for where tasks run.
+        // Blocking on a runtime's shutdown is not allowed in an async context.
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();
         }

@@ -1,6 +1,6 @@
-//! What clients of two nodes saw while everything failed is checked against what a lake is supposed to do: there must be one
-//! order of all operations, each between its call and its answer, in which a lake of plain maps gives the same answers. So
-//! no acknowledged write is lost, nothing is seen half, no two transactions each overlook the other.
+//! Linearizability tests of two nodes under fault injection. There must be an order of all operations, each
+//! between its call and its response, in which a model of plain maps returns the same responses. This rules
+//! out lost acknowledged writes, partially visible transactions and write skew.
 
 mod asks;
 mod calls;
@@ -27,12 +27,12 @@ use flawed::Flaw;
 use world::World;
 
 const CLIENTS: usize = 8;
-/// Of each client.
+/// Operations per client.
 const OPERATIONS: usize = 7;
-/// How many configurations the search for an order may look at.
+/// Maximum number of configurations that the search visits.
 const STEPS: usize = 100_000;
 
-/// What a seed tells to happen.
+/// Runs the scenario for a seed and returns its history.
 async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
     let world = Arc::new(World::new(seed, flaw).await);
     let recorded = Arc::new(Mutex::new(History::default()));
@@ -47,7 +47,8 @@ async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
     if flaw.is_some() {
         world.slow_writes();
     }
-    // With many commit sets at once, the search rarely gets through all orders. A torn set shows with few clients too.
+    // With many concurrent commit sets, the search rarely covers all orders. A few clients are enough to
+    // expose a torn set.
     let clients = if matches!(mix, Mix::Sets) { 3 } else { CLIENTS };
     let working: Vec<_> =
         (0..clients).map(|number| tokio::spawn(client(number).work(OPERATIONS, mix))).collect();
@@ -74,12 +75,12 @@ async fn create_repositories(world: &World) {
     }
 }
 
-/// What the clients find.
+/// Returns the initial state.
 fn at_first() -> State {
     State::new([TRUNK, POND])
 }
 
-/// Once nothing fails any more, whoever asks gets an answer.
+/// Once faults have stopped, every request must get a response.
 async fn read_everything(client: &mut Client) {
     for branch in [TRUNK, GATHERING, SOURCES[0], SOURCES[1], FLEETING, POND] {
         for of in [Of::Working, Of::Head] {
@@ -92,7 +93,8 @@ async fn read_everything(client: &mut Client) {
     }
 }
 
-/// What may have happened, and what is known not to have.
+/// Runs a scenario on its own runtime. Returns the operations that may have taken effect, and those known not
+/// to have.
 fn run_alone(seed: u64, mix: Mix, flaw: Option<Flaw>) -> (Vec<Operation>, Vec<Operation>) {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     let runtime = runtime.enable_all().start_paused(true).build().expect("a runtime can be had");
@@ -100,10 +102,10 @@ fn run_alone(seed: u64, mix: Mix, flaw: Option<Flaw>) -> (Vec<Operation>, Vec<Op
     operations.into_iter().partition(|operation| operation.answer != Answer::Failed)
 }
 
-/// How often what was answered how.
+/// Counts by kind of request and kind of response.
 type Tally = BTreeMap<(&'static str, &'static str), u64>;
 
-/// Checks one seed's history; `None` if too much was never answered in it to try all that may have happened.
+/// Checks one seed's history. Returns `None` if too many outcomes are unknown to search exhaustively.
 fn check(seed: u64, mix: Mix) -> Option<Tally> {
     let (history, failed) = run_alone(seed, mix, None);
     match linearize(&at_first(), &history, STEPS) {
@@ -177,7 +179,7 @@ fn number_from_environment(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |number| number.parse().expect("it is a number"))
 }
 
-/// `SEEDS` says how many seeds, `FIRST_SEED` where they begin: with both, a failure is reproduced.
+/// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one. Set both to reproduce a failure.
 fn every_history_is_linearizable(mix: Mix, seeds: u64, kinds: &[&str]) {
     let first = number_from_environment("FIRST_SEED", 0);
     let end = first + number_from_environment("SEEDS", seeds);
@@ -213,7 +215,7 @@ fn every_history_is_linearizable(mix: Mix, seeds: u64, kinds: &[&str]) {
     }
 }
 
-/// What hardly depends on anything, so that in fifty histories it happens.
+/// Operations with so few preconditions that they occur within fifty histories.
 const USUAL: [&str; 8] = ["get", "list", "pages", "write", "move", "erase", "commit", "import"];
 
 #[test]
@@ -256,7 +258,7 @@ fn a_seed_reproduces_its_history() {
     }
 }
 
-/// Whether some seed's history gives the flaw away.
+/// Returns whether some seed's history exposes the flaw.
 fn is_caught(flaw: Flaw, mix: Mix) -> bool {
     let gives_away = |seed| {
         let (history, _) = run_alone(seed, mix, Some(flaw));

@@ -1,6 +1,6 @@
-//! HTTP clients of tests.
+//! HTTP clients for tests.
 
-/// A client that asks no proxy. It needs no other test to have chosen the process's TLS provider.
+/// Returns a client that uses no proxy. Installs the process's TLS provider unless another test already has.
 pub(crate) fn client() -> reqwest::Client {
     let _ = rustls::crypto::ring::default_provider().install_default();
     reqwest::Client::builder().no_proxy().build().unwrap()

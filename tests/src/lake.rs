@@ -1,4 +1,4 @@
-//! Short calls of a client on one repository, `lake`.
+//! Shorthands for client calls on the repository `lake`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,14 +30,14 @@ pub(crate) fn path(text: &str) -> ObjectPath {
     ObjectPath::new(text).unwrap()
 }
 
-/// A client with this key that goes on trying for as long as a server may take to come back.
+/// Returns a client with this key that retries long enough for a server to restart.
 pub(crate) fn patient(endpoint: &str, id: &str, secret: &str) -> Client {
     let (first_delay, longest_delay) = (Duration::from_millis(10), Duration::from_millis(200));
     let retry = RetryPolicy { attempts: 300, first_delay, longest_delay };
     connect(&ClientConfig { retry, ..config(endpoint, id, secret) })
 }
 
-/// A client with this key that tries everything once.
+/// Returns a client with this key that does not retry.
 pub(crate) fn impatient(endpoint: &str, id: &str, secret: &str) -> Client {
     let retry = RetryPolicy { attempts: 1, ..RetryPolicy::default() };
     connect(&ClientConfig { retry, ..config(endpoint, id, secret) })
@@ -69,7 +69,7 @@ pub(crate) async fn write(client: &Client, on: &str, at: &str, text: &str) {
     client.upload(&lake(), &branch(on), &path(at), &body, &UploadOptions::default()).await.unwrap();
 }
 
-/// The data at a path.
+/// Returns the data at a path.
 pub(crate) async fn read(client: &Client, at: &str, path_text: &str) -> String {
     let mut data = Vec::new();
     client.download(&lake(), &reference(at), &path(path_text), &mut data, None).await.unwrap();
@@ -102,7 +102,7 @@ pub(crate) async fn merge(client: &Client, source: &str, destination: &str) -> R
     client.merge(merge).await
 }
 
-/// All entries at a ref.
+/// Returns all entries at a ref.
 pub(crate) async fn listing(client: &Client, at: &str) -> BTreeMap<String, Entry> {
     let request = StreamObjects {
         repository: lake(),
@@ -119,7 +119,7 @@ pub(crate) async fn listing(client: &Client, at: &str) -> BTreeMap<String, Entry
     objects.collect()
 }
 
-/// All commits from a ref backwards.
+/// Returns all commits from a ref backwards.
 pub(crate) async fn history(client: &Client, at: &str) -> Vec<CommitId> {
     let request = Log {
         repository: lake(),

@@ -1,4 +1,4 @@
-//! Objects that are uploaded in parts, through presigned URLs of a whole server.
+//! Multipart uploads through the presigned URLs of a whole server.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

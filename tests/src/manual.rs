@@ -1,4 +1,4 @@
-//! The manual's tables of limits and settings, held against the code.
+//! Checks of the manual's tables of limits and settings against the code.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,7 +14,7 @@ fn page(name: &str) -> String {
     fs::read_to_string(manifest_dir().join("../docs").join(name)).unwrap()
 }
 
-/// A number with commas, as the pages write it.
+/// Formats a number with commas, as in the manual.
 fn count(number: usize) -> String {
     let digits = number.to_string();
     let groups: Vec<&str> =
@@ -22,7 +22,7 @@ fn count(number: usize) -> String {
     groups.join(",")
 }
 
-/// A size in bytes, as the pages write it.
+/// Formats a size in bytes, as in the manual.
 fn size(bytes: usize) -> String {
     match bytes >> 10 {
         kib if kib << 10 == bytes && kib > 0 => format!("{kib} KiB"),
@@ -30,7 +30,7 @@ fn size(bytes: usize) -> String {
     }
 }
 
-/// Limits that nobody meets who uses the clients and the servers together.
+/// Limits that cannot be reached when using Braid's clients with its servers.
 const UNLISTED: [&str; 9] = [
     "REF_EXPRESSION_BYTES",
     "COMMITTER_BYTES",
@@ -100,13 +100,13 @@ fn mib(bytes: usize) -> String {
     format!("{} MiB", bytes >> 20)
 }
 
-/// The names of Braid's variables in a text.
+/// Returns the names of Braid's variables in a text.
 fn variables(text: &str) -> BTreeSet<String> {
     let words = text.split(|c: char| !c.is_ascii_uppercase() && !c.is_ascii_digit() && c != '_');
     words.filter(|word| word.starts_with("BRAID_") && word.len() > 6).map(str::to_owned).collect()
 }
 
-/// The variables that the sources of a folder name, without their tests.
+/// Returns the variables mentioned in a folder's sources, excluding tests.
 fn variables_of(folder: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for entry in fs::read_dir(folder).unwrap() {

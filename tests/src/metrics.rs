@@ -1,4 +1,4 @@
-//! What those who run Braid are given to watch it, held against the metrics that it has: their page, the dashboard, the alerts.
+//! Checks of the metrics documentation, the dashboard and the alerts against the actual metrics.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,13 +16,13 @@ fn file(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// The words of a text that may be names of metrics.
+/// Returns the words of a text that may be metric names.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     let is_part = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
     text.split(move |c| !is_part(c)).filter(|word| word.len() > "braid_".len() && word.starts_with("braid_"))
 }
 
-/// The metric that has samples of this name.
+/// Returns the metric that has samples with this name.
 fn sampled_as(name: &str) -> Option<&'static Metric> {
     let parts = ["_bucket", "_sum", "_count"];
     let base = parts.iter().find_map(|part| name.strip_suffix(part));
@@ -47,7 +47,7 @@ fn the_page_of_metrics_has_every_metric_and_no_other() {
     assert_eq!(rows.len(), listed.len());
 }
 
-/// The sources of the product, without their tests.
+/// Collects the product's sources, excluding tests.
 fn sources(folder: &Path, found: &mut Vec<String>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();

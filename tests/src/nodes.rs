@@ -18,7 +18,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::lake::patient;
 use crate::traffic::Traffic;
 
-/// What both nodes share.
+/// The state shared by both nodes.
 struct Installation {
     kv: Arc<dyn Kv>,
     store: StoreServer,
@@ -43,7 +43,7 @@ impl Installation {
         Self { kv: Arc::new(kv), store, master: MasterKey::generate(&*random), clock, random }
     }
 
-    /// The object store as another machine reaches it.
+    /// Returns the object store as accessed from another machine.
     fn stores(&self) -> Arc<dyn Stores> {
         let key = self.store.key();
         let credentials = S3Credentials {
@@ -62,7 +62,7 @@ impl Installation {
         Keys::open(kv, &self.master, clock, random).await.unwrap()
     }
 
-    /// Starts a node with caches of its own.
+    /// Starts a node with its own caches.
     async fn start(&self) -> Node {
         let parts = Parts {
             workers: None,
@@ -115,7 +115,8 @@ async fn clients_of_two_nodes_share_one_lake() {
         traffic.read(client);
     }
     traffic.more(100, 8, 8).await;
-    // A node leaves; what it acknowledged is seen by the other. Its clients stop first, as a load balancer makes them.
+    // A node leaves; the other must see all that it acknowledged. Its clients stop first, as they would
+    // behind a load balancer.
     let told = traffic.finish(&two).await;
     first.stop().await;
     assert!(told.commits.len() >= 8 && told.merges.len() >= 8);

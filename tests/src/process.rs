@@ -1,4 +1,5 @@
-//! The binary as users run it: processes that are started, killed and told to stop, and the command line against them.
+//! End-to-end tests of the binary: server processes that are started, killed and stopped, and the command
+//! line against them.
 
 mod administration;
 mod attributes;

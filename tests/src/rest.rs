@@ -25,12 +25,12 @@ async fn serve(data: &Path) -> Served {
     let key = server.first_key().unwrap();
     let client = impatient(&server.grpc_url(), &key.id, key.secret.expose());
     create_lake(&client).await;
-    // Another test may have installed it.
+    // Another test may have installed the TLS provider.
     Served { server, client, http: crate::http::client() }
 }
 
 impl Served {
-    /// A request with the administrator's key.
+    /// Builds a request with the administrator's key.
     fn get(&self, below: &str) -> RequestBuilder {
         self.request(Method::GET, below)
     }
@@ -41,7 +41,7 @@ impl Served {
         self.http.request(method, url).basic_auth(&key.id, Some(key.secret.expose()))
     }
 
-    /// A request with a body in JSON.
+    /// Builds a request with a JSON body.
     fn send(&self, method: Method, below: &str, body: &Value) -> RequestBuilder {
         self.request(method, below).body(body.to_string())
     }

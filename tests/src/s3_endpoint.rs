@@ -1,4 +1,4 @@
-//! The store's S3 endpoint as any HTTP client sees it, which knows nothing but a URL and headers.
+//! The store's S3 endpoint, as seen by a plain HTTP client that has only a URL and headers.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -24,7 +24,7 @@ fn any_port() -> SocketAddr {
     SocketAddr::from(([127, 0, 0, 1], 0))
 }
 
-/// A server in this process, with its administrator's client.
+/// Starts an in-process server and returns it with its administrator's client.
 async fn serve(data: &Path, public_url: Option<String>) -> (Server, Client) {
     let config = ServerConfig { public_url, ..ServerConfig::in_folder(data) };
     let server = Server::start(config).await.unwrap();
@@ -34,7 +34,7 @@ async fn serve(data: &Path, public_url: Option<String>) -> (Server, Client) {
     (server, client)
 }
 
-/// The bucket of the store at `address` for whoever has this key, by this clock.
+/// Returns a client for the bucket at `address` that signs with this key and this clock.
 fn bucket(address: SocketAddr, id: &str, secret: &str, clock: Arc<dyn Clock>) -> Arc<dyn ObjectStore> {
     let credentials = S3Credentials {
         access_key_id: id.to_owned(),
@@ -47,7 +47,7 @@ fn bucket(address: SocketAddr, id: &str, secret: &str, clock: Arc<dyn Clock>) ->
 }
 
 fn http() -> reqwest::Client {
-    // Another test may have installed it.
+    // Another test may have installed the TLS provider.
     crate::http::client()
 }
 
@@ -81,7 +81,7 @@ fn link(upload: &Upload, checksum: &str, size: u64) -> Link {
     }
 }
 
-/// Puts by the presigned URL alone, and links.
+/// Uploads using only the presigned URL, then links the object.
 async fn put_and_link(client: &Client, upload: &Upload, request: RequestBuilder, size: u64) {
     let response = request.send().await.unwrap();
     assert_eq!(response.status(), StatusCode::OK);
@@ -108,7 +108,7 @@ async fn presigned_urls_work_in_any_http_client() {
     server.stop().await.unwrap();
 }
 
-/// The URL with another last digit of its signature.
+/// Returns the URL with the last digit of its signature changed.
 fn forged(url: &str) -> String {
     let at = url.find("X-Amz-Signature=").unwrap() + "X-Amz-Signature=".len();
     let digit = if url[at..].starts_with('0') { "1" } else { "0" };
@@ -173,7 +173,7 @@ async fn the_key_of_a_user_does_not_open_the_store() {
         store.delete(stored).await,
         store.list("", None, 10).await.map(|_| ()),
     ];
-    // Who signs with such a key is taken to speak to the gateway, where there is no such bucket.
+    // Requests signed with such a key are routed to the gateway, which has no such bucket.
     for answer in refused {
         let error = answer.unwrap_err();
         assert!(matches!(error, ObjectError::InvalidRequest { .. }), "{error}");
@@ -195,7 +195,7 @@ async fn urls_begin_with_the_public_url_and_work_there() {
     let data = tempfile::tempdir().unwrap();
     let public = "http://lake.example:8080";
     let (server, client) = serve(data.path(), Some(public.to_owned())).await;
-    // What a reverse proxy does: another address, the same `Host`.
+    // Like a reverse proxy: a different address, but the same `Host`.
     let real = format!("http://{}", server.http_address());
     let through = |url: &str| url.replace(public, &real);
     let upload = upload_for(&client, "a", 1).await;

@@ -1,4 +1,4 @@
-//! The S3 API of a whole server, by the SDK and by requests that are signed by hand.
+//! The S3 API of a whole server, tested with the SDK and with hand-signed requests.
 
 mod answers;
 mod asking;
@@ -61,7 +61,7 @@ impl Lake {
         String::from_utf8(answer.body.collect().await.unwrap().to_vec()).unwrap()
     }
 
-    /// How many objects of users the store holds, staged or not.
+    /// Returns the number of user objects in the store, staged or not.
     fn stored(&self) -> usize {
         files(&self._folder.path().join("objects/content"))
     }
@@ -72,7 +72,7 @@ fn files(folder: &Path) -> usize {
     entries.map(|entry| if entry.file_type().unwrap().is_dir() { files(&entry.path()) } else { 1 }).sum()
 }
 
-/// The SDK with this key, as it comes: checksums on, paths for buckets.
+/// Returns an SDK client with this key, default checksums and path-style buckets.
 fn sdk(server: &Server, id: &str, secret: &str) -> aws_sdk_s3::Client {
     let http = aws_smithy_http_client::Builder::new();
     let http = http.tls_provider(Provider::Rustls(CryptoMode::Ring)).build_https();
@@ -87,7 +87,7 @@ fn sdk(server: &Server, id: &str, secret: &str) -> aws_sdk_s3::Client {
     aws_sdk_s3::Client::from_conf(config)
 }
 
-/// The status and S3 code of a refusal.
+/// Returns the status and S3 code of an error.
 #[track_caller]
 fn refusal<T: std::fmt::Debug, E: ProvideErrorMetadata + std::fmt::Debug>(
     outcome: Result<T, SdkError<E>>,

@@ -1,4 +1,4 @@
-//! An address that stays the same while the servers behind it come and go.
+//! A stable address for servers that restart.
 
 use std::io;
 use std::net::SocketAddr;
@@ -10,15 +10,15 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Passes connections on to a server, which may change. Nobody else can take its port between two servers, as they
-/// could if each server bound the port itself.
+/// A proxy that forwards connections to a changeable server. It holds its port between servers, so no other
+/// process can take it.
 pub(crate) struct TcpProxy {
     address: SocketAddr,
     behind: watch::Sender<Option<SocketAddr>>,
     passage: Arc<Passage>,
 }
 
-/// What has passed a door.
+/// The traffic that has passed through a proxy.
 struct Passage {
     bytes: AtomicU64,
     at_most: u64,
@@ -26,13 +26,13 @@ struct Passage {
 }
 
 impl TcpProxy {
-    /// A door that leads nowhere yet: connections are closed.
+    /// Opens a proxy without a target; it closes all connections.
     pub(crate) async fn open() -> Self {
         Self::open_for(u64::MAX).await
     }
 
-    /// The same, but once so many bytes have passed, in both directions, it shuts: wherever in a message that is, connections
-    /// break, and no more are taken.
+    /// Like `open`, but shuts down after forwarding `bytes` bytes in both directions combined. Connections
+    /// then break, even mid-message, and no new ones are accepted.
     pub(crate) async fn open_for(bytes: u64) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -43,12 +43,12 @@ impl TcpProxy {
         Self { address, behind, passage }
     }
 
-    /// Where it listens.
+    /// Returns the listening address.
     pub(crate) fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// What clients call.
+    /// Returns the URL for clients.
     pub(crate) fn url(&self) -> String {
         format!("http://{}", self.address)
     }
@@ -58,12 +58,12 @@ impl TcpProxy {
         self.behind.send_replace(Some(server));
     }
 
-    /// How many bytes have passed.
+    /// Returns the number of bytes forwarded.
     pub(crate) fn passed(&self) -> u64 {
         self.passage.bytes.load(Ordering::Relaxed).min(self.passage.at_most)
     }
 
-    /// Waits until the door has shut.
+    /// Waits until the proxy has shut down.
     pub(crate) async fn shut(&self) {
         self.passage.shut.cancelled().await;
     }
@@ -91,7 +91,7 @@ async fn keep(listener: TcpListener, target: watch::Receiver<Option<SocketAddr>>
     }
 }
 
-/// Whatever ends a connection on one side ends it on the other.
+/// Forwards a connection. When either side ends, so does the other.
 async fn pass_on(client: TcpStream, server: Option<SocketAddr>, passage: &Passage) -> io::Result<()> {
     let Some(server) = server else { return Ok(()) };
     let server = TcpStream::connect(server).await?;

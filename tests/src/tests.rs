@@ -1,4 +1,4 @@
-//! Tests that cross rooms.
+//! Integration tests that span crates.
 #![allow(clippy::unwrap_used, reason = "Clippy does not take functions beside tests for tests")]
 
 mod architecture;

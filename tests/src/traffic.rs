@@ -1,7 +1,7 @@
-//! Many clients at work on one repository, and what they were told: nothing of that may be lost.
+//! Concurrent clients on one repository, and checks that no acknowledged operation is lost.
 //!
-//! Writers put pairs of paths on `main`, each pair in one transaction; committers commit `main`; mergers merge it into
-//! `trunk`. Whoever reads must find both paths of a pair or neither.
+//! Writers put pairs of paths on `main`, each pair in one transaction; committers commit `main`; mergers
+//! merge it into `trunk`. Readers must see both paths of a pair or neither.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,10 +19,10 @@ use crate::lake::{
     branch, commit, create_branch, create_lake, history, lake, listing, merge, path, read, reference,
 };
 
-/// Longer than anything here takes, to fail instead of hanging.
+/// A generous timeout, so that tests fail instead of hanging.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// What clients were told that it was done.
+/// The operations acknowledged to clients.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Told {
     /// Paths that were written; each holds its own name.
@@ -33,7 +33,7 @@ pub(crate) struct Told {
     pub(crate) merges: Vec<CommitId>,
 }
 
-/// The turns that one client has finished.
+/// The iterations that one client has finished.
 #[derive(Debug, Clone, Default)]
 struct Turns {
     count: usize,
@@ -48,7 +48,7 @@ async fn timed(turns: &watch::Sender<Turns>, turn: impl Future<Output = ()>) {
     });
 }
 
-/// Clients at work, until they are stopped.
+/// Clients that run until they are stopped.
 pub(crate) struct Traffic {
     told: Arc<watch::Sender<Told>>,
     stop: CancellationToken,
@@ -57,7 +57,7 @@ pub(crate) struct Traffic {
 }
 
 impl Traffic {
-    /// Makes the repository, in which nobody is at work yet.
+    /// Creates the repository, without starting any clients.
     pub(crate) async fn prepare(client: &Client) -> Self {
         create_lake(client).await;
         create_branch(client, "trunk", "main").await;
@@ -69,7 +69,7 @@ impl Traffic {
         }
     }
 
-    /// Adds a writer. What it is told is seen by `witness` from then on.
+    /// Adds a writer. Each acknowledged write must be visible to `witness` from then on.
     pub(crate) fn write(&mut self, name: &str, client: &Client, witness: &Client) {
         let (client, witness, name) = (client.clone(), witness.clone(), name.to_owned());
         let (told, stop) = (Arc::clone(&self.told), self.stop.clone());
@@ -122,7 +122,7 @@ impl Traffic {
         });
     }
 
-    /// Does `turn` each time that someone was told something.
+    /// Runs `turn` after each acknowledgement to any client.
     fn repeat<F>(&mut self, turn: impl Fn(Arc<watch::Sender<Told>>) -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,
@@ -146,7 +146,8 @@ impl Traffic {
         turns
     }
 
-    /// Waits until every client has begun and finished a turn. Returns the longest turn since the last call, retries included.
+    /// Waits until every client has started and finished an iteration. Returns the longest iteration since
+    /// the last call, including retries.
     pub(crate) async fn all_advance(&mut self) -> Duration {
         self.turns.iter().for_each(|turns| turns.send_modify(|turns| turns.count = 0));
         let begun = Instant::now();
@@ -157,7 +158,7 @@ impl Traffic {
         self.turns.iter().map(|turns| turns.send_replace(Turns::default()).longest).max().unwrap()
     }
 
-    /// Waits until so many more writes, commits and merges were done; fails if a client does.
+    /// Waits for this many more writes, commits and merges. Fails if a client fails.
     pub(crate) async fn more(&mut self, paths: usize, commits: usize, merges: usize) {
         let before = self.told();
         let mut news = self.told.subscribe();
@@ -172,17 +173,18 @@ impl Traffic {
         }
     }
 
-    /// What clients were told up to now.
+    /// Returns the operations acknowledged so far.
     pub(crate) fn told(&self) -> Told {
         self.told.borrow().clone()
     }
 
-    /// Checks that what was told before this call is there, and nothing half. Work may go on.
+    /// Checks that everything acknowledged before this call is visible and no transaction is partial. Clients
+    /// may keep running.
     pub(crate) async fn check(&self, client: &Client) {
         check(&self.told(), client).await;
     }
 
-    /// Lets the clients finish what they are at, commits and merges what is left, and checks all of it to the last byte.
+    /// Lets the clients finish, commits and merges the remaining changes, and verifies all data.
     pub(crate) async fn finish(mut self, client: &Client) -> Told {
         self.stop.cancel();
         let ended = async {
@@ -205,7 +207,7 @@ impl Traffic {
     }
 }
 
-/// Checks that `client` sees what was told, and nothing half.
+/// Checks that `client` sees every acknowledged operation and no partial transaction.
 pub(crate) async fn check(told: &Told, client: &Client) {
     let found = listing(client, "main").await;
     for path in &told.paths {
@@ -235,7 +237,7 @@ async fn put_pair(client: &Client, pair: &[String; 2]) {
     client.link_uploads(&lake(), &main, links).await.unwrap();
 }
 
-/// What was done, if anything: to lose a race, or to have nothing to do, is no failure.
+/// Returns the result, if any. Losing a race or having nothing to do is not a failure.
 #[track_caller]
 fn settled<T>(result: Result<T, Error>) -> Option<T> {
     match result {
@@ -257,7 +259,7 @@ fn assert_has(history: &[CommitId], told: &[CommitId]) {
     }
 }
 
-/// Every ref shows whole transactions only.
+/// Asserts that no ref shows a partial transaction.
 async fn assert_whole(client: &Client) {
     for at in ["main", "main@", "trunk"] {
         let found = listing(client, at).await;

@@ -1,4 +1,4 @@
-//! Folders that follow a branch: the commands of the command line, against a server in this process.
+//! Working copies: the commands for folders that track a branch, against an in-process server.
 
 mod committing;
 mod following;
@@ -28,7 +28,7 @@ struct User {
     _data: TempDir,
 }
 
-/// How a command ended.
+/// The outcome of a command.
 #[derive(Debug)]
 struct Ended {
     exit: Exit,
@@ -37,7 +37,7 @@ struct Ended {
 }
 
 impl User {
-    /// With a repository whose main branch has these objects, committed.
+    /// Creates a user and a repository with these objects committed on main.
     async fn with(objects: &[(&str, &str)]) -> Self {
         let (data, files) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let server = Server::start(ServerConfig::in_folder(data.path())).await.unwrap();
@@ -56,7 +56,7 @@ impl User {
         user
     }
 
-    /// Somebody else commits these objects on main.
+    /// Commits these objects on main from outside the working copy.
     async fn publish(&self, objects: &[(&str, &str)]) {
         for (path, text) in objects {
             write(&self.client, "main", path, text).await;
@@ -66,19 +66,19 @@ impl User {
         }
     }
 
-    /// A clone of main in the folder `name`.
+    /// Clones main into the folder `name`.
     async fn cloned(&self, name: &str) -> PathBuf {
         let folder = self.files.path().join(name);
         self.run(&["clone", "braid://lake/main", folder.to_str().unwrap()]).await.done();
         folder
     }
 
-    /// Runs the words after `braid`.
+    /// Runs `braid` with these arguments.
     async fn run(&self, words: &[&str]) -> Ended {
         self.run_unless(words, std::future::pending()).await
     }
 
-    /// The same until an interrupt comes.
+    /// Like `run`, but can be interrupted.
     async fn run_unless(
         &self,
         words: &[&str],
@@ -108,7 +108,7 @@ impl User {
         Ended { exit, stdout: read(&mut stdout), stderr: read(&mut stderr) }
     }
 
-    /// The lines of `braid status`, without the last.
+    /// Returns the lines of `braid status`, except the last.
     async fn status(&self, folder: &Path, more: &[&str]) -> Vec<String> {
         let said = self.run(&[&["status", "-q", folder.to_str().unwrap()], more].concat()).await.done();
         said.lines().map(str::to_owned).collect()
@@ -116,7 +116,7 @@ impl User {
 }
 
 impl Ended {
-    /// What was printed, if all went well.
+    /// Asserts success and returns the output.
     #[track_caller]
     fn done(self) -> String {
         assert_eq!(self.exit, Exit::Done, "{self:?}");
@@ -128,7 +128,7 @@ impl Ended {
         self.done().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// That it was refused, and said this.
+    /// Asserts that the command failed with this message.
     #[track_caller]
     fn refused(&self, said: &str) {
         assert_eq!(self.exit, Exit::Refused, "{self:?}");
@@ -136,7 +136,7 @@ impl Ended {
     }
 }
 
-/// The files of a folder with their texts, but for the link.
+/// Returns a folder's files and their contents, except the link file.
 fn files(folder: &Path) -> Vec<(String, String)> {
     let mut files = Vec::new();
     let mut folders = vec![folder.to_owned()];
@@ -157,7 +157,7 @@ fn files(folder: &Path) -> Vec<(String, String)> {
     files
 }
 
-/// `a=1 b/c=2` as files and their texts.
+/// Parses `a=1 b/c=2` into files and their contents.
 fn pairs(text: &str) -> Vec<(String, String)> {
     let pair =
         |pair: &str| pair.split_once('=').map(|(path, text)| (path.to_owned(), text.to_owned())).unwrap();

@@ -11,7 +11,7 @@ use crate::process::ProcessFlag;
 use crate::target::Target;
 use crate::workload::Workload;
 
-/// Puts load on servers of versioned data, and compares them
+/// Load-tests and compares servers of versioned data
 #[derive(Debug, Parser)]
 #[command(name = "braid-bench", version, about, max_term_width = 110)]
 pub(crate) struct Arguments {
@@ -21,100 +21,104 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Measure workloads, on several targets in turn
+    /// Measure workloads on each target in turn
     Run(Box<Run>),
-    /// Fill a repository with a lake, without moving data. `run` does it too, where it finds none
+    /// Fill a repository with a lake, without transferring data. `run` also does this if there is no lake
     Load(Ground),
-    /// Compare two runs that were written by --json
+    /// Compare two runs saved with --json
     Compare {
-        /// The earlier one
+        /// The earlier run
         #[arg(value_name = "BEFORE.json")]
         before: PathBuf,
-        /// The later one
+        /// The later run
         #[arg(value_name = "AFTER.json")]
         after: PathBuf,
     },
-    /// Tell what more nodes bring, and compute what a cluster could do, from runs on services of one and more nodes
+    /// Show how throughput scales with nodes and estimate a cluster's capacity, from runs against one or more
+    /// nodes
     Scale {
-        /// Written by `run --json`, with --process for every node and worker. A target of several nodes is grpc://HOST:PORT,HOST:PORT
+        /// Files written by `run --json`, with --process for every node and worker. A target with several
+        /// nodes is grpc://HOST:PORT,HOST:PORT
         #[arg(value_name = "RESULTS.json", required = true)]
         results: Vec<PathBuf>,
-        /// Processors of a node in the cluster that is computed
+        /// Cores per node in the estimated cluster
         #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u32).range(1..=1024))]
         cores: u32,
     },
-    /// Print a page for browsers, with plots, of a run that was written by --json
+    /// Print an HTML report with plots for a run saved with --json
     Report {
         #[arg(value_name = "RESULTS.json")]
         results: PathBuf,
     },
 }
 
-/// Servers, and the repository that is used.
+/// Options that select the servers and the repository.
 #[derive(Debug, Args)]
 pub(crate) struct Ground {
     /// A server: grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET. Several are measured in turn and compared
     /// with the first
     #[arg(long = "target", value_name = "[NAME=]URL", required = true)]
     pub(crate) targets: Vec<Target>,
-    /// A target's key. Others on this machine can see it: better set NAME_ACCESS_KEY_ID and NAME_SECRET_ACCESS_KEY
+    /// A target's access key. Visible to other users of this machine: prefer NAME_ACCESS_KEY_ID and
+    /// NAME_SECRET_ACCESS_KEY
     #[arg(long = "key", value_name = "NAME=ID:SECRET")]
     pub(crate) keys: Vec<KeyFlag>,
-    /// Objects of the lake
+    /// Number of objects in the lake
     #[arg(long, default_value = "10k", value_parser = count::parse)]
     pub(crate) objects: u64,
-    /// The repository; it is made if it is not there [default: bench-OBJECTS]
+    /// The repository, created if it does not exist [default: bench-OBJECTS]
     #[arg(long)]
     pub(crate) repository: Option<String>,
-    /// Where a target keeps a new repository, if not at its usual place
+    /// Storage namespace for a target's new repository, instead of the default one
     #[arg(long = "namespace", value_name = "NAME=URI", value_parser = named)]
     pub(crate) namespaces: Vec<(String, String)>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Run {
-    /// What to measure, one after the other
+    /// Workloads to measure, in order
     #[arg(required = true, value_delimiter = ',')]
     pub(crate) workloads: Vec<Workload>,
     #[command(flatten)]
     pub(crate) ground: Ground,
-    /// Clients, each with one call under way at a time [default: by workload, 1 to 32]
+    /// Number of clients, each with one call in flight [default: 1 to 32, depending on the workload]
     #[arg(long, value_parser = clients)]
     pub(crate) clients: Option<usize>,
-    /// Calls a second that are due in all, whatever the answers do. Their time counts from when they were due
+    /// Fixed total rate in calls per second, independent of responses. Latency counts from each call's
+    /// scheduled time
     #[arg(long, value_parser = rate)]
     pub(crate) rate: Option<f64>,
-    /// How often each target has its turn
+    /// Number of rounds; each target has one turn per round
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub(crate) rounds: u32,
-    /// Seconds of a turn
+    /// Duration of a turn, in seconds
     #[arg(long, default_value = "5", value_parser = seconds)]
     pub(crate) seconds: Duration,
-    /// Seconds of the turn before the first round, which does not count
+    /// Duration of the unmeasured turn before the first round, in seconds
     #[arg(long, default_value = "2", value_parser = seconds)]
     pub(crate) warm_up: Duration,
-    /// Objects that a commit, a merge or a diff is about
+    /// Number of changed objects in a commit, merge or diff
     #[arg(long, default_value = "2000", value_parser = count::parse)]
     pub(crate) changes: u64,
-    /// Bytes of an upload
+    /// Size of an upload, in bytes
     #[arg(long, default_value = "1024")]
     pub(crate) bytes: usize,
-    /// The folder that `import` imports
+    /// Source folder of the `import` workload
     #[arg(long, value_name = "s3://BUCKET/FOLDER/")]
     pub(crate) import_from: Option<String>,
-    /// A target's process on this machine, whose processor time and memory are to be told; several may have one name
+    /// A target's local process, whose CPU time and memory are reported; a target may have several
     #[arg(long = "process", value_name = "NAME=PID")]
     pub(crate) processes: Vec<ProcessFlag>,
-    /// Gives the same calls again
+    /// Random seed; the same seed produces the same calls
     #[arg(long, default_value_t = 1)]
     pub(crate) seed: u64,
-    /// A folder on the disk whose syncs are measured beside everything else [default: the one for temporary files]
+    /// A folder on the disk whose sync rate is measured as a baseline [default: the temporary folder]
     #[arg(long, value_name = "FOLDER")]
     pub(crate) disk: Option<PathBuf>,
     /// Write the results to a file
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
-    /// Write a page for browsers, with plots
+    /// Write an HTML report with plots
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
 }

@@ -1,4 +1,4 @@
-//! Measures workloads: each target in turn, round after round, so that what slows the machine slows all of them.
+//! The measurement loop. Targets take turns in every round, so that noise on the machine affects all of them.
 
 use std::time::Duration;
 
@@ -16,13 +16,13 @@ use crate::results::{Kind, Latency, Measured, Round, Series};
 use crate::target::{Api, Target};
 use crate::workload::{Scene, Workload, Written};
 
-/// How long calls that do nothing are measured in each turn.
+/// Time spent measuring no-op calls in each turn.
 const EMPTY: Duration = Duration::from_millis(300);
 
-/// Clients that prepare what is measured.
+/// Number of clients that make the setup calls.
 const PREPARING: usize = 32;
 
-/// A target, and who calls it.
+/// A target and its clients.
 struct Side {
     target: Target,
     key: Key,
@@ -37,7 +37,7 @@ pub(crate) struct Bench<'a> {
     run: String,
 }
 
-/// The repository that is used.
+/// Returns the name of the repository.
 pub(crate) fn repository(ground: &Ground) -> String {
     ground.repository.clone().unwrap_or_else(|| format!("bench-{}", ground.objects))
 }
@@ -55,7 +55,7 @@ pub(crate) async fn load(ground: &Ground, variable: Variables<'_>) -> anyhow::Re
     Ok(())
 }
 
-/// Refuses what could not be told apart, or not be done.
+/// Rejects ambiguous targets and workloads that cannot run.
 pub(crate) fn check(arguments: &Run) -> anyhow::Result<()> {
     let names: Vec<&str> = arguments.ground.targets.iter().map(|target| target.name.as_str()).collect();
     for (place, name) in names.iter().enumerate() {
@@ -85,7 +85,7 @@ pub(crate) fn check(arguments: &Run) -> anyhow::Result<()> {
 }
 
 impl<'a> Bench<'a> {
-    /// `run` names this run among others.
+    /// `run` is a unique name for this run.
     pub(crate) fn new(arguments: &'a Run, variable: Variables<'_>, run: String) -> anyhow::Result<Self> {
         let side = |target: &Target| {
             let processes = arguments.processes.iter().filter(|flag| flag.target == target.name);
@@ -131,7 +131,7 @@ impl<'a> Bench<'a> {
         Ok(measured)
     }
 
-    /// Two targets may be one server, so each has branches of its own.
+    /// Two targets may be the same server, so each gets its own branches.
     fn scene(&self, target: usize, round: u32, clients: usize) -> Scene {
         let arguments = self.arguments;
         Scene {
@@ -189,7 +189,7 @@ impl<'a> Bench<'a> {
         })
     }
 
-    /// In a thread that may wait.
+    /// Measures the disk's sync rate on a blocking thread.
     async fn syncs(&self) -> anyhow::Result<f64> {
         let folder = self.arguments.disk.clone().unwrap_or_else(std::env::temp_dir);
         tokio::task::spawn_blocking(move || syncs_per_s(&folder)).await?
@@ -204,7 +204,7 @@ impl<'a> Bench<'a> {
     }
 }
 
-/// What a turn gave.
+/// Returns the results of a turn.
 fn round(shift: &Shift) -> Round {
     let kinds: Vec<_> = shift.tally.kinds().collect();
     let kind = |times| Kind { calls: hdrhistogram::Histogram::len(times), latency: Latency::of(times) };
@@ -224,7 +224,7 @@ fn round(shift: &Shift) -> Round {
     }
 }
 
-/// How many calls that do nothing are answered in a second, if the API has one.
+/// Measures no-op calls per second, if the API has such a call.
 async fn empty(scene: &Scene, crew: &mut Crew) -> anyhow::Result<Option<f64>> {
     let call = || Call::new("empty", Request::Empty, Expected::Success);
     let streams = (0..scene.clients).map(|_| Box::new(std::iter::repeat_with(call)) as _).collect();
@@ -236,7 +236,7 @@ fn computed(processes: &[u32]) -> anyhow::Result<Duration> {
     processes.iter().map(|id| processor_time(*id)).sum()
 }
 
-/// Looks whether every write that succeeded is there. One that failed may have happened.
+/// Checks that every successful write is present. A failed write may also have been applied.
 async fn check_written(crew: &mut Crew, written: Written, shift: &Shift) -> anyhow::Result<()> {
     let succeeded = shift.tally.count();
     let expected = Expected::Items(succeeded..=succeeded + shift.tally.failed);

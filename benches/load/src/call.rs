@@ -1,59 +1,60 @@
-//! What servers are asked, in words that all of their APIs have, and what must come back.
+//! API-independent requests and their expected responses.
 
 use std::ops::RangeInclusive;
 
-/// A request, and how it is counted.
+/// A request, with its label and expected response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Call {
-    /// What it is called in tables.
+    /// The label in tables.
     pub(crate) kind: &'static str,
     pub(crate) request: Request,
     pub(crate) expected: Expected,
 }
 
-/// What is asked for. `at` is a reference: a branch with its uncommitted changes, or what is committed on it, `BRANCH@`.
+/// A request. `at` is a ref: a branch with its uncommitted changes, or `BRANCH@` for its committed state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Request {
-    /// Nothing: what a call costs in itself.
+    /// A no-op, which measures the overhead of a call.
     Empty,
-    /// What is known of an object.
+    /// Reads an object's metadata.
     Stat {
         at: String,
         path: String,
     },
-    /// The same with where to read the data.
+    /// Reads an object's metadata and the location of its data.
     Locate {
         at: String,
         path: String,
     },
-    /// A page.
+    /// Lists one page.
     List(List),
-    /// Everything under a prefix, in as many pages as it takes.
+    /// Lists all pages under a prefix.
     ListAll {
         at: String,
         prefix: String,
     },
-    /// Stores an object through the server, or past it where a server takes no data: so many bytes, all the same.
+    /// Uploads an object of `bytes` identical bytes through the server, or directly to the store if the
+    /// server accepts no data.
     Put {
         branch: String,
         path: String,
         bytes: usize,
         fill: u8,
     },
-    /// Stores an object past the server, by a presigned URL.
+    /// Uploads an object directly to the store through a presigned URL.
     PutPresigned {
         branch: String,
         path: String,
         bytes: usize,
         fill: u8,
     },
-    /// Lets paths have the content of another path.
+    /// Copies one object to several paths.
     Copy {
         branch: String,
         source: String,
         paths: Vec<String>,
     },
-    /// Gives an object other keys and values.
+    /// Sets an object's user metadata.
     Describe {
         branch: String,
         path: String,
@@ -67,7 +68,7 @@ pub(crate) enum Request {
         from: String,
         to: String,
     },
-    /// Both end with a slash.
+    /// Moves a directory. Both paths end with a slash.
     MoveDirectory {
         branch: String,
         from: String,
@@ -77,7 +78,7 @@ pub(crate) enum Request {
         name: String,
         source: String,
     },
-    /// All whose names begin so.
+    /// Deletes all branches with this name prefix.
     DeleteBranches {
         prefix: String,
     },
@@ -88,17 +89,17 @@ pub(crate) enum Request {
         source: String,
         into: String,
     },
-    /// All changes, in as many pages as it takes.
+    /// Lists all pages of a diff.
     Diff {
         left: String,
         right: String,
     },
-    /// The newest commits.
+    /// Lists the newest commits.
     Log {
         at: String,
         amount: u32,
     },
-    /// Gives the objects of a bucket paths under a directory, and waits until that is done.
+    /// Imports a bucket's objects into a directory and waits for completion.
     Import {
         branch: String,
         from: String,
@@ -106,30 +107,30 @@ pub(crate) enum Request {
     },
 }
 
-/// A page of a list.
+/// A request for one page of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct List {
     pub(crate) at: String,
     pub(crate) prefix: String,
-    /// Only what comes after it; everything if it is empty.
+    /// Exclusive start of the page; empty to start at the beginning.
     pub(crate) after: String,
     pub(crate) amount: u32,
-    /// Whether directories are one item each.
+    /// Whether each directory is listed as one item.
     pub(crate) directories: bool,
 }
 
-/// What a server answered.
+/// A server's response.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Answer {
-    /// How many items came, or what was done to.
+    /// Number of items returned or affected.
     pub(crate) items: u64,
-    /// The first item's path, and the last one's.
+    /// Paths of the first and the last item.
     pub(crate) ends: Option<(String, String)>,
-    /// Of an object.
+    /// Size of the object.
     pub(crate) bytes: Option<u64>,
 }
 
-/// What the answer must be.
+/// The expected response.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) enum Expected {
     /// No error.
@@ -137,19 +138,19 @@ pub(crate) enum Expected {
     Success,
     /// An object of this size.
     Object { path: String, bytes: u64 },
-    /// So many items.
+    /// An item count in this range.
     Items(RangeInclusive<u64>),
-    /// So many items, from one to another.
+    /// A page with this item count and these first and last paths.
     Page { items: u64, first: String, last: String },
 }
 
-/// A call that did not do what it should.
+/// A failed call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Failure {
-    /// It failed, and said so.
+    /// The call returned an error.
     #[error("{0}")]
     Error(String),
-    /// It gave a wrong answer: whatever was measured is worth nothing.
+    /// The response was wrong, which invalidates the measurement.
     #[error("wrong answer: {0}")]
     Wrong(String),
 }
@@ -166,7 +167,7 @@ impl Call {
         Self { kind, request, expected }
     }
 
-    /// A call that makes what others are about.
+    /// Creates a setup call.
     pub(crate) fn preparing(request: Request) -> Self {
         Self::new("preparation", request, Expected::Success)
     }
@@ -181,7 +182,7 @@ impl Answer {
         Self { items: items as u64, ends: None, bytes: None }
     }
 
-    /// A list with these paths, in their order.
+    /// Creates the response of a listing with these paths, in order.
     pub(crate) fn list<'a>(mut paths: impl Iterator<Item = &'a str>) -> Self {
         let Some(first) = paths.next() else { return Self::default() };
         let (mut items, mut last) = (1, first);
@@ -191,7 +192,7 @@ impl Answer {
         Self { items, ends: Some((first.to_owned(), last.to_owned())), bytes: None }
     }
 
-    /// This page and the one that came after it.
+    /// Combines this page with the next one.
     pub(crate) fn followed_by(self, next: Self) -> Self {
         let ends = match (self.ends, next.ends) {
             (Some((first, _)), Some((_, last))) => Some((first, last)),
@@ -203,7 +204,7 @@ impl Answer {
 
 impl Expected {
     /// # Errors
-    /// [`Failure::Wrong`] if the answer is another.
+    /// [`Failure::Wrong`] if the response does not match.
     pub(crate) fn check(&self, answer: &Answer) -> Result<(), Failure> {
         let right = match self {
             Self::Success => true,

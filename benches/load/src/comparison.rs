@@ -1,4 +1,4 @@
-//! Two runs side by side: what changed, and what is noise.
+//! Comparison of two runs, which separates changes from noise.
 
 use std::fs;
 use std::path::Path;
@@ -9,10 +9,10 @@ use crate::results::{FORMAT, Measured, Results, Round, Series};
 use crate::statistics::Spread;
 use crate::table::{aligned, millis, number};
 
-/// Results that a run has written.
+/// Reads the results of a run.
 ///
 /// # Errors
-/// Names the file that cannot be read, or holds something else.
+/// If the file cannot be read or contains no results. The error names the file.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Results> {
     let name = || file.display().to_string();
     let text = fs::read_to_string(file).with_context(name)?;
@@ -26,10 +26,10 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Results> {
     serde_json::from_value(value).with_context(name)
 }
 
-/// A row for each target that both runs measured under the same conditions.
+/// Returns a table with a row for each target that both runs measured under the same conditions.
 ///
 /// # Errors
-/// If there is none.
+/// If there is no such target.
 pub(crate) fn compare(before: &Results, after: &Results) -> anyhow::Result<String> {
     let mut rows = vec![HEADER.map(str::to_owned).to_vec()];
     let mut left_out = String::new();

@@ -1,9 +1,9 @@
-//! Counts as people write them: `50000`, `50k`, `10M`.
+//! Human-readable counts: `50000`, `50k`, `10M`.
 
-/// A count that is not zero.
+/// Parses a non-zero count.
 ///
 /// # Errors
-/// What is wrong with the text.
+/// A message that explains why the text is invalid.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
     let refused = || format!("'{text}' is no count above zero: such are 500, 50k and 10M");
     let (digits, unit) = match text.as_bytes().last() {
@@ -16,7 +16,7 @@ pub(crate) fn parse(text: &str) -> Result<u64, String> {
     number.checked_mul(unit).filter(|count| *count > 0).ok_or_else(refused)
 }
 
-/// With commas between thousands.
+/// Formats a count with thousands separators.
 pub(crate) fn grouped(count: u64) -> String {
     let digits = count.to_string();
     let mut text = String::with_capacity(digits.len() * 4 / 3);

@@ -1,4 +1,4 @@
-//! The clients of one target: they prepare, and they measure.
+//! The clients of one target, used for both setup and measurement.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -15,15 +15,15 @@ use crate::tally::Tally;
 use crate::target::Target;
 use crate::workload::Stream;
 
-/// Clients with a connection each, which stay connected from turn to turn.
+/// Clients with one connection each, which stays open between turns.
 pub(crate) struct Crew {
     callers: Vec<Caller>,
 }
 
-/// What clients did in a while.
+/// The clients' results for one measured interval.
 pub(crate) struct Shift {
     pub(crate) tally: Tally,
-    /// Until the last answer.
+    /// Time until the last response.
     pub(crate) time: Duration,
 }
 
@@ -33,12 +33,13 @@ impl Crew {
         Ok(Self { callers: callers.collect::<Result<_, _>>()? })
     }
 
-    /// Its first client.
+    /// Returns the first client.
     pub(crate) fn first(&mut self) -> &mut Caller {
         &mut self.callers[0]
     }
 
-    /// Does every call once, all clients together, and gives the answers in any order. One failure ends it.
+    /// Makes every call once, spread over all clients, and returns the responses in any order. Stops at the
+    /// first failure.
     pub(crate) async fn each(&mut self, calls: Vec<Call>) -> anyhow::Result<Vec<Answer>> {
         let calls = Arc::new(Mutex::new(VecDeque::from(calls)));
         let tasks = self.callers.drain(..).map(|caller| tokio::spawn(work_off(caller, Arc::clone(&calls))));
@@ -51,10 +52,10 @@ impl Crew {
         Ok(all)
     }
 
-    /// Lets each client do its stream, until `longest` is over if it does not end before.
+    /// Runs each client's stream until it ends or `longest` has elapsed.
     ///
     /// # Errors
-    /// The first wrong answer.
+    /// The first wrong response.
     pub(crate) async fn measure(
         &mut self,
         streams: Vec<Stream>,
@@ -79,7 +80,7 @@ impl Crew {
     }
 }
 
-/// Does calls that nobody took, until there are none.
+/// Makes unclaimed calls until none is left.
 async fn work_off(
     mut caller: Caller,
     calls: Arc<Mutex<VecDeque<Call>>>,
@@ -93,7 +94,7 @@ async fn work_off(
     }
 }
 
-/// A call in few words.
+/// Returns a short description of a call.
 fn short(call: &Call) -> String {
     let text = format!("{:?}", call.request);
     text.chars().take(200).collect()

@@ -1,4 +1,4 @@
-//! Makes the lake in a repository, if it is not there.
+//! Creation of the lake in a repository that does not have it yet.
 
 use anyhow::{Context, ensure};
 
@@ -8,14 +8,14 @@ use crate::crew::Crew;
 use crate::lake::{self, Lake, ROOT, SEED_BYTES, SEEDS};
 
 const MAIN: &str = "main";
-/// What is committed of the branch, without changes that were left there.
+/// The branch's committed state, which excludes leftover uncommitted changes.
 const COMMITTED: &str = "main@";
-/// Objects of a commit.
+/// Objects per commit.
 const PART: u64 = 1_000_000;
-/// Objects of a call.
+/// Objects per call.
 const BATCH: usize = 1000;
 
-/// Fills the repository, or goes on with one that was not filled to its end. Says on standard error how far it is.
+/// Fills the repository, or resumes an incomplete fill. Reports progress on standard error.
 pub(crate) async fn fill(
     crew: &mut Crew,
     name: &str,
@@ -37,7 +37,7 @@ pub(crate) async fn fill(
     check_end(crew, lake).await
 }
 
-/// Whether this is committed.
+/// Returns whether this path is committed.
 async fn is_there(crew: &mut Crew, path: &str) -> anyhow::Result<bool> {
     let request = Request::List(List {
         at: COMMITTED.to_owned(),
@@ -49,7 +49,7 @@ async fn is_there(crew: &mut Crew, path: &str) -> anyhow::Result<bool> {
     Ok(crew.first().ask(&request).await?.items > 0)
 }
 
-/// Stores the objects whose content all others have.
+/// Uploads the seed objects, whose content all other objects share.
 async fn seed(crew: &mut Crew) -> anyhow::Result<()> {
     if is_there(crew, SEEDS[1]).await? {
         return Ok(());
@@ -81,7 +81,7 @@ async fn commit(crew: &mut Crew) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A lake of another size gives other answers.
+/// Checks the lake's size, since the expected responses depend on it.
 async fn check_end(crew: &mut Crew, lake: Lake) -> anyhow::Result<()> {
     let after = lake::path(lake.objects - 1);
     let list =

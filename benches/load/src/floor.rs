@@ -1,4 +1,4 @@
-//! What a disk can do at most.
+//! The disk baseline.
 
 use std::io::Write;
 use std::path::Path;
@@ -9,7 +9,7 @@ use anyhow::Context;
 const SYNCS: u32 = 100;
 const PAGE: [u8; 4096] = [0x5a; 4096];
 
-/// How often in a second a page can be appended to a file of this folder and synced.
+/// Measures how many times per second a page can be appended to a file in this folder and synced.
 pub(crate) fn syncs_per_s(folder: &Path) -> anyhow::Result<f64> {
     measure(folder).with_context(|| format!("{}", folder.display()))
 }

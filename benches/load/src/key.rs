@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use crate::target::{Api, Target};
 
-/// Where variables are looked up.
+/// Lookup function for environment variables.
 pub(crate) type Variables<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 /// An access key. Its secret is never shown.
@@ -22,7 +22,7 @@ pub(crate) struct KeyFlag {
     key: Key,
 }
 
-/// There is no key for a target.
+/// The error for a target without a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("target '{target}' has no key: set {id} and {secret}, or give --key {target}=ID:SECRET")]
 pub(crate) struct MissingKey {
@@ -52,8 +52,8 @@ impl FromStr for KeyFlag {
     }
 }
 
-/// The key of a target: that of a flag, that of the variables `NAME_ACCESS_KEY_ID` and `NAME_SECRET_ACCESS_KEY`, or that which other
-/// clients of its API use.
+/// Returns a target's key: from a flag, from the variables `NAME_ACCESS_KEY_ID` and `NAME_SECRET_ACCESS_KEY`,
+/// or from the variables that other clients of its API use.
 pub(crate) fn key_of(target: &Target, flags: &[KeyFlag], variable: Variables<'_>) -> Result<Key, MissingKey> {
     if let Some(flag) = flags.iter().find(|flag| flag.target == target.name) {
         return Ok(flag.key.clone());
@@ -72,7 +72,7 @@ pub(crate) fn key_of(target: &Target, flags: &[KeyFlag], variable: Variables<'_>
     })
 }
 
-/// What the variables of other clients begin with.
+/// Returns the prefix of the variables that other clients of this API use.
 fn usual(api: Api) -> &'static str {
     match api {
         Api::Grpc => "BRAID",

@@ -1,45 +1,46 @@
-//! The objects that are read: a lake of tables, the same for every target and each time.
+//! The data set: a lake of tables, identical for every target and every run.
 //!
-//! Paths are numbered in their byte order and seven names deep; [`FILES`] of them are a directory, the files of a day. All have the
-//! content of one object, the first of [`SEEDS`], so that a lake of any size is made without moving data.
+//! Paths are numbered in byte order and have seven segments. Each directory holds the [`FILES`] files of one
+//! day. All objects share the content of the first of [`SEEDS`], so a lake of any size can be created without
+//! transferring data.
 
 use std::ops::Range;
 
-/// Files of a directory.
+/// Files per directory.
 pub(crate) const FILES: u64 = 100;
-/// Days of a month: every month has them.
+/// Days per month, the same for all months.
 const DAYS: u64 = 28;
 const MONTHS: u64 = 12;
-/// Years of a table.
+/// Years per table.
 const YEARS: u64 = 3;
-/// Tables of a region.
+/// Tables per region.
 const TABLES: u64 = 10;
 
-/// What all paths of the lake begin with.
+/// Prefix of all paths in the lake.
 pub(crate) const ROOT: &str = "lake/";
-/// Objects whose content others have. A change is one from the first to the second, or back.
+/// Objects whose content the others share. A change switches a path from one to the other.
 pub(crate) const SEEDS: [&str; 2] = ["seed/0", "seed/1"];
-/// How large both are.
+/// Size of each seed object.
 pub(crate) const SEED_BYTES: u64 = 6;
 
-/// A lake of so many objects.
+/// A lake with a given number of objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Lake {
     pub(crate) objects: u64,
 }
 
 impl Lake {
-    /// How many directories have files.
+    /// Returns the number of directories that contain files.
     pub(crate) fn directories(self) -> u64 {
         self.objects.div_ceil(FILES)
     }
 
-    /// The numbers of a directory's files.
+    /// Returns the numbers of a directory's files.
     pub(crate) fn files(self, directory: u64) -> Range<u64> {
         directory * FILES..((directory + 1) * FILES).min(self.objects)
     }
 
-    /// The directories of the month that this one is in, and what their names begin with.
+    /// Returns the common prefix and the numbers of the directories in this directory's month.
     pub(crate) fn month(self, directory: u64) -> (String, Range<u64>) {
         let first = directory / DAYS * DAYS;
         let name = self::directory(first);
@@ -47,19 +48,19 @@ impl Lake {
         (month, first..(first + DAYS).min(self.directories()))
     }
 
-    /// `count` numbers of objects spread evenly over the lake.
+    /// Returns `count` object numbers spread evenly over the lake.
     pub(crate) fn spread(self, count: u64) -> impl Iterator<Item = u64> + Clone {
         let (objects, count) = (self.objects, count.min(self.objects));
         (0..count).map(move |number| (2 * number + 1) * objects / (2 * count))
     }
 }
 
-/// The path of the object with this number.
+/// Returns the path of the object with this number.
 pub(crate) fn path(number: u64) -> String {
     format!("{}part-{:03}.parquet", directory(number / FILES), number % FILES)
 }
 
-/// A directory's name, with a slash at the end.
+/// Returns a directory's name, with a trailing slash.
 pub(crate) fn directory(number: u64) -> String {
     let (month, day) = (number / DAYS, number % DAYS + 1);
     let (year, month) = (month / MONTHS, month % MONTHS + 1);

@@ -1,7 +1,7 @@
-//! Puts load on servers of versioned data, and compares them.
+//! A load generator that compares servers of versioned data.
 //!
-//! A *target* is a server, a *workload* says what it is asked, and a *round* gives each target its turn. What is asked comes from
-//! `workload`, which talks to nobody; a `crew` of clients asks it through `service`.
+//! A *target* is a server, a *workload* defines the requests, and a *round* gives each target one turn.
+//! `workload` generates requests without any I/O; a `crew` of clients sends them through `service`.
 
 mod arguments;
 mod bench;
@@ -40,11 +40,12 @@ use key::Variables;
 pub use process::processor_time;
 use results::{FORMAT, Results};
 
-/// Runs `braid-bench` with these arguments, of which the first is its name, and prints to `out`. Keys may come from variables.
+/// Runs `braid-bench` with these arguments, the first being the program name, and prints to `out`. Keys may
+/// come from environment variables.
 ///
 /// # Errors
-/// A [`clap::Error`] for wrong arguments, or a request for help. Whatever keeps it from measuring, wrong answers of a server among
-/// that.
+/// A [`clap::Error`] for invalid arguments or a request for help. Otherwise any failure of the measurement,
+/// including a wrong response from a server.
 pub async fn run<Argument: Into<OsString> + Clone>(
     arguments: impl IntoIterator<Item = Argument>,
     variable: &dyn Fn(&str) -> Option<String>,

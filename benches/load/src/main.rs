@@ -1,10 +1,10 @@
-//! `braid-bench`: puts load on servers of versioned data, and compares them.
+//! `braid-bench`: a load generator that compares servers of versioned data.
 
 use std::process::ExitCode;
 
 use mimalloc::MiMalloc;
 
-/// As in the `braid` binary.
+/// The same allocator as in the `braid` binary.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
@@ -16,7 +16,7 @@ async fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => match error.downcast::<clap::Error>() {
             Ok(usage) => {
-                // There is nobody else to tell if even this cannot be printed.
+                // A failure to print cannot be reported anywhere.
                 let _ = usage.print();
                 ExitCode::from(u8::try_from(usage.exit_code()).unwrap_or(2))
             }

@@ -1,4 +1,4 @@
-//! When calls are made: as fast as they are answered, or at a fixed rate whatever the answers do.
+//! Pacing of calls: closed loop, or open loop at a fixed rate.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -6,27 +6,28 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Semaphore;
 
-/// Lets callers begin.
+/// The policy for when calls start.
 #[derive(Clone)]
 pub(crate) enum Pace {
-    /// Each client calls again when it has its answer.
+    /// Each client makes its next call when it receives a response.
     Closed,
-    /// Calls are due at a fixed rate. One that finds no client free waits, and its time counts from when it was due.
+    /// Calls are due at a fixed rate. A call waits if no client is free, and its latency counts from when it
+    /// was due.
     Open(Arc<Schedule>),
 }
 
-/// Calls that are due one after the other.
+/// A fixed-rate schedule of calls.
 pub(crate) struct Schedule {
     started: Instant,
     per_second: f64,
-    /// A permit for each call that is due and not begun.
+    /// One permit for each call that is due but has not started.
     due: Semaphore,
     begun: AtomicU64,
     over: AtomicBool,
 }
 
 impl Pace {
-    /// So many calls a second from now on, if a number is given.
+    /// Starts pacing: open loop at `per_second` calls per second if given, otherwise closed loop.
     pub(crate) fn begin(per_second: Option<f64>) -> Self {
         let Some(per_second) = per_second else { return Self::Closed };
         let schedule = Arc::new(Schedule {
@@ -37,12 +38,13 @@ impl Pace {
             over: AtomicBool::new(false),
         });
         let released = Arc::clone(&schedule);
-        // A thread of its own sleeps more exactly than the runtime's timer, which counts milliseconds.
+        // A dedicated thread sleeps more precisely than the runtime's timer, which has millisecond
+        // resolution.
         tokio::task::spawn_blocking(move || released.release());
         Self::Open(schedule)
     }
 
-    /// Waits until a call may begin. Gives when it should have.
+    /// Waits until a call may start. Returns its scheduled time.
     pub(crate) async fn next(&self) -> Instant {
         match self {
             Self::Closed => Instant::now(),
@@ -50,7 +52,7 @@ impl Pace {
         }
     }
 
-    /// Nothing is due any more.
+    /// Stops scheduling calls.
     pub(crate) fn end(&self) {
         if let Self::Open(schedule) = self {
             schedule.over.store(true, Ordering::Relaxed);
@@ -64,7 +66,7 @@ impl Schedule {
         self.started + self.due_after(self.begun.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// When the call with this number is due.
+    /// Returns when the call with this number is due.
     fn due_after(&self, number: u64) -> Duration {
         Duration::from_secs_f64(number as f64 / self.per_second)
     }

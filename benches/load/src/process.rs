@@ -1,11 +1,11 @@
-//! What the kernel says of a process.
+//! Process statistics from the kernel.
 
 use std::str::FromStr;
 use std::time::Duration;
 
 use anyhow::Context;
 
-/// `NAME=PID`: the process of a target on this machine. Several may have one name.
+/// `NAME=PID`: a target's process on this machine. A target may have several.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ProcessFlag {
     pub(crate) target: String,
@@ -24,17 +24,17 @@ impl FromStr for ProcessFlag {
     }
 }
 
-/// The processor time that a process has taken.
+/// Returns the CPU time that a process has used.
 ///
 /// # Errors
-/// If there is no such process, or no Linux.
+/// If the process does not exist or the system is not Linux.
 pub fn processor_time(id: u32) -> anyhow::Result<Duration> {
     let page = read(id, "stat")?;
     let ticks = ticks(&page).with_context(|| format!("the kernel says '{page}' of process {id}"))?;
     Ok(Duration::from_secs(ticks) / u32::try_from(rustix::param::clock_ticks_per_second())?)
 }
 
-/// Bytes of memory that a process has now.
+/// Returns the resident memory of a process, in bytes.
 pub(crate) fn resident_bytes(id: u32) -> anyhow::Result<u64> {
     let page = read(id, "status")?;
     resident(&page).with_context(|| format!("the kernel does not say how much memory process {id} has"))
@@ -44,9 +44,9 @@ fn read(id: u32, page: &str) -> anyhow::Result<String> {
     std::fs::read_to_string(format!("/proc/{id}/{page}")).with_context(|| format!("process {id}"))
 }
 
-/// Clock ticks, in user mode and in the kernel.
+/// Parses the clock ticks spent in user and kernel mode.
 fn ticks(page: &str) -> Option<u64> {
-    // The name before them may have spaces.
+    // The process name before these fields may contain spaces.
     let fields = page.rsplit_once(')')?.1.split_whitespace().skip(11).take(2);
     fields.map(|field| field.parse::<u64>().ok()).sum()
 }

@@ -1,4 +1,4 @@
-//! Results as a page for a browser: one file, with its plots, and with what they mean.
+//! The HTML report: a single file with plots and explanations.
 
 mod plot;
 
@@ -15,7 +15,7 @@ use plot::{Bar, Curve};
 
 const STYLE: &str = include_str!("report/style.css");
 
-/// The page.
+/// Renders the report.
 pub(crate) fn page(results: &Results) -> String {
     let mut body = String::new();
     for measured in &results.workloads {
@@ -74,7 +74,7 @@ fn bars(measured: &Measured, value: impl Fn(&Round) -> f64) -> Vec<Bar> {
     measured.targets.iter().map(bar).collect()
 }
 
-/// The median of all rounds, for each part of the calls.
+/// Returns the median latency over all rounds for each quantile.
 fn curve(series: &Series) -> Curve {
     let latencies: Vec<&Latency> = series.rounds.iter().map(|round| &round.latency).collect();
     let time = |quantile: f64| Spread::of(latencies.iter().map(|latency| latency.at(quantile)));

@@ -1,19 +1,19 @@
-//! What more nodes bring, and what a cluster could do by the processor time of a call.
+//! Scaling with the number of nodes, and cluster capacity estimated from CPU time per call.
 
 use crate::results::{Results, Round, Series};
 use crate::statistics::Spread;
 use crate::table::{aligned, millis, number};
 
-/// How busy processors may be: beyond that, calls wait for each other.
+/// Maximum CPU utilization; above it, calls queue up.
 const BUSY: f64 = 0.7;
 
 const HEADER: [&str; 6] = ["workload", "nodes", "calls/s", "times the first", "CPU a call", "computed"];
 
-/// A row for each target of these runs, by workload and number of nodes; `cores` are the processors of a node in the cluster that is
-/// thought of.
+/// Returns a table with a row for each target of these runs, by workload and number of nodes. `cores` is the
+/// number of cores per node in the estimated cluster.
 ///
 /// # Errors
-/// If no target has the processor time of its servers.
+/// If the servers' CPU time was not measured for any target.
 pub(crate) fn table(runs: &[Results], cores: u32) -> anyhow::Result<String> {
     let measured = runs.iter().flat_map(|run| &run.workloads);
     let mut series: Vec<(&str, usize, &Series)> = measured
@@ -45,7 +45,8 @@ fn row(workload: &str, nodes: usize, series: &Series, first: &Series, cores: u32
     ]
 }
 
-/// Calls in a second of nodes with so many processors each, where a call takes so many seconds of one.
+/// Returns the calls per second that `nodes` nodes with `cores` cores each can serve if a call takes `time`
+/// CPU seconds.
 fn capacity(nodes: usize, cores: u32, time: f64) -> f64 {
     nodes as f64 * f64::from(cores) * BUSY / time
 }
@@ -58,7 +59,7 @@ fn assumptions(cores: u32) -> String {
     )
 }
 
-/// How many addresses a target has.
+/// Returns the number of addresses of a target.
 fn nodes(series: &Series) -> usize {
     series.url.split(',').count()
 }
@@ -67,7 +68,7 @@ fn per_second(series: &Series) -> f64 {
     Spread::of(series.rounds.iter().map(Round::per_second)).map_or(0.0, |spread| spread.median)
 }
 
-/// Seconds that a call takes of all the target's processes.
+/// Returns the CPU seconds per call, summed over the target's processes.
 fn processor_time(series: &Series) -> Option<f64> {
     let times = series.rounds.iter().filter_map(|round| Some(round.server_seconds? / round.calls as f64));
     Spread::of(times).map(|spread| spread.median).filter(|time| *time > 0.0)

@@ -1,4 +1,4 @@
-//! Callers of servers: each has a connection of its own and one request under way at a time.
+//! API clients, each with its own connection and one request in flight.
 
 mod grpc;
 mod http;
@@ -18,7 +18,7 @@ use grpc::Grpc;
 use lakefs::LakeFs;
 use s3::S3;
 
-/// A caller of one server, about one repository.
+/// A client for one repository on one server.
 pub(crate) enum Caller {
     Grpc(Box<Grpc>),
     LakeFs(Box<LakeFs>),
@@ -26,7 +26,7 @@ pub(crate) enum Caller {
 }
 
 impl Caller {
-    /// A caller that connects with its first request.
+    /// Creates a client that connects on its first request.
     pub(crate) fn new(target: &Target, key: &Key, repository: &str) -> anyhow::Result<Self> {
         let caller = match target.api {
             Api::Grpc => Grpc::new(&target.address, key, repository).map(|grpc| Self::Grpc(Box::new(grpc))),
@@ -39,7 +39,7 @@ impl Caller {
         caller.with_context(|| format!("target '{}'", target.name))
     }
 
-    /// Makes the repository, unless there is one.
+    /// Creates the repository unless it exists.
     pub(crate) async fn create_repository(&mut self, namespace: Option<&str>) -> Result<(), Failure> {
         match self {
             Self::Grpc(grpc) => grpc.create_repository(namespace).await,
@@ -48,7 +48,7 @@ impl Caller {
         }
     }
 
-    /// Asks, and takes what comes.
+    /// Sends a request and returns the response unchecked.
     pub(crate) async fn ask(&mut self, request: &Request) -> Result<Answer, Failure> {
         match self {
             Self::Grpc(grpc) => grpc.ask(request).await,
@@ -57,14 +57,14 @@ impl Caller {
         }
     }
 
-    /// Asks, and checks what comes.
+    /// Sends a request and checks the response.
     pub(crate) async fn call(&mut self, call: &Call) -> Result<Answer, Failure> {
         let answer = self.ask(&call.request).await?;
         call.expected.check(&answer).map(|()| answer)
     }
 }
 
-/// The data of an object.
+/// Returns the data of an object.
 fn data(bytes: usize, fill: u8) -> Bytes {
     vec![fill; bytes].into()
 }

@@ -1,6 +1,6 @@
-//! Rounds of a measurement as one number, and how far they are apart.
+//! Summary statistics over the rounds of a measurement.
 
-/// The middle of several numbers, and the lowest and the highest.
+/// The median, minimum and maximum of several numbers.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Spread {
     pub(crate) median: f64,
@@ -9,7 +9,7 @@ pub(crate) struct Spread {
 }
 
 impl Spread {
-    /// None of no numbers.
+    /// Returns `None` if there are no numbers.
     pub(crate) fn of(numbers: impl IntoIterator<Item = f64>) -> Option<Self> {
         let mut numbers: Vec<f64> = numbers.into_iter().collect();
         numbers.sort_unstable_by(f64::total_cmp);
@@ -22,13 +22,13 @@ impl Spread {
         Some(Self { median, low, high })
     }
 
-    /// Whether some number could be of both.
+    /// Returns whether the two ranges overlap.
     pub(crate) fn meets(self, other: Self) -> bool {
         self.low <= other.high && other.low <= self.high
     }
 }
 
-/// How often each number of `others` goes into that of `ours` of the same round.
+/// Returns the spread of the per-round ratios of `ours` to `others`.
 pub(crate) fn ratios(ours: &[f64], others: &[f64]) -> Option<Spread> {
     let pairs = ours.iter().zip(others).filter(|(_, other)| **other > 0.0);
     Spread::of(pairs.map(|(ours, other)| ours / other))

@@ -1,4 +1,4 @@
-//! Results as people read them in a terminal.
+//! Formatting of results for a terminal.
 
 use std::fmt::Write;
 
@@ -6,7 +6,7 @@ use crate::count::grouped;
 use crate::results::{Measured, Round, Series};
 use crate::statistics::{Spread, ratios};
 
-/// What a workload's rounds say, as a table and a sentence for each comparison.
+/// Formats a workload's results as a table, with a sentence for each comparison.
 pub(crate) fn table(measured: &Measured) -> String {
     let mut text = format!("\n{}: {}\n\n", measured.workload, conditions(measured));
     let mut rows = vec![HEADER.map(str::to_owned).to_vec()];
@@ -25,7 +25,8 @@ pub(crate) fn table(measured: &Measured) -> String {
     text
 }
 
-/// A row for each workload: the calls of each target in a second, and how often those of the others go into the first one's.
+/// Formats a row per workload: each target's calls per second, and the ratio of the first target to each
+/// other one.
 pub(crate) fn summary(workloads: &[Measured]) -> String {
     let Some(first) = workloads.first() else { return String::new() };
     let names = first.targets.iter().map(|series| series.name.clone());
@@ -83,7 +84,7 @@ fn row(series: &Series) -> Vec<String> {
     ]
 }
 
-/// A row for each kind of call, where there are several.
+/// Returns a row for each kind of call, if there are several.
 fn kinds(series: &Series) -> Vec<Vec<String>> {
     let Some(first) = series.rounds.first() else { return Vec::new() };
     let row = |name: &String| {
@@ -104,7 +105,7 @@ fn kinds(series: &Series) -> Vec<Vec<String>> {
     first.kinds.keys().map(row).collect()
 }
 
-/// How two targets compare: by calls in each second or, at a fixed rate, by time.
+/// Compares two targets by throughput or, at a fixed rate, by latency.
 fn comparison(first: &Series, other: &Series, fixed_rate: bool) -> String {
     let per_second = |series: &Series| series.rounds.iter().map(Round::per_second).collect::<Vec<_>>();
     let time = |series: &Series| series.rounds.iter().map(|round| round.latency.at(0.5)).collect::<Vec<_>>();
@@ -134,7 +135,7 @@ fn errors(series: &Series) -> String {
     text
 }
 
-/// Columns side by side: the first to the left, the others to the right. Empty ones are left out.
+/// Aligns the first column left and the others right. Omits empty columns.
 pub(crate) fn aligned(rows: &[Vec<String>]) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or_default();
     let cell = |row: &Vec<String>, column: usize| row.get(column).cloned().unwrap_or_default();
@@ -155,7 +156,7 @@ pub(crate) fn aligned(rows: &[Vec<String>]) -> String {
     text
 }
 
-/// Three digits, or all that are before the point.
+/// Formats a number with three digits, or with all digits before the decimal point.
 pub(crate) fn number(value: f64) -> String {
     match value.abs() {
         ..10.0 => format!("{value:.2}"),
@@ -164,7 +165,7 @@ pub(crate) fn number(value: f64) -> String {
     }
 }
 
-/// A time that is given in milliseconds.
+/// Formats a time given in milliseconds.
 pub(crate) fn millis(value: f64) -> String {
     match value {
         ..1.0 => format!("{} µs", number(value * 1e3)),

@@ -1,4 +1,4 @@
-//! What clients count while they call: times, items and errors.
+//! Client-side counters: latencies, items and errors.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -7,24 +7,24 @@ use hdrhistogram::Histogram;
 
 use crate::call::Failure;
 
-/// Digits of a time that are kept: 1 % is finer than what differs from run to run.
+/// Significant digits of a latency: 1 % is below the variation between runs.
 const DIGITS: u8 = 2;
-/// How many different errors are told.
+/// Number of distinct errors reported.
 const ERRORS: usize = 5;
 
-/// What was counted.
+/// The recorded latencies, items and errors.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tally {
-    /// Times of calls that succeeded, in nanoseconds, by kind.
+    /// Latencies of successful calls, in nanoseconds, by kind.
     kinds: BTreeMap<&'static str, Histogram<u64>>,
-    /// Items of lists and the like.
+    /// Number of items returned by listings and similar calls.
     pub(crate) items: u64,
     pub(crate) failed: u64,
-    /// Some of the errors, and how often each came.
+    /// A sample of the errors, each with its count.
     pub(crate) errors: BTreeMap<String, u64>,
 }
 
-/// A new histogram, which grows as it needs.
+/// Creates an auto-resizing histogram.
 fn histogram() -> Histogram<u64> {
     Histogram::new(DIGITS).expect("two digits are allowed")
 }
@@ -32,7 +32,7 @@ fn histogram() -> Histogram<u64> {
 impl Tally {
     pub(crate) fn succeeded(&mut self, kind: &'static str, time: Duration, items: u64) {
         let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
-        // `saturating_record` would not let it grow.
+        // `saturating_record` would not resize the histogram.
         self.kinds.entry(kind).or_insert_with(histogram).record(nanos).expect("histograms grow");
         self.items += items;
     }
@@ -48,7 +48,7 @@ impl Tally {
         }
     }
 
-    /// Adds what another client counted.
+    /// Adds another client's counts.
     pub(crate) fn add(&mut self, other: Self) {
         for (kind, times) in other.kinds {
             self.kinds.entry(kind).or_insert_with(histogram).add(times).expect("histograms grow");
@@ -60,17 +60,17 @@ impl Tally {
         }
     }
 
-    /// How many calls succeeded.
+    /// Returns the number of successful calls.
     pub(crate) fn count(&self) -> u64 {
         self.kinds.values().map(Histogram::len).sum()
     }
 
-    /// The times of each kind.
+    /// Returns the latencies by kind.
     pub(crate) fn kinds(&self) -> impl Iterator<Item = (&'static str, &Histogram<u64>)> {
         self.kinds.iter().map(|(kind, times)| (*kind, times))
     }
 
-    /// The times of all calls.
+    /// Returns the latencies of all calls.
     pub(crate) fn all(&self) -> Histogram<u64> {
         let mut all = histogram();
         for times in self.kinds.values() {

@@ -1,38 +1,38 @@
-//! The servers that are measured, as they are named on the command line.
+//! The servers under test, as specified on the command line.
 
 use std::str::FromStr;
 
-/// How a server is spoken to.
+/// The API used to call a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Api {
-    /// Braid's own, by gRPC.
+    /// Braid's gRPC API.
     Grpc,
     /// lakeFS's REST API.
     LakeFs,
-    /// S3's.
+    /// The S3 API.
     S3,
 }
 
-/// A server, and what it is called in tables.
+/// A server and its name in tables.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Target {
     pub(crate) name: String,
     pub(crate) api: Api,
-    /// Host and port; several for gRPC, with commas between.
+    /// Host and port; for gRPC, a comma-separated list.
     pub(crate) address: String,
-    /// For S3: bucket, and perhaps what keys begin with.
+    /// For S3: the bucket and an optional key prefix.
     pub(crate) place: Option<Place>,
 }
 
-/// Where objects are in a store that speaks S3.
+/// A bucket and key prefix in an S3-compatible store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) bucket: String,
-    /// Empty, or with a slash at the end.
+    /// Empty, or ends with a slash.
     pub(crate) prefix: String,
 }
 
-/// What is wrong with a target.
+/// An error from parsing a target.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum InvalidTarget {
     #[error(
@@ -62,7 +62,7 @@ impl Api {
         }
     }
 
-    /// What a target without a name is called.
+    /// Returns the default name of a target.
     fn name(self) -> &'static str {
         match self {
             Self::Grpc => "braid",
@@ -73,7 +73,7 @@ impl Api {
 }
 
 impl Target {
-    /// The URL, as it was given.
+    /// Returns the URL as it was given.
     pub(crate) fn url(&self) -> String {
         let place = self.place.as_ref().map(|Place { bucket, prefix }| format!("/{bucket}/{prefix}"));
         format!("{}{}{}", self.api.scheme(), self.address, place.unwrap_or_default().trim_end_matches('/'))

@@ -1,5 +1,5 @@
-//! What is measured. A workload only says what is to be asked and what must come back: it talks to nobody, and the same seed gives
-//! the same calls.
+//! Workloads. A workload defines requests and expected responses without doing any I/O. The same seed
+//! produces the same calls.
 
 mod heads;
 mod mix;
@@ -13,34 +13,34 @@ use crate::call::Call;
 use crate::target::Api;
 pub(crate) use scene::Scene;
 
-/// What can be measured.
+/// The available workloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Workload {
-    /// Single committed objects, anywhere in the lake
+    /// Lookups of committed objects anywhere in the lake
     Stat,
-    /// Single objects that are not committed
+    /// Lookups of uncommitted objects
     StatStaged,
-    /// Single objects, of which half are committed
+    /// Lookups of objects, half of them committed
     StatMixed,
-    /// Uploads: through the server by REST and S3, by presigned URL by gRPC
+    /// Uploads: through the server with REST and S3, by presigned URL with gRPC
     Put,
     /// Uploads by presigned URL
     PutPresigned,
     /// Pages of 1,000 objects, anywhere in the lake
     List,
-    /// All of the lake, from its beginning to its end
+    /// Listings of the whole lake
     ListFull,
     /// Directories of one month
     ListDirectories,
     /// Creation of branches from main
     Branch,
-    /// Commits of --changes objects all over the lake
+    /// Commits of --changes objects spread over the lake
     Commit,
     /// Merges of --changes objects into a branch that has not changed
     Merge,
     /// Merges of many small branches into one
     MergeTrain,
-    /// Differences of --changes objects, with all of their pages
+    /// Diffs of --changes objects, including all pages
     Diff,
     /// Renames of directories of 100 objects
     Rename,
@@ -48,24 +48,25 @@ pub(crate) enum Workload {
     Log,
     /// Imports of the bucket's folder that --import-from names
     Import,
-    /// Single objects that nobody has read since the server started: restart it before. One round, without a warm-up
+    /// Lookups of objects not read since the server started: restart it first. One round, without a warm-up
     Cold,
-    /// A cluster's file system: the operations at Spotify, as the paper on HopsFS counts them
+    /// The mix of file system operations at Spotify, as reported in the HopsFS paper
     Spotify,
-    /// Random reads, random writes and creation of branches, as lakeFS's sizing guide measures them: 90, 9 and 1 of 100
+    /// Random reads (90 %), random writes (9 %) and branch creations (1 %): the operations in lakeFS's sizing
+    /// guide
     Lakefs,
 }
 
-/// The calls of one client, in their order.
+/// The calls of one client, in order.
 pub(crate) type Stream = Box<dyn Iterator<Item = Call> + Send>;
 
-/// One turn of a target.
+/// The calls for one turn of a target.
 pub(crate) struct Plan {
-    /// What is done before anything is measured: the calls of a step together, the steps one after the other.
+    /// Setup steps, run in order before the measurement. The calls within a step run concurrently.
     pub(crate) before: Vec<Vec<Call>>,
-    /// What is measured: a stream for each client. Those that do not end are ended by the clock.
+    /// The measured calls, one stream per client. Infinite streams stop when the turn ends.
     pub(crate) streams: Vec<Stream>,
-    /// Where there must be an object afterwards for each call that succeeded.
+    /// The location that must afterwards hold one object per successful call.
     pub(crate) written: Option<Written>,
 }
 
@@ -77,18 +78,18 @@ pub(crate) struct Written {
 }
 
 impl Workload {
-    /// What it is called on the command line.
+    /// Returns the name used on the command line.
     pub(crate) fn name(self) -> String {
         self.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
     }
 
-    /// What it does, in a few words.
+    /// Returns a short description.
     pub(crate) fn description(self) -> String {
         let value = self.to_possible_value();
         value.and_then(|value| Some(value.get_help()?.to_string())).unwrap_or_default()
     }
 
-    /// How many clients there are unless somebody says so.
+    /// Returns the default number of clients.
     pub(crate) fn clients(self) -> usize {
         match self {
             Self::ListFull | Self::Commit | Self::Merge | Self::Diff | Self::Import | Self::Cold => 1,
@@ -97,19 +98,19 @@ impl Workload {
         }
     }
 
-    /// Whether it can be measured only once after each start of the server.
+    /// Returns whether the workload can be measured only once per server start.
     pub(crate) fn once(self) -> bool {
         self == Self::Cold
     }
 
-    /// Whether servers with this API have all that it asks for.
+    /// Returns whether this API supports all of the workload's requests.
     pub(crate) fn suits(self, api: Api) -> bool {
         let of_stores =
             [Self::Stat, Self::Put, Self::List, Self::ListFull, Self::ListDirectories, Self::Cold];
         api != Api::S3 || of_stores.contains(&self)
     }
 
-    /// What to do in a turn.
+    /// Returns the plan for a turn.
     pub(crate) fn plan(self, scene: &Scene) -> Plan {
         match self {
             Self::Stat => reading::committed(scene),
@@ -136,7 +137,7 @@ impl Workload {
 }
 
 impl Plan {
-    /// Streams alone.
+    /// Creates a plan without setup or final check.
     fn of(streams: Vec<Stream>) -> Self {
         Self { before: Vec::new(), streams, written: None }
     }
@@ -150,7 +151,7 @@ impl Plan {
     }
 }
 
-/// These calls, dealt out to the clients one by one.
+/// Distributes these calls round-robin among the clients.
 fn dealt(scene: &Scene, calls: Vec<Call>) -> Vec<Stream> {
     let mut hands: Vec<Vec<Call>> = (0..scene.clients).map(|_| Vec::new()).collect();
     for (number, call) in calls.into_iter().enumerate() {

@@ -1,24 +1,24 @@
-//! Numbers of which few come often and most seldom.
+//! The Zipf distribution.
 
 use rand::{Rng, RngExt};
 
-/// How steep it is: usual for benchmarks of stores, and close to what is seen of paths in clusters.
+/// The skew: customary in storage benchmarks, and close to that observed for paths in clusters.
 const EXPONENT: f64 = 0.99;
 
-/// Draws ranks below `count` by Zipf's law, in constant time. Source: Gray and others, "Quickly generating billion-record synthetic
-/// databases", 1994.
+/// A constant-time sampler of Zipf-distributed ranks below `count`. Source: Gray et al., "Quickly generating
+/// billion-record synthetic databases", 1994.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Zipf {
     count: u64,
-    /// The weights of all ranks together.
+    /// Sum of the weights of all ranks.
     sum: f64,
     eta: f64,
-    /// How far the places of two ranks in a row are from each other.
+    /// Distance between the positions of consecutive ranks.
     step: u64,
 }
 
 impl Zipf {
-    /// Of `count` ranks, at least one.
+    /// Creates a distribution over `count` ranks, at least one.
     pub(crate) fn new(count: u64) -> Self {
         let sum = (1..=count).map(weight).sum::<f64>();
         let rest = 1.0 - (2.0 / count as f64).powf(1.0 - EXPONENT);
@@ -39,12 +39,12 @@ impl Zipf {
         ((self.count as f64 * part) as u64).min(self.count - 1)
     }
 
-    /// The same, with the often drawn ones all over the numbers below `count`.
+    /// Draws a number below `count`, with the frequent values scattered over the whole range.
     pub(crate) fn scattered(&self, random: &mut impl Rng) -> u64 {
         self.place(self.draw(random))
     }
 
-    /// Another number below `count` for each rank.
+    /// Maps each rank to a distinct number below `count`.
     pub(crate) fn place(&self, rank: u64) -> u64 {
         (u128::from(rank) * u128::from(self.step) % u128::from(self.count)) as u64
     }
@@ -54,7 +54,7 @@ fn weight(rank: u64) -> f64 {
     (rank as f64).powf(-EXPONENT)
 }
 
-/// A number that has no common divisor with `count`, so that its multiples reach every place.
+/// Returns a number coprime to `count`, so that its multiples reach every position.
 fn step(count: u64) -> u64 {
     let mut step = (count as f64 * 0.618) as u64 | 1;
     while common_divisor(step, count) > 1 {

@@ -1,7 +1,7 @@
-//! Numbers without pattern, the same from the same seed.
+//! Seeded pseudorandom numbers.
 
-/// A sequence of numbers. Source: `SplitMix64`, Steele, Lea and Flood, "Fast splittable pseudorandom number generators",
-/// 2014.
+/// A pseudorandom number generator. Source: `SplitMix64`, Steele, Lea and Flood, "Fast splittable
+/// pseudorandom number generators", 2014.
 pub(crate) struct Dice(u64);
 
 impl Dice {
@@ -17,7 +17,7 @@ impl Dice {
         mixed ^ (mixed >> 31)
     }
 
-    /// A number below `sides`, which is not zero.
+    /// Returns a number below `sides`, which must not be zero.
     pub(crate) fn below(&mut self, sides: usize) -> usize {
         usize::try_from(self.roll() % sides as u64).expect("a remainder is below its divisor")
     }

@@ -1,7 +1,7 @@
-//! Entries as a writer's uploads leave them, one after the other.
+//! The entries produced by one writer's consecutive uploads.
 //!
-//! Their addresses are laid out as the service gives them out: a batch of uploads shares a partition, and what follows
-//! begins with the time and ends with the number of the upload. Without batches, every address is 160 bits of chance.
+//! Addresses have the same layout as the service's: a batch of uploads shares a partition, and the rest
+//! starts with the time and ends with the upload's number. Without batches, every address is 160 random bits.
 
 use std::collections::BTreeMap;
 
@@ -9,29 +9,29 @@ use braid_types::{AddressType, Entry, Time};
 
 use super::dice::Dice;
 
-/// How many addresses share a partition, as in the service.
+/// Addresses per partition, as in the service.
 const BATCH_ADDRESSES: u32 = 50_000;
-/// Uploads of one writer in a second.
+/// Uploads per second of one writer.
 const UPLOADS_A_SECOND: u32 = 100;
 const DIGITS: &[u8; 32] = b"0123456789abcdefghijklmnopqrstuv";
 /// 2025-01-01T00:00:00Z.
 const FIRST_SECOND: u32 = 1_735_689_600;
 
-/// How addresses are given out.
+/// The address allocation scheme.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Addresses {
     /// In batches, as the service does.
     Batched,
-    /// Each by chance: what batches are measured against.
+    /// Fully random: the baseline for batches.
     Random,
 }
 
-/// Gives one entry after the other, for ever, the same ones for the same seed.
+/// An infinite sequence of entries, determined by the seed.
 pub(crate) struct Uploads {
     dice: Dice,
     addresses: Addresses,
     partition: [u8; 12],
-    /// Tells batches apart in the second part as well.
+    /// Distinguishes batches in the second part of the address too.
     mark: [u8; 5],
     done: u32,
 }
@@ -124,7 +124,7 @@ mod tests {
 
     #[test]
     fn the_encoding_is_that_of_xid() {
-        // The example of the xid format's own documentation.
+        // The example from the xid format's documentation.
         let mut text = String::new();
         push_base32(&mut text, [0x4d, 0x88, 0xe1, 0x5b, 0x60, 0xf4, 0x86, 0xe4, 0x28, 0x41, 0x2d, 0xc9]);
         assert_eq!(text, "9m4e2mr0ui3e8a215n4g");

@@ -1,7 +1,8 @@
-//! The two kinds of servers that transactions are measured on: everything in one folder, and mutable state in a cluster.
+//! The two backends for transaction benchmarks: everything in one folder, or mutable state in a cluster.
 //!
-//! The cluster is the protocol server of the TiKV client's tests, in memory and in this process: what is measured on it is what Braid
-//! and the protocol cost, not what a cluster does. `BRAID_TEST_PD` names a real one in its place.
+//! The cluster is the in-process, in-memory protocol server from the TiKV client's tests, so the figures show
+//! the cost of Braid and the protocol, not the performance of a cluster. Set `BRAID_TEST_PD` to use a real
+//! cluster instead.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -11,18 +12,18 @@ use braid_kv::{Embedded, EmbeddedSettings, KeyRange, Kv, Tikv, TikvSettings, Tik
 use braid_tikv::testing::{Options, TestCluster};
 use braid_types::{Random, SystemClock, SystemRandom};
 
-/// Names a real cluster.
+/// The variable that selects a real cluster.
 const REAL_CLUSTER: &str = "BRAID_TEST_PD";
 
-/// Where mutable state is kept.
+/// The storage for mutable state.
 pub(super) enum Backend {
-    /// In the folder of the data.
+    /// In the data folder.
     Embedded,
     /// In a cluster.
     Tikv(Box<Cluster>),
 }
 
-/// A cluster, with keys of their own for the server and for the bare store.
+/// A cluster with separate key spaces for the server and the bare store.
 pub(super) struct Cluster {
     served: TikvUri,
     bare: TikvUri,
@@ -31,7 +32,7 @@ pub(super) struct Cluster {
 }
 
 impl Backend {
-    /// A cluster that has nothing.
+    /// Creates a backend on an empty cluster.
     pub(super) async fn tikv() -> anyhow::Result<Self> {
         let (hosts, server) = match std::env::var(REAL_CLUSTER) {
             Ok(hosts) => (hosts, None),
@@ -47,7 +48,7 @@ impl Backend {
         Ok(Self::Tikv(Box::new(Cluster { served: keys("served")?, bare: keys("bare")?, server })))
     }
 
-    /// A figure's name on this backend.
+    /// Returns a figure's name for this backend.
     pub(super) fn name(&self, figure: &str) -> String {
         match self {
             Self::Embedded => format!("{figure}_embedded"),
@@ -55,12 +56,12 @@ impl Backend {
         }
     }
 
-    /// A server whose data is in this folder.
+    /// Starts a server with its data in this folder.
     pub(super) async fn serve(&self, data: &Path) -> anyhow::Result<Server> {
         let config = ServerConfig::in_folder(data);
         let config = match self {
             Self::Embedded => config,
-            // Old versions are left alone: in a real cluster they are others', too.
+            // Old versions are not collected, since a real cluster may be shared.
             Self::Tikv(cluster) => {
                 ServerConfig { kv: KvConfig::Cluster(cluster.served.clone()), mvcc_retention: None, ..config }
             }
@@ -68,7 +69,7 @@ impl Backend {
         Box::pin(Server::start(config)).await
     }
 
-    /// Another store of the same kind, which nobody else uses.
+    /// Opens a separate store of the same kind for exclusive use.
     pub(super) async fn bare_store(&self, folder: &Path) -> anyhow::Result<Arc<dyn Kv>> {
         let clock = Arc::new(SystemClock);
         match self {
@@ -82,7 +83,7 @@ impl Backend {
         }
     }
 
-    /// Ends the cluster, if there is one, or removes from a real one what was measured.
+    /// Stops the test cluster, if any, or removes the benchmark's data from a real one.
     pub(super) async fn stop(self) -> anyhow::Result<()> {
         let Self::Tikv(cluster) = self else { return Ok(()) };
         if let Some(server) = cluster.server {

@@ -1,9 +1,10 @@
-//! A cluster of processes on this machine: a large commit with and without workers, and reads of a tree of which the workers have
-//! memory for a tenth.
+//! Benchmarks of a local multi-process cluster: a large commit with and without workers, and reads of a tree
+//! ten times the size of the workers' memory.
 //!
-//! Nodes and workers are processes of their own; the store and TiKV's protocol server run in this one. The store has the latencies of
-//! S3 Standard. All share the machine's processors, so a commit cannot get faster than those allow: beside the time there is the
-//! processor time of each process, and what follows from it for machines of their own.
+//! Nodes and workers are separate processes; the object store and the TiKV protocol server run in this one.
+//! The store has the latencies of S3 Standard. All processes share the machine's cores, which limits the
+//! speed of a commit. The figures therefore include each process's CPU time and an estimate for separate
+//! machines.
 
 mod commits;
 pub(super) mod gc;

@@ -1,10 +1,10 @@
-//! A repository of 1,000 ranges (`ENTRIES` makes it smaller) in S3 Standard and in S3 Express, used by nodes that have
-//! nothing of it in memory.
+//! A repository of 1,000 ranges (`ENTRIES` makes it smaller) in S3 Standard and in S3 Express, accessed by
+//! nodes with cold caches.
 //!
-//! A node's client for the store stays, with its connections and what it learnt of the store's latency. The stores are
-//! local ones in this process, with the latencies of AWS's: 30 ms and 5 ms in the median. The floor is the same without
-//! latency: what is left there is computing and copying. A worker that has the trees of S3 Standard in memory is
-//! measured beside them.
+//! The store client is reused across nodes, along with its connections and latency estimates. The stores run
+//! in this process with AWS's median latencies of 30 ms and 5 ms. The floor is the same setup without
+//! latency, which leaves only computing and copying. A worker that has cached the trees from S3 Standard is
+//! measured too.
 
 mod installation;
 mod lake;
@@ -31,7 +31,7 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     for ((operation, standard), express) in OPERATIONS.iter().zip(standard).zip(express) {
         let [standard, express] = [standard, express].map(|time| time.as_secs_f64() * 1e3);
         figures.ratio(&format!("express_{}_speedup", operation.name), standard, express)?;
-        // What is not waiting for the store takes equally long on both.
+        // Time not spent waiting for the store is the same on both.
         let latency = latencies.latency_ms - latencies.directory_latency_ms;
         let waits = format!("express_{}_waits", operation.name);
         figures.per(&waits, standard - express, latency, "latencies")?;
@@ -39,7 +39,7 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The median times of the [`OPERATIONS`] on a storage, of which everything is printed.
+/// Measures the [`OPERATIONS`] on a storage, prints all figures and returns the median times.
 async fn medians(figures: &mut Figures, storage: &Storage) -> anyhow::Result<Vec<Duration>> {
     let installation = Installation::over(storage).await?;
     let lake = Lake::make(&installation).await?;

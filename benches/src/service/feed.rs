@@ -1,4 +1,4 @@
-//! The lag of the change feed, beside the time of the write itself, and what consumers cost writers.
+//! The change feed's lag, compared with write latency, and the cost of consumers to writers.
 
 use std::time::{Duration, Instant};
 
@@ -44,7 +44,7 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     lag(figures, "feed_other_node", &writer, &installation.new_node()?).await
 }
 
-/// Watches that have begun, and tell when each write arrives.
+/// Starts watches that report when each write arrives.
 async fn watches(client: &Client, count: usize) -> anyhow::Result<Vec<Entries<Instant>>> {
     let mut watches = Vec::new();
     for _ in 0..count {
@@ -63,7 +63,7 @@ async fn watches(client: &Client, count: usize) -> anyhow::Result<Vec<Entries<In
     Ok(watches)
 }
 
-/// From the answer to a write until each consumer has its event.
+/// Measures the time from a write's response until each consumer has its event.
 async fn lag(figures: &mut Figures, name: &str, writer: &Client, reader: &Client) -> anyhow::Result<()> {
     let (mut watches, mut writes, mut lags) = (watches(reader, CONSUMERS).await?, Vec::new(), Vec::new());
     for number in 0..SAMPLES {
@@ -86,7 +86,7 @@ async fn lag(figures: &mut Figures, name: &str, writer: &Client, reader: &Client
     figures.time(&format!("{name}_lag_ms"), middle(lags))
 }
 
-/// Until all is written, and all consumers have it.
+/// Measures the time until all writes are done and all consumers have received them.
 async fn throughput(
     figures: &mut Figures,
     name: &str,

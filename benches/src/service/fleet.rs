@@ -1,4 +1,4 @@
-//! Many clients at once.
+//! Groups of concurrent clients.
 
 use std::future::Future;
 use std::sync::{Arc, Mutex};
@@ -9,7 +9,7 @@ use braid_client::{Client, ClientConfig, Credentials};
 use braid_types::{SystemClock, SystemRandom};
 use futures::future::try_join_all;
 
-/// Clients that call one server, each over a connection of its own.
+/// Clients of one server, each with its own connection.
 pub(super) struct Fleet {
     clients: Vec<Client>,
 }
@@ -28,22 +28,22 @@ impl Fleet {
         Ok(Self { clients })
     }
 
-    /// The first `count` of the clients.
+    /// Returns the first `count` clients.
     pub(super) fn some(&self, count: usize) -> Self {
         Self { clients: self.clients[..count].to_vec() }
     }
 
-    /// The same clients, each with so many calls under way at a time.
+    /// Returns the same clients, each with `calls` calls in flight.
     pub(super) fn deep(&self, calls: usize) -> Self {
         Self { clients: std::iter::repeat_n(&self.clients, calls).flatten().cloned().collect() }
     }
 
-    /// One of the clients.
+    /// Returns the first client.
     pub(super) fn first(&self) -> &Client {
         &self.clients[0]
     }
 
-    /// Does every call once, as [`spread`] does, by all the clients.
+    /// Makes every call once using all clients, as [`spread`] does.
     pub(super) async fn each<Call, Answer>(
         &self,
         calls: Vec<Call>,
@@ -57,8 +57,8 @@ impl Fleet {
     }
 }
 
-/// Does every call once, by callers that each have one under way at a time and take the next one that nobody took. Gives the
-/// time until the last was answered.
+/// Makes every call once. Each caller has one call in flight and then takes the next unclaimed one. Returns
+/// the time until the last response.
 pub(super) async fn spread<Caller, Call, Answer>(
     callers: &[Caller],
     calls: Vec<Call>,

@@ -1,5 +1,5 @@
-//! The floors, measured between the rounds of what stands beside them: a machine that others use is not the same a minute
-//! later.
+//! The floors. They are measured between a benchmark's rounds, because a shared machine's speed varies from
+//! minute to minute.
 
 use std::fs::File;
 use std::io::Write;
@@ -11,11 +11,11 @@ use crate::figures::Figures;
 use crate::timing::{ROUNDS, middle};
 
 const ECHOES: usize = 5000;
-/// Syncs of a round.
+/// Syncs per round.
 pub(super) const SYNCS: usize = 100;
 const PAGE: [u8; 4096] = [0x5a; 4096];
 
-/// Measures floors and what stands beside them.
+/// Measures a benchmark together with its floors.
 pub(super) struct Floors<'a> {
     fleet: &'a Fleet,
     folder: PathBuf,
@@ -23,23 +23,24 @@ pub(super) struct Floors<'a> {
     syncs: Vec<Duration>,
 }
 
-/// What was measured, and the floors of the same minutes.
+/// A measurement and the floors taken alongside it.
 pub(super) struct Beside {
     /// The median time of a round.
     pub(super) time: Duration,
-    /// Calls a second that do nothing but answer, with every client at it.
+    /// No-op calls per second, using all clients.
     pub(super) echoes_per_s: f64,
-    /// Pages appended and synced a second, one after the other.
+    /// Pages appended and synced per second, sequentially.
     pub(super) syncs_per_s: f64,
 }
 
 impl<'a> Floors<'a> {
-    /// Floors of these clients' server and this folder's disk.
+    /// Creates the floors for these clients' server and this folder's disk.
     pub(super) fn new(fleet: &'a Fleet, folder: &Path) -> Self {
         Self { fleet, folder: folder.to_owned(), echoes: Vec::new(), syncs: Vec::new() }
     }
 
-    /// Does each round of `work`, which says how long its measured part took, after a round of each floor.
+    /// Runs each round of `work` after a round of each floor. `work` returns the duration of its measured
+    /// part.
     pub(super) async fn beside(
         &mut self,
         mut work: impl AsyncFnMut() -> anyhow::Result<Duration>,
@@ -58,7 +59,7 @@ impl<'a> Floors<'a> {
         })
     }
 
-    /// The medians of all rounds.
+    /// Prints the medians of all rounds.
     pub(super) fn print(self, figures: &mut Figures) -> anyhow::Result<()> {
         figures.rate("grpc_echo_per_s", ECHOES, middle(self.echoes), "calls/s")?;
         figures.rate("fdatasync_per_s", SYNCS, middle(self.syncs), "syncs/s").map(drop)
@@ -71,7 +72,7 @@ impl<'a> Floors<'a> {
     }
 }
 
-/// Appends pages to a file of this folder, each synced before the next.
+/// Appends pages to a file in this folder, syncing after each.
 pub(super) fn sync(folder: &Path) -> anyhow::Result<Duration> {
     let path = folder.join("syncs");
     let mut file = File::create_new(&path)?;

@@ -1,7 +1,7 @@
-//! The REST and S3 APIs, beside the same calls over gRPC and beside the server's HTTP handler that does nothing but answer.
+//! The REST and S3 APIs, compared with the same calls over gRPC and with the server's no-op HTTP handler.
 //!
-//! All go to one server, turn by turn, from 64 clients with a connection each. REST's requests carry a key (HTTP's basic
-//! scheme), those of S3 are presigned before they are measured.
+//! The APIs are measured in turn on one server, from 64 clients with one connection each. REST requests use
+//! HTTP basic authentication; S3 requests are presigned before the measurement.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,21 +22,21 @@ use super::{CLIENTS, OBJECTS, STATS, commit};
 use crate::figures::Figures;
 use crate::timing::{ROUNDS, middle};
 
-/// Where the objects of the pool are.
+/// Prefix of the pool's objects.
 const PREFIX: &str = "lake/";
-/// Entries of a page.
+/// Entries per page.
 const PAGE: usize = 1000;
-/// Pages of a round.
+/// Pages per round.
 const PAGES: usize = 200;
-/// Objects that are read, and how large they are.
+/// Number and size of the objects that are read.
 const READ: usize = 1000;
 const KIB: usize = 1024;
-/// Reads of a round.
+/// Reads per round.
 const READS: usize = 10_000;
-/// How long presigned requests last: longer than the run.
+/// Lifetime of presigned requests, longer than the run.
 const LIFETIME: Duration = Duration::from_secs(3600);
 
-/// A server with objects that are committed, and those who call it.
+/// A server with committed objects, and its clients.
 struct Lake<'a> {
     server: &'a Server,
     fleet: &'a Fleet,
@@ -45,7 +45,7 @@ struct Lake<'a> {
     http: Callers,
 }
 
-/// Times of rounds that took turns.
+/// Times of interleaved rounds.
 struct Turns {
     empty: Duration,
     grpc: Option<Duration>,
@@ -123,7 +123,8 @@ impl Lake<'_> {
         figures.ratio("s3_get_1kib_of_empty", reads, READS as f64 / turns.empty.as_secs_f64())
     }
 
-    /// Rounds of these requests after as many of the handler that does nothing, and perhaps after a round over gRPC.
+    /// Runs rounds of these requests. Each follows an equal number of no-op requests and, optionally, a gRPC
+    /// round.
     async fn turns(
         &self,
         gets: &[Get],
@@ -142,7 +143,7 @@ impl Lake<'_> {
         Ok(Turns { empty: middle(empties), grpc, gateway: middle(gateways) })
     }
 
-    /// A request of REST about the branch.
+    /// Returns a REST request for the branch.
     fn rest(&self, what: &str) -> Get {
         let Pool { repository, branch, .. } = &self.pool;
         let S3Credentials { access_key_id: id, secret_access_key: secret, .. } = &self.credentials;
@@ -152,7 +153,7 @@ impl Lake<'_> {
         Get { path, authorization: Some(authorization) }
     }
 
-    /// The last object of the pool before this page.
+    /// Returns the pool's last object before this page.
     fn before(&self, page: usize) -> Option<&Link> {
         (page * PAGE).checked_sub(1).map(|last| &self.pool.links[last])
     }
@@ -170,7 +171,7 @@ impl Lake<'_> {
         Ok(paths)
     }
 
-    /// Presigned requests of S3 for these objects.
+    /// Presigns S3 requests for these objects.
     async fn signed(&self, paths: &[ObjectPath]) -> anyhow::Result<Vec<Get>> {
         let endpoint = format!("http://{}", self.server.http_address());
         let aws = S3Config::aws("us-east-1", self.credentials.clone());
@@ -188,5 +189,5 @@ impl Lake<'_> {
     }
 }
 
-/// Stands for no rounds over gRPC.
+/// Placeholder type for omitting the gRPC rounds.
 type NoGrpc = fn() -> std::future::Ready<anyhow::Result<Duration>>;

@@ -1,6 +1,7 @@
-//! Questions about a long history, before and after it is packed. The store is a local S3 without latency.
+//! Queries on a long history, before and after packing. The store is a local S3 without latency.
 //!
-//! The commits take turns among a few trees, which keeps the ranges of 100,000 commits in memory. Each changes 10 paths in two ranges.
+//! The commits cycle through a few trees, so that the ranges of 100,000 commits fit in memory. Each changes
+//! 10 paths in two ranges.
 
 use std::time::Instant;
 
@@ -16,7 +17,7 @@ use crate::timing::middle;
 
 const COMMITS: usize = 100_000;
 const TREES: usize = 100;
-/// Fewer than the trees, so that no commit meets its own tree.
+/// Less than the number of trees, so that no commit lands on a head with the same tree.
 const UNDER_WAY: usize = 32;
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
@@ -53,7 +54,7 @@ async fn make_history(lake: &Lake, client: &Client) -> anyhow::Result<()> {
     commits.buffered(UNDER_WAY).try_collect().await
 }
 
-/// Asks each question twice on each of so many new nodes.
+/// Runs each query twice on each of the given number of new nodes.
 async fn ask(
     figures: &mut Figures,
     installation: &Installation,
@@ -80,7 +81,7 @@ async fn ask(
     Ok(())
 }
 
-/// Each answer is at the far end of the history.
+/// A query whose result is at the far end of the history.
 #[derive(Clone, Copy)]
 enum Question {
     MergeBase,

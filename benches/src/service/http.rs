@@ -1,4 +1,4 @@
-//! Callers over HTTP/1.1, each by a connection of its own that stays open.
+//! HTTP/1.1 clients, each with its own persistent connection.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ pub(super) struct Callers {
     host: HeaderValue,
 }
 
-/// What is asked for: a path with its query, and perhaps credentials.
+/// A GET request: a path with its query, and optional credentials.
 #[derive(Debug, Clone)]
 pub(super) struct Get {
     pub(super) path: String,
@@ -37,7 +37,8 @@ impl Callers {
         Ok(Self { connections, host: HeaderValue::try_from(server.to_string())? })
     }
 
-    /// Asks for each of these once, and reads the answers, which must be good ones. Gives the time until the last was read.
+    /// Sends each request once and reads the responses, which must be successful. Returns the time until the
+    /// last was read.
     pub(super) async fn each(&self, gets: Vec<Get>) -> anyhow::Result<Duration> {
         let requests = gets.into_iter().map(|get| self.request(get)).collect::<Result<_, _>>()?;
         let send = |connection: Arc<Mutex<SendRequest<_>>>, request: Request<_>| async move {
@@ -67,7 +68,7 @@ async fn connect(server: SocketAddr) -> anyhow::Result<Arc<Mutex<SendRequest<Emp
     let stream = TcpStream::connect(server).await.context("cannot connect")?;
     stream.set_nodelay(true)?;
     let (sender, connection) = handshake(TokioIo::new(stream)).await?;
-    // It ends with its sender; what goes wrong with it, the sender's calls say.
+    // The task ends when the sender is dropped; its errors surface in the sender's calls.
     tokio::spawn(connection);
     Ok(Arc::new(Mutex::new(sender)))
 }

@@ -1,4 +1,5 @@
-//! Inline objects beside objects in the store, by the latencies of S3 Standard, of S3 Express, and without any. The node is in this process.
+//! Inline objects compared with objects in the store, at the latencies of S3 Standard and S3 Express and
+//! without latency. The node runs in this process.
 
 use braid_client::Client;
 

@@ -1,7 +1,7 @@
-//! Merging into one branch: many branches with a commit of one new object each, merged by one client, by 8 and by 64.
+//! Merges into one branch by 1, 8 and 64 clients. Each source branch has a commit with one new object.
 //!
-//! One client's merges come one after the other, and each is published alone; those of many line up, and what waits is
-//! published together. Every merge is a durable commit of its own when it is answered.
+//! A single client's merges are sequential and published individually. Concurrent merges queue up and are
+//! published in batches. Every merge is a separate commit, durable once acknowledged.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,9 +18,9 @@ use super::pool::Pool;
 use crate::data;
 use crate::figures::Figures;
 
-/// Entries of the branch that is merged into.
+/// Entries of the destination branch.
 const ENTRIES: usize = 1000;
-/// How many clients merge how many branches.
+/// Pairs of client count and branch count.
 const TRAINS: [(usize, usize); 3] = [(1, 200), (8, 800), (64, 4000)];
 
 /// A branch to be merged.
@@ -54,7 +54,7 @@ pub(super) async fn measure(
     Ok(())
 }
 
-/// `count` branches, of objects behind the first `entries`.
+/// Returns `count` branches whose objects follow the first `entries`.
 pub(super) fn sides(entries: usize, count: usize) -> anyhow::Result<Vec<Side>> {
     let side = |number: usize| -> anyhow::Result<Side> {
         let path = data::path(number);
@@ -63,7 +63,7 @@ pub(super) fn sides(entries: usize, count: usize) -> anyhow::Result<Vec<Side>> {
     (entries..entries + count).map(side).collect()
 }
 
-/// Makes the branches, each with a commit that adds an object.
+/// Creates the branches, each with a commit that adds an object.
 pub(super) async fn make(fleet: &Fleet, pool: &Pool, sides: &[Side]) -> anyhow::Result<()> {
     let (repository, source) = (pool.repository.clone(), pool.reference.clone());
     let make = move |client: Client, side: Side| {
@@ -114,12 +114,12 @@ pub(super) async fn merge_all(fleet: &Fleet, pool: &Pool, sides: Vec<Side>) -> a
     fleet.each(sides, merge).await
 }
 
-/// How many commits the branch has, by first parents.
+/// Counts the branch's commits along first parents.
 async fn commits(client: &Client, pool: &Pool) -> anyhow::Result<usize> {
     Ok(client.log(first_parents(pool)).try_fold(0, |count, _| async move { Ok(count + 1) }).await?)
 }
 
-/// Asks for the branch's commits, by first parents.
+/// Returns a request for the branch's first-parent log.
 pub(super) fn first_parents(pool: &Pool) -> Log {
     Log {
         repository: pool.repository.clone(),

@@ -1,19 +1,19 @@
-//! How many keys the key-value stores of this process wrote or locked: the sum of their counters.
+//! The total number of keys written or locked by this process's key-value stores, summed from their counters.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use metrics::{Counter, CounterFn, Gauge, Histogram, Key, KeyName, Metadata, Recorder, SharedString, Unit};
 
-/// The counters, by their names.
+/// The names of the counters.
 const COUNTED: [&str; 2] = ["kv_mutations_total", "tikv_mutations_total"];
 
-/// What was counted so far.
+/// The running total.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Mutations(Arc<AtomicU64>);
 
 impl Mutations {
-    /// Counts from now on, in all of this process. Only one can.
+    /// Starts counting for the whole process. Can succeed only once.
     pub(super) fn count() -> anyhow::Result<Self> {
         let counted = Self::default();
         metrics::set_global_recorder(Only(counted.clone()))?;
@@ -35,7 +35,7 @@ impl CounterFn for Mutations {
     }
 }
 
-/// Takes no other counters.
+/// A recorder that ignores all other counters.
 struct Only(Mutations);
 
 impl Recorder for Only {

@@ -1,4 +1,4 @@
-//! Objects that were uploaded and can be linked, again and again.
+//! Uploaded objects that can be linked repeatedly.
 
 use braid_client::{Body, CreateRepository, Link, Upload, UploadOptions, UploadTarget};
 use braid_types::{BranchName, ObjectPath, RefExpression, RepositoryName};
@@ -7,9 +7,9 @@ use futures::{StreamExt, TryStreamExt, stream};
 use super::fleet::Fleet;
 use crate::data;
 
-/// Places that are asked for in one call.
+/// Upload addresses requested per call.
 const BATCH: usize = 1000;
-/// Transfers at a time.
+/// Number of concurrent transfers.
 const TRANSFERS: usize = 64;
 
 /// A repository, and uploads to its branch.
@@ -18,7 +18,7 @@ pub(super) struct Pool {
     pub(super) branch: BranchName,
     /// The branch.
     pub(super) reference: RefExpression,
-    /// One for each object, in path order. An intent is good for as often as one likes.
+    /// One per object, in path order. An intent can be reused any number of times.
     pub(super) links: Vec<Link>,
 }
 
@@ -28,7 +28,7 @@ impl Pool {
         Self::upload_into(fleet, "benchmark", objects).await
     }
 
-    /// The same to a repository of this name.
+    /// Like `upload`, with a given repository name.
     pub(super) async fn upload_into(fleet: &Fleet, name: &str, objects: usize) -> anyhow::Result<Self> {
         let (repository, branch) = (RepositoryName::new(name)?, BranchName::new("main")?);
         let create = CreateRepository {
@@ -78,7 +78,7 @@ impl Pool {
     }
 }
 
-/// An object's data: its own path, so that no two objects are the same content.
+/// Returns an object's data: its own path, so that no two objects have the same content.
 fn body(path: &ObjectPath) -> Body {
     Body::Bytes(path.as_str().to_owned().into())
 }

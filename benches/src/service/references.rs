@@ -1,7 +1,7 @@
 //! Dumping the references of a repository with many commits, and restoring them.
 //!
-//! Client and server are one process, so the memory that either takes is measured together. Both read and write one small part at a
-//! time: what they take must not grow with the number of commits.
+//! Client and server share a process, so their memory is measured together. Both read and write in small
+//! chunks: memory use must not grow with the number of commits.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -17,9 +17,9 @@ use super::fleet::Fleet;
 use crate::figures::Figures;
 use crate::machine::{forget_peak, peak_bytes, resident_bytes};
 
-/// How many commits there are, one on top of the other.
+/// Number of commits, in a linear history.
 const COMMITS: usize = 100_000;
-/// Commits that each client has under way at a time: they line up, and are published together.
+/// Commits in flight per client. They queue up and are published in batches.
 const DEEP: usize = 8;
 
 pub(super) async fn measure(figures: &mut Figures, fleet: &Fleet) -> anyhow::Result<()> {
@@ -45,7 +45,7 @@ pub(super) async fn measure(figures: &mut Figures, fleet: &Fleet) -> anyhow::Res
     restore.await?.print(figures, "restore")
 }
 
-/// Makes the repository, which has one commit then, and the other commits; gives its storage namespace.
+/// Creates the repository with its initial commit, then the remaining commits. Returns its storage namespace.
 async fn make(fleet: &Fleet, repository: &RepositoryName) -> anyhow::Result<String> {
     let branch = BranchName::new("main")?;
     let (storage_namespace, default_branch) = (None, Some(branch.clone()));
@@ -66,15 +66,15 @@ async fn make(fleet: &Fleet, repository: &RepositoryName) -> anyhow::Result<Stri
     Ok(made.storage_namespace)
 }
 
-/// What a dump or a restore took.
+/// The cost of a dump or a restore.
 struct Watched {
     time: Duration,
-    /// Bytes of memory beyond those before.
+    /// Additional memory used, in bytes.
     memory: u64,
     words: u64,
 }
 
-/// Follows a dump or a restore to its end, which says how many commits it was.
+/// Follows a dump or a restore to its final event, which reports the number of commits.
 async fn watch<Event>(
     mut events: Entries<Event>,
     read: impl Fn(Event) -> Result<RefsProgress, u64>,

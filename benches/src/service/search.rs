@@ -1,4 +1,5 @@
-//! Searches among objects with five attributes, beside a listing of all of them. The store has the latency of S3 Standard.
+//! Searches among objects with five attributes, compared with a full listing. The store has the latency of S3
+//! Standard.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -102,7 +103,7 @@ async fn medians(
     Ok(())
 }
 
-/// The total and the first 100 results.
+/// Fetches the total and the first 100 results.
 async fn search(client: &Client, lake: &Lake, at: &str, query: usize) -> anyhow::Result<Duration> {
     let ((_, query, order), begun) = (QUERIES[query], Instant::now());
     let page = client

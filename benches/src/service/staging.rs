@@ -1,4 +1,5 @@
-//! Staging: links of objects that were uploaded before, and deletes, each a call and a durable change of its own.
+//! Staging: links of previously uploaded objects, and deletes. Each is a separate call and a separate durable
+//! change.
 //!
 //! A link also looks the object up in the object store; a delete does not.
 
@@ -14,10 +15,10 @@ use super::pool::Pool;
 use crate::figures::Figures;
 use crate::timing::middle;
 
-/// Calls of the client that is alone.
+/// Number of calls in the single-client measurement.
 const ALONE: usize = 100;
 
-/// What a call that links or deletes is made with.
+/// The arguments of a link or delete call.
 type Call<T> = (RepositoryName, BranchName, T);
 
 /// Leaves every object staged.
@@ -47,7 +48,7 @@ pub(super) async fn measure(
     link_into_empty(fleet, pool).await.map(drop)
 }
 
-/// How long it takes to link every object, where nothing is staged before.
+/// Measures the time to link every object, starting with nothing staged.
 async fn link_into_empty(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.first().reset_branch(&pool.repository, &pool.branch, ResetScope::All).await?;
     link_each(fleet, pool).await
@@ -61,7 +62,7 @@ async fn link_each(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.each(calls.collect(), link).await
 }
 
-/// How long it takes to delete every object.
+/// Measures the time to delete every object.
 async fn delete_each(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     let calls =
         pool.links.iter().map(|link| (pool.repository.clone(), pool.branch.clone(), link.path.clone()));
@@ -71,7 +72,7 @@ async fn delete_each(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.each(calls.collect(), delete).await
 }
 
-/// The median time of a link while nobody else calls.
+/// Measures the median latency of a link on an idle server.
 async fn link_alone(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     let mut times = Vec::with_capacity(ALONE);
     for link in pool.links.iter().take(ALONE) {

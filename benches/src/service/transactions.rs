@@ -1,6 +1,6 @@
 //! Transactions, on each backend: durable puts, commits of many changes into a large tree, a train of merges, renames of directories.
 //!
-//! The lake is of objects that were in the bucket before the server was there, imported by it. `ENTRIES` says how many.
+//! The lake is imported from objects put in the bucket before the server starts. `ENTRIES` sets their number.
 
 mod lake;
 mod listing;

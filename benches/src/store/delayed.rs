@@ -1,4 +1,4 @@
-//! A store that is some way off.
+//! A store with simulated latency.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use braid_objects::{
 };
 use bytes::Bytes;
 
-/// Lets each request of the store below it take at least a certain time; requests at once take it at once.
+/// A wrapper that adds a minimum latency to each request. Concurrent requests wait concurrently.
 #[derive(Debug, Clone)]
 pub(crate) struct Delayed {
     inner: Arc<dyn ObjectStore>,
@@ -18,7 +18,7 @@ pub(crate) struct Delayed {
 }
 
 impl Delayed {
-    /// Lets each request to `inner` take `request` at least.
+    /// Wraps `inner` so that each request takes at least `request`.
     pub(crate) fn new(inner: Arc<dyn ObjectStore>, request: Duration) -> Self {
         Self { inner, request }
     }
@@ -28,7 +28,7 @@ impl Delayed {
     }
 }
 
-/// The runtime's own timer counts whole milliseconds, of which a request has but a few.
+/// The runtime's timer has millisecond resolution, too coarse for a request of a few milliseconds.
 async fn pause(time: Duration) {
     let pause = tokio::task::spawn_blocking(move || std::thread::sleep(time));
     pause.await.expect("a sleep does not panic, and the runtime outlives its requests");

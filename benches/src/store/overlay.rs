@@ -1,4 +1,4 @@
-//! A store that stays as it is, with one for what is written over it.
+//! A writable overlay on a read-only store.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -12,8 +12,8 @@ use braid_objects::{
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-/// Writes to one store, and reads what was written from there and everything else from another, which stays as it is. What
-/// it lists is what was written.
+/// Writes go to the upper store; reads fall back to the lower one, which is never modified. Listings show
+/// only the upper store.
 #[derive(Debug)]
 pub(crate) struct Overlay {
     below: Arc<dyn ObjectStore>,
@@ -22,7 +22,7 @@ pub(crate) struct Overlay {
 }
 
 impl Overlay {
-    /// Writes to `written`, which is empty, over `below`.
+    /// Layers `written`, which must be empty, over `below`.
     pub(crate) fn new(below: Arc<dyn ObjectStore>, written: Arc<dyn ObjectStore>) -> Self {
         Self { below, written, keys: Mutex::default() }
     }

@@ -1,4 +1,5 @@
-//! Writing a tree on one core, ids and checksums included; what of it is compressing, hashing and encoding.
+//! Writing a tree on one core, including ids and checksums, and the shares of compression, hashing and
+//! encoding.
 
 use std::time::{Duration, Instant};
 
@@ -14,13 +15,13 @@ use crate::floor::{self, Packer};
 use crate::machine;
 use crate::timing::{median, median_of, middle};
 
-/// Rounds that each take many seconds.
+/// Number of rounds; each takes many seconds.
 const ROUNDS: usize = 3;
 
-/// Records that the floors are measured with.
+/// Number of records used to measure the floors.
 const SAMPLE: usize = 200_000;
 
-/// About as many as a range has.
+/// Approximate number of records in a range.
 const RECORDS_A_RANGE: usize = 8192;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
@@ -44,7 +45,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     print_floors(figures, rate)
 }
 
-/// How long the build takes without what the records cost to make: on one core that is no part of it.
+/// Measures a build, minus the time spent generating records on the same core.
 fn build_once(room: &Room, entries: usize, seed: u64) -> anyhow::Result<(Duration, Folded)> {
     let store = room.store(small_cache());
     let records = Generator::new(data::records(seed, entries, Addresses::Batched));
@@ -73,7 +74,7 @@ fn print_floors(figures: &mut Figures, rate: f64) -> anyhow::Result<()> {
     figures.ratio("build_share_encoding", encoding.as_secs_f64(), whole)
 }
 
-/// The median time of doing `work` with every item.
+/// Returns the median time to run `work` on all items.
 fn each<I: Copy, T>(items: &[I], mut work: impl FnMut(I) -> anyhow::Result<T>) -> anyhow::Result<Duration> {
     let round = || {
         for item in items {

@@ -1,4 +1,4 @@
-//! What differs between two trees of which one has changes of one path in a hundred, on both cores.
+//! Diffs of two trees that differ in one path of every hundred, on both cores.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,21 +15,21 @@ use crate::figures::Figures;
 use crate::machine;
 use crate::timing::{ROUNDS, median_of, middle, timed};
 
-/// Of so many paths, one differs.
+/// One in this many paths differs.
 const ONE_IN: usize = 100;
-/// Directories in which they are, if not everywhere.
+/// Number of directories changed, unless changes are spread everywhere.
 const DIRECTORIES: usize = 10;
 
-/// Rounds that each take seconds.
+/// Number of rounds for measurements that take seconds.
 const LONG_ROUNDS: usize = 3;
 
-/// Two trees, and where they are compared.
+/// Two trees and the environment in which they are compared.
 struct Bench {
     room: Room,
     store: Arc<dyn RangeStore>,
     left: TreeId,
     right: TreeId,
-    /// How many paths differ.
+    /// Number of paths that differ.
     differences: usize,
 }
 
@@ -70,7 +70,7 @@ pub(super) fn measure_scattered(settings: &Settings, figures: &mut Figures) -> a
 }
 
 impl Bench {
-    /// The lake, and the lake with these changes.
+    /// Sets up a diff between the lake and the lake with these changes.
     fn new(
         settings: &Settings,
         lake: &Lake,
@@ -88,7 +88,7 @@ impl Bench {
         Diff::new(Arc::clone(&self.store), &self.room.pool, self.left, self.right)
     }
 
-    /// How long it takes to report every difference.
+    /// Measures the time to report every difference.
     fn all(&self) -> anyhow::Result<Duration> {
         let (took, found) = timed(|| {
             self.room.runtime.block_on(async {
@@ -105,14 +105,14 @@ impl Bench {
         Ok(took)
     }
 
-    /// How long it takes to report one difference.
+    /// Measures the time to report the first difference.
     fn first(&self) -> anyhow::Result<Duration> {
         let (took, found) = timed(|| Ok(self.room.runtime.block_on(self.diff().next())?))?;
         anyhow::ensure!(found.is_some(), "paths differ");
         Ok(took)
     }
 
-    /// Reads both trees, each on a core of its own.
+    /// Reads both trees, each on its own core.
     fn scan_both(&self) -> anyhow::Result<()> {
         let scans = [self.left, self.right].map(|tree| {
             let store = Arc::clone(&self.store);

@@ -45,7 +45,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     figures.mib("fold_clustered_written_mib", summary.bytes_written)
 }
 
-/// The same into the small lake.
+/// Measures the same fold on the small lake.
 fn small(settings: &Settings) -> anyhow::Result<Duration> {
     let lake = Lake::open_small(settings)?;
     let room = Room::over(&lake, settings, Cores::Both)?;
@@ -54,7 +54,8 @@ fn small(settings: &Settings) -> anyhow::Result<Duration> {
     median_of(ROUNDS, |round| Ok(fold(&room, &store, &lake, 1 + round)?.0))
 }
 
-/// Changes the directory in the lake's middle. Each seed makes another tree, so that nothing is there that is written.
+/// Changes the directory in the middle of the lake. Each seed produces a different tree, so no written file
+/// exists already.
 fn fold(
     room: &Room,
     store: &Arc<dyn RangeStore>,

@@ -12,10 +12,10 @@ use crate::figures::Figures;
 use crate::machine;
 use crate::timing::{median_of, timed};
 
-/// Rounds that each take many seconds.
+/// Number of rounds; each takes many seconds.
 const ROUNDS: usize = 3;
 
-/// Of so many paths, one is changed.
+/// One in this many paths is changed.
 const ONE_IN: usize = 100;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
@@ -41,7 +41,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     figures.mib("fold_scattered_peak_mib", peak)
 }
 
-/// Entries in ranges of `new` that `base` does not have.
+/// Counts the entries in the ranges of `new` that are not in `base`.
 fn rewritten_entries(
     room: &Room,
     store: &Arc<dyn RangeStore>,

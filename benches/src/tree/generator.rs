@@ -1,4 +1,4 @@
-//! Records as a stream that knows what it cost to make them.
+//! A stream of records that tracks the cost of generating them.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,17 +11,17 @@ use futures::Stream;
 
 use crate::machine;
 
-/// How many records are made at a time.
+/// Number of records generated at a time.
 const BATCH: usize = 1000;
 
-/// A stream of records that are made as they are asked for.
+/// A stream of records generated on demand.
 pub(super) struct Generator<I> {
     records: I,
     made: std::vec::IntoIter<Record>,
     cost: Cost,
 }
 
-/// How long the thread that asks for records has computed to make them.
+/// CPU time that the consuming thread has spent generating records.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Cost(Arc<AtomicU64>);
 

@@ -1,4 +1,5 @@
-//! Lakes that are kept between runs: a tree in a local object store of its own, and a stamp that says what it was made by.
+//! Lakes cached between runs. Each is a tree in its own local object store, with a stamp that identifies the
+//! generator.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,19 +14,19 @@ use super::room::{Cores, cached, format, local_store, pool, runtime, small_cache
 use super::settings::Settings;
 use crate::data::{self, Addresses, GENERATOR_VERSION};
 
-/// What gives the entries of every lake.
+/// The seed for the entries of every lake.
 const SEED: u64 = 1;
 
 /// Entries of the small lake, which a large one is compared with.
 const SMALL_ENTRIES: usize = 100_000;
 
-/// Entries whose files are compared with what the lake's program wrote for them. Enough for several ranges.
+/// Number of entries in the sample that detects changes to the file format. Enough for several ranges.
 const SAMPLE_ENTRIES: usize = 20_000;
 
-/// What begins the names of folders that a run leaves if it is killed.
+/// Name prefix of scratch folders, which a killed run leaves behind.
 pub(super) const SCRATCH: &str = "scratch-";
 
-/// A tree that is kept.
+/// A tree cached on disk.
 #[derive(Debug)]
 pub(super) struct Lake {
     folder: PathBuf,
@@ -34,17 +35,17 @@ pub(super) struct Lake {
 }
 
 impl Lake {
-    /// The lake that the settings ask for.
+    /// Opens the lake that the settings select.
     pub(super) fn open(settings: &Settings) -> anyhow::Result<Self> {
         Self::kept(&settings.home, settings.entries)
     }
 
-    /// The lake of [`SMALL_ENTRIES`].
+    /// Opens the lake of [`SMALL_ENTRIES`].
     pub(super) fn open_small(settings: &Settings) -> anyhow::Result<Self> {
         Self::kept(&settings.home, SMALL_ENTRIES)
     }
 
-    /// Where its object store is.
+    /// Returns the folder of the lake's object store.
     pub(super) fn objects(&self) -> PathBuf {
         self.folder.join("objects")
     }
@@ -59,7 +60,7 @@ impl Lake {
     }
 }
 
-/// Makes the lakes of these settings that are not there, or that another generator or another format wrote.
+/// Creates the lakes for these settings that are missing or were written by a different generator or format.
 pub(super) fn ensure_all(settings: &Settings) -> anyhow::Result<()> {
     std::fs::create_dir_all(&settings.home)?;
     remove_scratch(&settings.home)?;
@@ -82,7 +83,7 @@ fn ensure(home: &Path, entries: usize, made_by: &str) -> anyhow::Result<()> {
     std::fs::create_dir_all(&folder)?;
     eprintln!("making a lake of {entries} entries in '{}'", folder.display());
     let tree = make(&folder.join("objects"), entries)?.context("a lake has entries")?;
-    // It is there last, and only then is the lake.
+    // The stamp is written last and marks the lake as complete.
     Ok(std::fs::write(stamp, format!("{made_by}tree {tree}\n"))?)
 }
 
@@ -97,8 +98,8 @@ fn folder(home: &Path, entries: usize) -> PathBuf {
     home.join(format!("lake-{entries}"))
 }
 
-/// The lines that begin the stamp of every lake that this program would make as it is: the version of the generator, and a
-/// checksum of the files it writes for some entries, which changes with whatever changes in them.
+/// Returns the first lines of a current lake's stamp: the generator's version, and a checksum of the files
+/// written for a sample of entries, which changes whenever those files do.
 fn made_by() -> anyhow::Result<String> {
     let store: Arc<dyn RangeStore> = Arc::new(MemoryRangeStore::new());
     let records = Generator::new(data::records(SEED, SAMPLE_ENTRIES, Addresses::Batched));
@@ -112,7 +113,7 @@ fn made_by() -> anyhow::Result<String> {
     Ok(format!("generator {GENERATOR_VERSION}\nfiles {checksum:08x}\n"))
 }
 
-/// Removes what runs left that were killed. There is one run at a time in a folder.
+/// Removes the leftovers of killed runs. Only one run uses a folder at a time.
 fn remove_scratch(home: &Path) -> anyhow::Result<()> {
     for entry in std::fs::read_dir(home)? {
         let entry = entry?;

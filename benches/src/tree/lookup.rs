@@ -1,4 +1,4 @@
-//! Finding single entries, decoded, on one core.
+//! Lookups of single entries, including decoding, on one core.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,18 +14,18 @@ use crate::data;
 use crate::figures::Figures;
 use crate::timing::middle;
 
-/// Paths that are looked up from memory, spread over the whole lake, and how often each.
+/// Number of paths for warm lookups, spread over the whole lake, and the lookups per path.
 const WARM_PATHS: usize = 4000;
 const WARM_ROUNDS: usize = 10;
 
 /// Lookups with empty caches.
 const COLD_PATHS: usize = 100;
 
-/// What a kind of cold lookups came to.
+/// The results of one kind of cold lookup.
 struct Cold {
-    /// Of each lookup.
+    /// The time of each lookup.
     times: Vec<Duration>,
-    /// The most of any lookup.
+    /// The highest counts of any lookup.
     most: Counts,
 }
 
@@ -42,13 +42,13 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     nothing.print(figures, "lookup_nothing_resident")
 }
 
-/// The median time of a lookup of what was looked up before.
+/// Returns the median time of a repeated lookup.
 fn warm(room: &Room, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration> {
     let store = room.store(CacheOptions::default());
     room.runtime.block_on(async {
         let mut times = Vec::with_capacity(WARM_ROUNDS * paths.len());
         for round in 0..=WARM_ROUNDS {
-            // A step that has no divisor in common with their number goes through all, each far from the one before.
+            // A step coprime to the number of paths visits all of them, each far from the previous one.
             for number in 0..paths.len() {
                 let path = &paths[number * 1237 % paths.len()];
                 let time = find(&store, tree, path).await?;
@@ -61,7 +61,7 @@ fn warm(room: &Room, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration>
     })
 }
 
-/// Looks each path up with empty caches, or with nothing in them but the metarange.
+/// Looks up each path with empty caches, or with only the metarange cached.
 fn cold(room: &Room, tree: TreeId, paths: &[String], has_metarange: bool) -> anyhow::Result<Cold> {
     let mut cold = Cold { times: Vec::new(), most: Counts::default() };
     for path in paths {
@@ -81,7 +81,7 @@ fn cold(room: &Room, tree: TreeId, paths: &[String], has_metarange: bool) -> any
     Ok(cold)
 }
 
-/// How long it takes to find the entry of a path and decode it.
+/// Measures the time to find and decode a path's entry.
 async fn find(store: &Arc<dyn RangeStore>, tree: TreeId, path: &str) -> anyhow::Result<Duration> {
     let started = Instant::now();
     let found = lookup(&**store, tree, path.as_bytes()).await?;

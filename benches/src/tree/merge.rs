@@ -1,4 +1,5 @@
-//! Merging two sides that each changed a hundred thousand paths, and one path of each hundred both, on both cores.
+//! Merges of two sides that each changed a hundred thousand paths, one in a hundred of them in common, on
+//! both cores.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,18 +19,18 @@ use crate::timing::{ROUNDS, median_of, timed};
 const DIRECTORIES: usize = 20;
 /// Paths that a side changes in each of them.
 const CHANGES: usize = PARTS_A_DAY / 2;
-/// Paths of those that both change.
+/// Number of those paths that both sides change.
 const CONFLICTS: usize = CHANGES / 100;
 
-/// Rounds that each take many seconds.
+/// Number of rounds for measurements that take many seconds.
 const LONG_ROUNDS: usize = 3;
 
-/// A merge, and where it is made.
+/// A merge and the environment in which it runs.
 struct Bench {
     room: Room,
     store: Arc<dyn RangeStore>,
     merge: Merge,
-    /// How many conflicts it has.
+    /// Number of conflicts.
     conflicts: usize,
 }
 
@@ -55,7 +56,7 @@ pub(super) fn measure_scattered(settings: &Settings, figures: &mut Figures) -> a
     let changes = (DIRECTORIES * CHANGES).min(lake.entries / 10);
     let stride = lake.entries / changes;
     let source = (0..changes).map(|number| number * stride);
-    // Every hundredth path is the other side's; the others lie between its paths.
+    // Every hundredth path is also changed by the other side; the rest lie between that side's paths.
     let dest = (0..changes).map(|number| {
         let is_both = number.is_multiple_of(100);
         if is_both { number * stride } else { number * stride + stride / 2 }
@@ -69,7 +70,7 @@ pub(super) fn measure_scattered(settings: &Settings, figures: &mut Figures) -> a
 }
 
 impl Bench {
-    /// A merge into the lake of two sides that wrote other content to these paths.
+    /// Sets up a merge of two sides that overwrote these paths of the lake.
     fn new(
         settings: &Settings,
         lake: &Lake,
@@ -85,7 +86,7 @@ impl Bench {
         Ok(Self { room, store, merge: Merge { base, source, dest, ..Merge::default() }, conflicts })
     }
 
-    /// How long it takes to report all conflicts.
+    /// Measures the time to report all conflicts.
     fn refuse(&self) -> anyhow::Result<Duration> {
         let (took, merged) = timed(|| self.run(&self.merge))?;
         let MergeResult::Conflicts(found) = merged else { anyhow::bail!("there are conflicts") };
@@ -93,7 +94,7 @@ impl Bench {
         Ok(took)
     }
 
-    /// How long it takes to write the merged tree.
+    /// Measures the time to write the merged tree.
     fn source_wins(&self) -> anyhow::Result<Duration> {
         let merge = Merge { strategy: Strategy::SourceWins, ..self.merge.clone() };
         let (took, merged) = timed(|| self.run(&merge))?;
@@ -101,7 +102,7 @@ impl Bench {
         Ok(took)
     }
 
-    /// How long it takes to report one conflict.
+    /// Measures the time to report the first conflict.
     fn first_conflict(&self) -> anyhow::Result<Duration> {
         let Merge { base, source, dest, .. } = self.merge;
         let first = || {

@@ -1,4 +1,4 @@
-//! The parts of the suite, and how one is measured in a process of its own.
+//! The parts of the suite, each measured in its own process.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
@@ -7,10 +7,10 @@ use anyhow::Context;
 
 use crate::figures::{Figure, Figures};
 
-/// What is measured in one process.
+/// A benchmark that runs in one process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Part {
-    /// Makes the lakes that are not there; prints nothing.
+    /// Creates missing lakes; prints nothing.
     Lakes,
     Build,
     Scan,
@@ -63,7 +63,7 @@ impl Part {
     }
 }
 
-/// Measures a part in a process of its own, and gives the figures that it printed, which are passed on.
+/// Measures a part in its own process, then forwards and returns the figures that it printed.
 pub(super) fn run_apart(part: Part, figures: &mut Figures) -> anyhow::Result<Vec<Figure>> {
     let this = std::env::current_exe().context("this program's own file")?;
     let mut process = Command::new(this)

@@ -1,7 +1,7 @@
-//! The memory that a tree takes while lookups are served from it: its metarange, and what finds the blocks of its ranges.
+//! The memory that a tree needs to serve lookups: its metarange and the block indexes of its ranges.
 //!
-//! Measured as the difference of the process' resident memory before and after every range was found, with no room for blocks
-//! and files; and as the caches count it.
+//! Measured in two ways: as the growth in resident memory after a lookup in every range, with no cache space
+//! for blocks and files, and by the caches' own accounting.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,12 +15,12 @@ use super::settings::Settings;
 use crate::figures::Figures;
 use crate::machine;
 
-/// The caches count what they hold a little later, when they are asked again.
+/// The caches update their size after a delay, on a later access.
 const COUNTED_AFTER: Duration = Duration::from_millis(500);
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let (lake, small) = (Lake::open(settings)?, Lake::open_small(settings)?);
-    // What the process itself takes to look anything up is no part of it.
+    // Excludes the process's fixed overhead for lookups.
     let warm = Room::over(&small, settings, Cores::One)?;
     find_in_each_range(&warm, &warm.store(CacheOptions::default()), small.tree)?;
     drop(warm);

@@ -1,4 +1,4 @@
-//! Where a part measures: a lake below, a scratch store over it, and what computes.
+//! The environment of a part: a lake, a scratch store on top of it, and compute threads.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -23,23 +23,23 @@ use crate::data;
 use crate::machine;
 use crate::store::{Delayed, Overlay};
 
-/// How long each request to a store takes that is some way off.
+/// Latency per request of the simulated remote store.
 const REQUEST: Duration = Duration::from_millis(5);
 
-/// Caches of a part that goes through more than it is to keep.
+/// Cache size for parts that process more data than they should retain.
 const SMALL_CACHE_BYTES: u64 = 32 << 20;
 
-/// Files that are put at a time.
+/// Number of concurrent puts.
 const PUTS: usize = 8;
 
-/// How many cores a part measures.
+/// The number of cores that a part uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cores {
     One,
     Both,
 }
 
-/// A place to measure. What is written to its stores is gone with it.
+/// A benchmark environment. Writes to its stores are discarded on drop.
 pub(super) struct Room {
     pub(super) runtime: Runtime,
     pub(super) pool: Pool,
@@ -49,18 +49,18 @@ pub(super) struct Room {
 }
 
 impl Room {
-    /// A room over a lake, which stays as it is.
+    /// Creates an environment on top of a lake, which is not modified.
     pub(super) fn over(lake: &Lake, settings: &Settings, cores: Cores) -> anyhow::Result<Self> {
         Self::new(local_store(&lake.objects())?, settings, cores)
     }
 
-    /// A room over nothing.
+    /// Creates an environment without a lake.
     pub(super) fn empty(settings: &Settings, cores: Cores) -> anyhow::Result<Self> {
         Self::new(Arc::new(MemoryStore::new(Arc::new(SystemClock))), settings, cores)
     }
 
     fn new(below: Arc<dyn ObjectStore>, settings: &Settings, cores: Cores) -> anyhow::Result<Self> {
-        // Threads that were started before would stay where they are.
+        // Threads started earlier would not be pinned.
         if cores == Cores::One {
             machine::stay_on_one_core()?;
         }
@@ -76,25 +76,25 @@ impl Room {
         })
     }
 
-    /// The trees, behind an empty cache of this size.
+    /// Returns the range store behind an empty cache of this size.
     pub(super) fn store(&self, cache: CacheOptions) -> Arc<dyn RangeStore> {
         self.store_in(Arc::new(RangeMemory::new(cache)))
     }
 
-    /// The trees, behind these caches.
+    /// Returns the range store behind these caches.
     pub(super) fn store_in(&self, memory: Arc<RangeMemory>) -> Arc<dyn RangeStore> {
         Arc::new(RangeCache::new(memory, "benchmark", Arc::clone(&self.objects)))
     }
 
-    /// The trees in a store that is some way off, behind an empty cache, and what is asked of that store.
+    /// Returns the range store with simulated latency behind an empty cache, and its request counters.
     pub(super) fn far_store(&self) -> (Arc<dyn RangeStore>, Arc<Counters>) {
         let counted = Counted::new(Arc::new(Delayed::new(Arc::clone(&self.objects), REQUEST)));
         let counters = counted.counters();
         (cached(CacheOptions::default(), Arc::new(counted)), counters)
     }
 
-    /// How long it takes to put as many bytes as the ranges of a tree have that `base` does not have into a store of their own,
-    /// some at a time, and then those of its metarange: what no fold can do without.
+    /// Measures the minimum storage time of a fold: concurrent puts to a separate store of as many bytes as
+    /// the ranges that `tree` has and `base` lacks, followed by a put of the metarange's size.
     pub(super) fn storing(&self, base: TreeId, tree: TreeId) -> anyhow::Result<Duration> {
         let (ranges, metarange) = self.runtime.block_on(self.lens(base, tree))?;
         let longest = ranges.iter().copied().max().unwrap_or(0).max(metarange);
@@ -113,7 +113,7 @@ impl Room {
         Ok(started.elapsed())
     }
 
-    /// How long the files of the ranges are that `base` does not have, and that of the metarange.
+    /// Returns the file sizes of the ranges not in `base`, and of the metarange.
     async fn lens(&self, base: TreeId, tree: TreeId) -> anyhow::Result<(Vec<usize>, usize)> {
         let store = self.store(small_cache());
         let mut ranges = Vec::new();
@@ -136,7 +136,7 @@ impl Room {
     }
 }
 
-/// The ranges of `tree` that `base` does not have.
+/// Returns the ranges of `tree` that are not in `base`.
 pub(super) async fn new_ranges(
     store: &dyn RangeStore,
     base: TreeId,
@@ -148,12 +148,12 @@ pub(super) async fn new_ranges(
     Ok(tree.ranges().iter().filter(|range| !had.contains(&range.id)).cloned().collect())
 }
 
-/// The format that is measured: what new repositories get.
+/// Returns the measured format: the default for new repositories.
 pub(super) fn format() -> TreeFormat {
     TreeFormat::version(TreeFormat::LATEST).expect("the latest version is one")
 }
 
-/// Caches that hold little.
+/// Returns the options for small caches.
 pub(super) fn small_cache() -> CacheOptions {
     CacheOptions { block_bytes: SMALL_CACHE_BYTES, file_bytes: SMALL_CACHE_BYTES, ..CacheOptions::default() }
 }
@@ -162,7 +162,7 @@ pub(super) fn cached(cache: CacheOptions, objects: Arc<dyn ObjectStore>) -> Arc<
     Arc::new(RangeCache::new(Arc::new(RangeMemory::new(cache)), "benchmark", objects))
 }
 
-/// A local object store in this folder, which is made if it is not there.
+/// Opens a local object store in this folder, creating the folder if needed.
 pub(super) fn local_store(folder: &Path) -> anyhow::Result<Arc<dyn ObjectStore>> {
     let store = LocalStore::open(folder, Arc::new(SystemClock))
         .with_context(|| format!("the object store in '{}'", folder.display()))?;

@@ -1,4 +1,4 @@
-//! Reading every entry in order, decoded, on one core.
+//! Scans of all entries in order, including decoding, on one core.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,10 +12,10 @@ use super::settings::Settings;
 use crate::figures::Figures;
 use crate::timing::{median, median_of, timed};
 
-/// Rounds that each take seconds.
+/// Number of rounds; each takes seconds.
 const ROUNDS: usize = 3;
 
-/// Entries that are scanned from the caches; they hold as many.
+/// Number of entries scanned from the caches, which can hold them all.
 const IN_MEMORY: usize = 1_000_000;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
@@ -45,7 +45,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     figures.rate("scan_in_memory_entries_per_s", most, scanned, "entries/s").map(drop)
 }
 
-/// Decodes entries from the first on, `most` at most, and says how many.
+/// Decodes at most `most` entries from the start and returns the count.
 pub(super) async fn scan(store: &Arc<dyn RangeStore>, tree: TreeId, most: usize) -> anyhow::Result<usize> {
     let mut cursor = TreeCursor::new(Arc::clone(store), tree);
     let mut count = 0;
@@ -58,7 +58,7 @@ pub(super) async fn scan(store: &Arc<dyn RangeStore>, tree: TreeId, most: usize)
     Ok(count)
 }
 
-/// Reads the bytes of every range, and does nothing with them.
+/// Reads and discards the bytes of every range.
 async fn read(store: &Arc<dyn RangeStore>, tree: TreeId) -> anyhow::Result<()> {
     for range in open_tree(&**store, tree).await?.ranges() {
         std::hint::black_box(store.file(FileId::from(range.id)).await?);

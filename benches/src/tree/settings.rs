@@ -1,4 +1,4 @@
-//! What the environment says of a run.
+//! Settings from environment variables.
 
 use std::path::PathBuf;
 
@@ -9,13 +9,13 @@ use crate::data::PARTS_A_DAY;
 const ENTRIES: &str = "ENTRIES";
 const DATA: &str = "BRAID_BENCH_DATA";
 
-/// Entries of the lake unless the environment says otherwise.
+/// Default number of entries in the lake.
 const DEFAULT_ENTRIES: usize = 10_000_000;
 
 /// The smallest lake: ten directories.
 const LEAST_ENTRIES: usize = 10 * PARTS_A_DAY;
 
-/// How a run is made.
+/// The settings of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Settings {
     /// Entries of the lake.
@@ -29,7 +29,7 @@ impl Settings {
         Self::of(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
     }
 
-    /// The settings of an environment that says so.
+    /// Reads the settings from these variables.
     fn of(variable: impl Fn(&str) -> Option<String>) -> anyhow::Result<Self> {
         let entries = match variable(ENTRIES) {
             Some(number) => {

@@ -1,4 +1,4 @@
-//! Bytes that an entry takes in the files of a tree, by how they are compressed and how addresses are given out.
+//! Bytes per entry in a tree's files, by compression and address allocation scheme.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub(super) fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// As the format has it, or the fastest.
+/// Returns the format's zstd setting, or level 1 if the format does not use zstd.
 fn zstd() -> Compression {
     match format().table.compression {
         zstd @ Compression::Zstd { .. } => zstd,
@@ -34,7 +34,7 @@ fn zstd() -> Compression {
     }
 }
 
-/// Bytes of all files of a tree, its metarange's too.
+/// Returns the total size of a tree's files, including its metarange.
 fn written(compression: Compression, addresses: Addresses) -> anyhow::Result<u64> {
     let format = format();
     let table = WriterOptions { compression, ..format.table };

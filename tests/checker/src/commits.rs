@@ -1,4 +1,4 @@
-//! The commits of the model: trees and what they were made on.
+//! The model's commits: trees and their parents.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::words::Tree;
 
-/// A commit. It is told from others by who made it, of what and on what.
+/// A commit, identified by its creator, tree and parents.
 #[derive(Debug)]
 pub(crate) struct Commit {
     name: u64,
@@ -14,7 +14,7 @@ pub(crate) struct Commit {
     parents: Vec<Arc<Commit>>,
 }
 
-/// Who makes a commit: an operation, or a member of one.
+/// The creator of a commit: an operation, or a member of one.
 pub(crate) type Maker = (usize, usize);
 
 impl PartialEq for Commit {
@@ -32,7 +32,7 @@ impl Hash for Commit {
 }
 
 impl Commit {
-    /// The first commit of a repository, which is empty.
+    /// Returns the empty initial commit of a repository.
     pub(crate) fn first() -> Arc<Self> {
         Arc::new(Self { name: 0, tree: Tree::default(), parents: Vec::new() })
     }
@@ -43,18 +43,18 @@ impl Commit {
         Arc::new(Self { name: hasher.finish(), tree, parents })
     }
 
-    /// So many first parents back.
+    /// Returns the ancestor `back` first parents away.
     pub(crate) fn ancestor(self: &Arc<Self>, back: u32) -> Option<&Arc<Self>> {
         (0..back).try_fold(self, |commit, _| commit.parents.first())
     }
 
-    /// Whether a commit is this one or among its ancestors.
+    /// Returns whether `commit` is this commit or one of its ancestors.
     pub(crate) fn has(&self, commit: &Self) -> bool {
         self == commit || self.parents.iter().any(|parent| parent.has(commit))
     }
 
-    /// Merges a branch of commits with one parent each; `None` if there is nothing to merge, or both changed a path, each in
-    /// its own way.
+    /// Merges a branch of single-parent commits. Returns `None` if there is nothing to merge or both sides
+    /// changed a path differently.
     pub(crate) fn merged(self: &Arc<Self>, maker: Maker, source: &Arc<Self>) -> Option<Arc<Self>> {
         if self.has(source) {
             return None;

@@ -1,6 +1,8 @@
-//! Checks histories of a lake: whether one order of all operations explains what their clients were told.
+//! A linearizability checker for histories of a lake: it searches for an order of all operations that
+//! explains the responses.
 //!
-//! A package of its own because it is optimised in every build: a search looks at thousands of configurations.
+//! This is a separate package so that it is optimised in every build: a search visits thousands of
+//! configurations.
 
 #![expect(missing_docs, reason = "operations and answers are named after what they are")]
 

@@ -1,10 +1,11 @@
-//! What a lake is supposed to do: its state as plain maps, and what each operation makes of it.
+//! The reference model of a lake: its state as plain maps, and each operation's effect on it.
 //!
-//! Most operations happen at one moment. A commit, a merge and the making of a branch happen at two: they take what they
-//! work on at one, and show their result at another. In between others may act, and the model says which of them make the
-//! first moment worthless: the operation then began again, and its first moment is a later one. A state remembers, for the operations that
-//! are under way, what they could have taken; which of it they took is chosen at their last moment. A listing in pages
-//! happens at one moment, between the call and the answer of its first page.
+//! Most operations take effect at a single instant. Commits, merges and branch creations have two steps: they
+//! capture their input at one instant and publish their result at another. Other operations may run in
+//! between, and the model defines which of them invalidate the captured input; the operation then restarts
+//! and captures again later. A state records the inputs that each in-flight operation could have captured,
+//! and one is chosen at its second step. A paged listing takes effect at one instant, between the call and
+//! the response of its first page.
 
 mod heads;
 mod taken;
@@ -21,7 +22,7 @@ use taken::Taken;
 struct Branch {
     head: Arc<Commit>,
     working: Tree,
-    /// How often it was changed.
+    /// Number of changes to the branch.
     version: u32,
 }
 
@@ -35,26 +36,26 @@ impl Branch {
     }
 }
 
-/// The state of a lake, and what operations that are under way may have taken of earlier ones.
+/// The state of a lake, and the inputs that in-flight operations may have captured from earlier states.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub struct State {
     branches: BTreeMap<String, Branch>,
     tags: BTreeMap<String, Arc<Commit>>,
-    /// By operations.
+    /// Possible captured inputs, by operation.
     taken: BTreeMap<usize, Vec<Taken>>,
-    /// Branches that the last operation left nothing of that was sealed before.
+    /// Branches on which the last operation discarded all previously sealed state.
     forgotten: Vec<String>,
 }
 
 impl State {
-    /// A lake with these empty branches.
+    /// Creates a lake with these empty branches.
     pub fn new<'a>(branches: impl IntoIterator<Item = &'a str>) -> Self {
         let branches = branches.into_iter().map(|name| (name.to_owned(), Branch::at(Commit::first())));
         Self { branches: branches.collect(), ..Self::default() }
     }
 
-    /// The states after an operation, each for something else that it may have taken; none if it cannot happen now with this
-    /// answer. `others` are those that are under way.
+    /// Returns the states after an operation, one for each input that it may have captured, or none if it
+    /// cannot happen now with this response. `others` are the operations in flight.
     pub(crate) fn after<'a>(
         &self,
         operation: usize,
@@ -77,7 +78,7 @@ impl State {
         after.into_iter().map(|after| after.remember(operation, self, others.clone())).collect()
     }
 
-    /// The state after what happens at one moment, or is refused.
+    /// Returns the state after a single-step or rejected operation.
     fn at_once(&self, ask: &Ask, answer: &Answer) -> Option<Self> {
         match ask {
             Ask::Get { branch, of, path } => {
@@ -97,7 +98,7 @@ impl State {
         }
     }
 
-    /// Whether what moves a head can be answered so, not having happened.
+    /// Returns whether a head update can be rejected with this response.
     fn refuses(&self, ask: &Ask, answer: &Answer) -> bool {
         let has = |name: &String| self.branches.contains_key(name);
         match (ask, answer) {
@@ -231,7 +232,7 @@ impl State {
     }
 }
 
-/// Whether a listing of a branch, if there is one, is this.
+/// Returns whether the response matches a listing of the branch, which may not exist.
 fn shows(tree: Option<&Tree>, answer: &Answer) -> bool {
     match (tree, answer) {
         (None, Answer::NoBranch) => true,
@@ -243,7 +244,7 @@ fn shows(tree: Option<&Tree>, answer: &Answer) -> bool {
     }
 }
 
-/// A tree with what was imported: directories are what was found and nothing else, files are put beside them.
+/// Applies an import to a tree: imported directories replace existing ones, and single files are added.
 fn with_imported(tree: &Tree, sources: &[Source]) -> Tree {
     let mut tree = (**tree).clone();
     for source in sources {

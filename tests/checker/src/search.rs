@@ -1,8 +1,9 @@
-//! Whether a history is linearizable: whether the operations can be put into an order in which each happened between its
-//! call and its answer, and in which the [model](crate::model) gives those answers.
+//! The linearizability search. A history is linearizable if its operations have an order in which each takes
+//! effect between its call and its response, and the [model](crate::model) produces the same responses.
 //!
-//! The search is Wing and Gong's with Lowe's memory of configurations seen before ("Testing for linearizability", 2017).
-//! An operation can come to several states, since some take what they work on earlier than they show what they made of it.
+//! The algorithm is Wing and Gong's, with Lowe's memoization of visited configurations ("Testing for
+//! linearizability", 2017). An operation can lead to several states, since some capture their input before
+//! they publish their result.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
@@ -11,14 +12,14 @@ use std::sync::Arc;
 use crate::model::State;
 use crate::words::{Answer, Ask};
 
-/// An operation as its client saw it; moments of the history are numbered.
+/// An operation as its client saw it. Instants in the history are numbered.
 #[derive(Debug, Clone)]
 pub struct Operation {
     pub client: usize,
     pub ask: Ask,
     pub answer: Answer,
     pub called: usize,
-    /// `None` if no answer came: it may happen at any time, or never.
+    /// `None` if there was no response: the operation may take effect at any time, or never.
     pub answered: Option<usize>,
 }
 
@@ -28,13 +29,13 @@ impl Operation {
     }
 }
 
-/// How far one order has come.
+/// A partial linearization.
 #[derive(Clone)]
 struct Configuration {
     state: State,
-    /// Which operations have happened.
+    /// The operations linearized so far.
     passed: Vec<bool>,
-    /// The operation that was the last thing that happened, and what was before it.
+    /// The last linearized operation and the configuration before it.
     last: Option<(usize, Arc<Configuration>)>,
 }
 
@@ -45,27 +46,27 @@ impl Hash for Configuration {
     }
 }
 
-/// What a search came to.
+/// The result of a search.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// There is an order.
+    /// A valid order exists.
     Linearizable,
-    /// There is none; the longest that was found, as indices of operations, cannot be continued.
+    /// No valid order exists. Holds the longest prefix found, as operation indices.
     Impossible(Vec<usize>),
-    /// The search was given up.
+    /// The search was aborted.
     Undecided,
 }
 
-/// Looks for an order, at no more configurations than `steps`, among those in which neighbours that do not mind each other's place
-/// come in the order of their answers, and what changes nothing comes as early as it can. Any order can be made one of these by
-/// changing places, so that there is none if there is none of these.
+/// Searches for a valid order, visiting at most `steps` configurations. Only canonical orders are tried:
+/// adjacent operations that commute are in response order, and read-only operations come as early as
+/// possible. Swaps can make any valid order canonical, so no solution is missed.
 pub fn linearize(initial: &State, history: &[Operation], steps: usize) -> Verdict {
     search(initial, history, steps, true)
 }
 
-/// The same; among all orders if it need not be `in_order`.
+/// Like `linearize`, but tries all orders unless `in_order` is set.
 pub(crate) fn search(initial: &State, history: &[Operation], steps: usize, in_order: bool) -> Verdict {
-    // Who was answered first is tried first.
+    // Try operations in response order.
     let mut by_answer: Vec<usize> = (0..history.len()).collect();
     by_answer.sort_by_key(|&index| history[index].answered.unwrap_or(usize::MAX));
     let takes = |index: &usize| !history[*index].changes_nothing() && !history[*index].ask.takes().is_empty();
@@ -93,7 +94,7 @@ pub(crate) fn search(initial: &State, history: &[Operation], steps: usize, in_or
 struct Search<'a> {
     history: &'a [Operation],
     by_answer: Vec<usize>,
-    /// Operations that work on what they took before.
+    /// The two-step operations.
     takers: Vec<usize>,
     seen: HashSet<[u64; 2]>,
     hasher: [RandomState; 2],
@@ -113,7 +114,7 @@ impl Search<'_> {
         }
         self.steps -= 1;
         let possible = self.possible(from);
-        // What never changes anything can as well happen now as later.
+        // A read-only operation can be linearized now just as well as later.
         let idle = |(index, _): &&(usize, Configuration)| self.history[*index].changes_nothing();
         if let Some((index, next)) = possible.iter().find(idle) {
             return self.try_next(*index, next);
@@ -131,7 +132,7 @@ impl Search<'_> {
         found
     }
 
-    /// All that may happen next.
+    /// Returns all possible next steps.
     fn possible(&self, from: &Configuration) -> Vec<(usize, Configuration)> {
         let first_answer = self.first_answer(from);
         let callable = self.by_answer.iter().copied();
@@ -144,14 +145,14 @@ impl Search<'_> {
         let before = Arc::new(from.clone());
         next.filter(|(index, next)| !self.could_change_places(from, *index, next))
             .map(|(index, next)| {
-                // What changes nothing has its place already: as early as it can.
+                // Read-only operations already have a fixed position: as early as possible.
                 let last = (!self.history[index].changes_nothing()).then(|| (index, Arc::clone(&before)));
                 (index, Configuration { last, ..next })
             })
             .collect()
     }
 
-    /// Whether what happens next could as well have happened before what happened last, and was answered earlier.
+    /// Returns whether the next operation commutes with the last one and had an earlier response.
     fn could_change_places(&self, from: &Configuration, index: usize, next: &Configuration) -> bool {
         let Some((last, before)) = &from.last else { return false };
         let answered = |index: usize| self.history[index].answered.unwrap_or(usize::MAX);
@@ -164,21 +165,21 @@ impl Search<'_> {
         orders.into_iter().any(|other| (&other.state, &other.passed) == (&next.state, &next.passed))
     }
 
-    /// Whether every operation that was answered has happened.
+    /// Returns whether every operation with a response has been linearized.
     fn is_over(&self, at: &Configuration) -> bool {
         let mut operations = self.history.iter().zip(&at.passed);
         operations.all(|(operation, passed)| operation.answered.is_none() || *passed)
     }
 
-    /// When the first answer came of those operations that have not happened: nothing that was called later can happen
-    /// before.
+    /// Returns the earliest response time among the remaining operations. No operation called after it can
+    /// come next.
     fn first_answer(&self, at: &Configuration) -> usize {
         let left = self.history.iter().zip(&at.passed);
         let left = left.filter(|(_, passed)| !**passed);
         left.filter_map(|(operation, _)| operation.answered).min().unwrap_or(usize::MAX)
     }
 
-    /// What comes of an operation that happens now, if it can.
+    /// Returns the configurations that result if an operation takes effect now.
     fn next(&self, from: &Configuration, index: usize) -> Vec<Configuration> {
         if from.passed[index] {
             return Vec::new();
@@ -187,13 +188,13 @@ impl Search<'_> {
         let states = from.state.after(index, ask, answer, &self.under_way(from));
         let mut passed = from.passed.clone();
         passed[index] = true;
-        // What need not have happened, and would have changed nothing, is left out.
+        // Skip an operation with an unknown outcome if it would change nothing.
         let matters = |state: &State| *answer != Answer::Unknown || *state != from.state;
         let states = states.into_iter().filter(matters);
         states.map(|state| Configuration { state, passed: passed.clone(), last: None }).collect()
     }
 
-    /// The operations that may just now take what they work on.
+    /// Returns the operations that may capture their input now.
     fn under_way(&self, at: &Configuration) -> impl Iterator<Item = (usize, &Ask)> + Clone {
         let first_answer = self.first_answer(at);
         let left = self.takers.iter().copied().filter(|&index| !at.passed[index]);

@@ -1,4 +1,4 @@
-//! The checker finds what is wrong with histories that were made up.
+//! Tests of the checker on hand-written histories.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use crate::model::State;
 use crate::search::{Operation, Verdict, search};
 use crate::words::{Answer, Ask, Member, Of, Source, To, Write};
 
-/// A history of operations with the moments of their calls and answers.
+/// Checks a history of operations, given with their call and response times.
 fn is_linearizable(history: &[(Ask, Answer, usize, Option<usize>)]) -> bool {
     let operation = |(ask, answer, called, answered): &(Ask, Answer, usize, Option<usize>)| Operation {
         client: 0,

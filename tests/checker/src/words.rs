@@ -1,61 +1,61 @@
-//! What clients ask for, and what they are told.
+//! The requests and responses of a history.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// What paths hold.
+/// The value of each path.
 pub type Tree = Arc<BTreeMap<String, String>>;
 
-/// Which state is read.
+/// The state that a read sees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Of {
-    /// Of a branch, with what is not committed.
+    /// A branch, including uncommitted changes.
     Working,
-    /// Of a branch, the newest commit.
+    /// The head commit of a branch.
     Head,
-    /// What a tag names.
+    /// The commit of a tag.
     Tag,
 }
 
-/// What one step of a transaction does to a path.
+/// A transaction's write to one path.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Write {
     pub branch: String,
     pub path: String,
     /// `None` deletes.
     pub value: Option<String>,
-    /// There must be nothing before.
+    /// Whether the path must not exist yet.
     pub if_absent: bool,
 }
 
-/// Where a head is to move.
+/// The target of a head move.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum To {
-    /// So many first parents back.
+    /// This many first parents back.
     Back(u32),
-    /// To the head that another branch has.
+    /// The head of another branch.
     Head(String),
 }
 
-/// What an import brings.
+/// A source of an import.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Source {
-    /// A directory becomes two files with this value; `None` leaves nothing in it.
+    /// Replaces a directory with two files of this value; `None` empties it.
     Directory { to: String, value: Option<String> },
     /// A file gets this value.
     Object { to: String, value: String },
 }
 
-/// The files of every directory that is imported.
+/// The files in every imported directory.
 pub const IMPORTED: [&str; 2] = ["y", "z"];
 
-/// One of the things that are done together.
+/// One operation of an atomic set.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Member {
     Commit {
         branch: String,
     },
-    /// Of what the members before it left of the source, if they commit it.
+    /// A merge. If earlier members commit the source, it merges their result.
     Merge {
         source: String,
         destination: String,
@@ -64,14 +64,14 @@ pub enum Member {
         branch: String,
         by: u32,
     },
-    /// Of a branch that a member before it commits.
+    /// A tag on a branch that an earlier member commits.
     Tag {
         name: String,
         branch: String,
     },
 }
 
-/// What a client asks for. A branch of the second repository is called `pond/main`.
+/// A client's request. The branch of the second repository is called `pond/main`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Ask {
     Get {
@@ -83,17 +83,17 @@ pub enum Ask {
         branch: String,
         of: Of,
     },
-    /// The same in pages of a few paths, by token.
+    /// A listing in small pages, continued by token.
     Pages {
         branch: String,
         of: Of,
     },
-    /// One put or delete, or several on several branches, together with paths at which there must be nothing.
+    /// One or more puts and deletes on one or more branches, with paths that must not exist.
     Apply {
         writes: Vec<Write>,
         absent: Vec<(String, String)>,
     },
-    /// Renames a directory to where nothing may be.
+    /// Renames a directory; the destination must not exist.
     Move {
         branch: String,
         from: String,
@@ -104,11 +104,11 @@ pub enum Ask {
         branch: String,
         prefix: String,
     },
-    /// Gives paths to objects that are in a bucket.
+    /// Imports objects from a bucket.
     Import {
         branch: String,
         sources: Vec<Source>,
-        /// As a commit, on a clean branch.
+        /// Whether to import as a commit, which needs a clean branch.
         commit: bool,
     },
     Reset {
@@ -121,12 +121,12 @@ pub enum Ask {
         source: String,
         destination: String,
     },
-    /// Moves the head of a clean branch to a commit that is there.
+    /// Moves the head of a clean branch to an existing commit.
     HardReset {
         branch: String,
         to: To,
     },
-    /// All of these or none. What is committed is what the branches held at one moment.
+    /// An atomic set of operations. Its commits capture their branches at the same instant.
     Set {
         members: Vec<Member>,
     },
@@ -139,35 +139,36 @@ pub enum Ask {
     },
 }
 
-/// What a client was told.
+/// The response that a client received.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Answer {
-    /// It was done.
+    /// The operation succeeded.
     Done,
-    /// What a path holds.
+    /// The value of a path.
     Value(Option<String>),
-    /// What a branch holds.
+    /// The content of a branch.
     Content(Tree),
-    /// What a branch holds up to and with a path; the token of what follows was refused as too old, or nobody could be reached.
+    /// The content of a branch up to and including a path. The next page's token had expired, or no node was
+    /// reachable.
     Beginning(Tree, String),
-    /// A page of a state so old that its token had to be refused.
+    /// A page of a state so old that its token should have been rejected.
     Late,
     /// There is no such branch.
     NoBranch,
-    /// A branch of that name is there already.
+    /// The branch already exists.
     BranchExists,
-    /// What had to be absent is not.
+    /// A path that had to be absent exists.
     Refused,
-    /// There was nothing to delete or to move, or no commit so far back.
+    /// There was nothing to delete or move, or no such ancestor.
     Nothing,
-    /// Whether it was, or ever will be, done is not known.
+    /// The outcome is unknown; the operation may still take effect.
     Unknown,
-    /// It was not done, for a reason that says nothing of the lake.
+    /// The operation had no effect, for a reason unrelated to the lake's state.
     Failed,
 }
 
 impl Ask {
-    /// What it takes at its first moment of two.
+    /// Returns the inputs that a two-step operation captures in its first step.
     pub(crate) fn takes(&self) -> Vec<(&str, Of)> {
         match self {
             Self::Commit { branch } => vec![(branch, Of::Working)],
@@ -180,7 +181,7 @@ impl Ask {
     }
 }
 
-/// What members take that those before them do not make.
+/// Returns the inputs that members capture, excluding those produced by earlier members.
 fn taken_by(members: &[Member]) -> Vec<(&str, Of)> {
     let mut taken: Vec<(&str, Of)> = Vec::new();
     for member in members {

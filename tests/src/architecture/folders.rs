@@ -1,4 +1,4 @@
-//! Holds the folders of the catalog free of circles: none may use one that uses it.
+//! A check that the catalog's folders have no dependency cycles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -9,10 +9,10 @@ use syn::{ItemMod, ItemUse, UseTree};
 
 use super::root;
 
-/// For each folder those that it uses.
+/// The dependencies of each folder.
 type Uses = BTreeMap<String, BTreeSet<String>>;
 
-/// The paths that a module names, from the root of its crate.
+/// The paths that a module refers to, relative to the crate root.
 struct Paths {
     module: Vec<String>,
     found: Vec<Vec<String>>,
@@ -64,7 +64,8 @@ impl<'ast> Visit<'ast> for Paths {
     }
 }
 
-/// The folder or file that a module belongs to: operations are one for each folder, all else for each module of the root.
+/// Returns the folder or file that a module belongs to. Operations are grouped by folder, everything else by
+/// top-level module.
 fn folder_of(module: &[String]) -> Option<String> {
     let depth = if module.first()? == "operation" { 2 } else { 1 };
     (module.len() >= depth).then(|| module[..depth].join("/"))
@@ -100,7 +101,8 @@ fn uses(source: &Path) -> Uses {
     uses
 }
 
-/// What is left when everything was taken away that uses nothing of the rest: the circles, and what uses them.
+/// Repeatedly removes folders without remaining dependencies. Returns the rest: the cycles and their
+/// dependents.
 fn circles(mut uses: Uses) -> Uses {
     loop {
         let left: BTreeSet<String> = uses.keys().cloned().collect();

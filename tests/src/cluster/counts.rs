@@ -1,4 +1,4 @@
-//! What operations ask of the cluster.
+//! The number of cluster calls per operation.
 
 use braid_client::{Body, Link, UploadOptions, UploadTarget};
 use braid_tikv::testing::{Call, Counts};
@@ -28,7 +28,7 @@ impl Measured {
         Self { installation, _node: node, client }
     }
 
-    /// What `work` asks of the cluster.
+    /// Runs `work` and counts its calls to the cluster.
     async fn of<T>(&self, work: impl Future<Output = T>) -> (T, Counts) {
         let cluster = self.installation.cluster();
         cluster.unlocked().await;
@@ -38,7 +38,7 @@ impl Measured {
         (done, cluster.take_counts())
     }
 
-    /// Uploads objects, and leaves it to the caller to stage them.
+    /// Uploads objects without staging them.
     async fn uploaded(&self, folder: &str, count: usize) -> Vec<Link> {
         let target = |number| UploadTarget {
             path: path(&format!("{folder}/{number}")),
@@ -56,7 +56,7 @@ impl Measured {
     }
 }
 
-/// Calls of stores and of PD, beside timestamps.
+/// Returns the number of calls to stores and PD, excluding timestamp requests.
 fn calls(counts: &Counts) -> u64 {
     counts.total() - counts.of(Call::Tso)
 }
@@ -76,13 +76,13 @@ async fn a_batch_of_puts_takes_three_calls_and_two_timestamps_however_many_they_
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_batch_of_puts_over_several_regions_takes_three_calls_in_sequence() {
-    // Results of requests on one side, entries on the other.
+    // Request results in one region, entries in the other.
     let options = Options { split_at: vec!["Br".into()], ..Options::default() };
     let measured = Measured::new(options).await;
     let links = measured.uploaded("batch", 200).await;
     let (staged, counts) = measured.of(measured.client.link_uploads(&lake(), &branch("main"), links)).await;
     staged.unwrap();
-    // One call of each kind a region, at the same time: a reading, a first phase, a second phase.
+    // One call of each kind per region, in parallel: a read, a prewrite and a commit.
     for call in [Call::KvBatchGet, Call::KvPrewrite, Call::KvCommit] {
         assert!(counts.of(call) <= 2, "{counts:?}");
     }
@@ -109,7 +109,8 @@ async fn a_commit_asks_no_more_for_more_objects_and_publishes_with_three_calls()
         measured.client.link_uploads(&lake(), &branch("main"), links).await.unwrap();
         let (committed, counts) = measured.of(commit(&measured.client, "main")).await;
         committed.unwrap();
-        // The queue reads before and after the seal, publishing once. Both the seal and publishing write in two phases at most.
+        // The queue reads before and after the seal, and publishing reads once. Sealing and publishing each
+        // write in at most two phases.
         let of = |call| counts.of(call);
         assert!(of(Call::KvBatchGet) <= 3, "{count} objects: {counts:?}");
         assert!(of(Call::KvPrewrite) <= 2 && of(Call::KvCommit) <= 2, "{count} objects: {counts:?}");

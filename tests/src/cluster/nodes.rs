@@ -1,10 +1,11 @@
-//! Clients spread over nodes that come and go.
+//! Clients spread over nodes that start and stop.
 
 use super::*;
 use crate::tcp_proxy::TcpProxy;
 use crate::traffic::Traffic;
 
-/// Regions of branches, commits and staged entries begin in between, and more as they grow.
+/// Returns options with region boundaries among branches, commits and staged entries, and more splits as
+/// regions grow.
 fn several_regions() -> Options {
     let split_at = ["Bc", "Br", "Bs", "Bs\u{40}"].map(Into::into).into();
     Options { stores: 3, split_at, split_above: Some(400), ..Options::default() }
@@ -33,7 +34,7 @@ async fn one_of_two_nodes_is_killed_in_the_middle_and_nothing_is_lost() {
         traffic.read(client);
     }
     traffic.more(24, 2, 2).await;
-    // What the node leaves half done, the other one finds and ends; its clients are led there.
+    // The other node finds and completes this node's unfinished work, and takes over its clients.
     first.kill();
     left.set_target(second.server().grpc_address());
     traffic.check(&two).await;

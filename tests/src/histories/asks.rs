@@ -1,12 +1,12 @@
-//! What clients ask for, by chance.
+//! Generation of random requests.
 
 use braid_history_checker::{Ask, Member, Of, Source, To, Write};
 use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 
-/// The branches: one to work on, of which all others are made; one into which is merged and hardly written; two that are
-/// merged; one that comes and goes.
+/// The branches: a working branch from which all others are created, a rarely written merge destination, two
+/// merge sources, and one that is created and deleted.
 pub(super) const TRUNK: &str = "main";
 pub(super) const GATHERING: &str = "m";
 pub(super) const SOURCES: [&str; 2] = ["a", "b"];
@@ -14,36 +14,37 @@ pub(super) const FLEETING: &str = "s";
 /// The branch of another repository.
 pub(super) const POND: &str = "pond/main";
 
-/// What may be asked for.
+/// A mix of requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mix {
     /// Everything.
     All,
-    /// What moves heads, alone and several together.
+    /// Head updates, single and in sets.
     Heads,
-    /// Puts, of which two on one branch exclude each other.
+    /// Puts, of which two on the same branch are mutually exclusive.
     Exclusive,
     /// Puts, deletes and imports.
     Imports,
     /// Puts and reads.
     Puts,
-    /// Puts, and commits, which seal the layer that they go to, and listings.
+    /// Puts, listings, and commits that seal the layer that the puts go to.
     Sealed,
-    /// The same with reads of single paths.
+    /// Like `Sealed`, with reads of single paths.
     SealedByPath,
-    /// Puts on several branches, and sets of commits of these.
+    /// Puts on several branches, and commit sets on those branches.
     Sets,
     /// Puts, renames and deletions of directories, and commits.
     Structural,
 }
 
 impl Mix {
-    /// How likely a node dies at each operation: where retries matter, often.
+    /// Returns the probability that a node is killed at each operation; high for mixes in which retries
+    /// matter.
     pub(super) fn deadly(self) -> f64 {
         if self == Self::Puts { 0.1 } else { 0.02 }
     }
 
-    /// A question by chance; what it writes is called `name`.
+    /// Returns a random request that writes the value `name`.
     pub(super) fn ask(self, rng: &mut StdRng, name: &str) -> Ask {
         match self {
             Self::All => anything(rng, name),
@@ -126,7 +127,7 @@ fn anything(rng: &mut StdRng, name: &str) -> Ask {
     }
 }
 
-/// Many reads: an order that does not explain them is given up early.
+/// Includes many reads, so that the search rejects invalid orders early.
 fn heads(rng: &mut StdRng, name: &str) -> Ask {
     let branch = choice(rng, &[TRUNK, "a", "a", "b", POND]);
     match rng.random_range(0..100) {
@@ -154,7 +155,7 @@ fn heads(rng: &mut StdRng, name: &str) -> Ask {
     }
 }
 
-/// What is merged has no merges in it, so that it has one place in what it is merged into.
+/// Merge sources contain no merges, so there is a single merge base.
 fn merge(rng: &mut StdRng) -> Ask {
     let destination = choice(rng, &[TRUNK, GATHERING, GATHERING]).to_owned();
     Ask::Merge { source: choice(rng, &SOURCES).to_owned(), destination }
@@ -169,8 +170,8 @@ fn hard_reset(rng: &mut StdRng) -> Ask {
     Ask::HardReset { branch: branch.to_owned(), to }
 }
 
-/// Several branches together, over two repositories. What is merged from outside of a set stands alone in it: the heads that
-/// merges take and the layers that commits take are taken at different moments.
+/// Returns a set on several branches of two repositories. A merge from outside the set is its only member,
+/// because merges capture heads and commits capture layers at different instants.
 fn set(rng: &mut StdRng, name: &str) -> Ask {
     let source = choice(rng, &SOURCES);
     let back = |branch: &str| Member::Back { branch: branch.to_owned(), by: 1 };
@@ -247,7 +248,7 @@ fn structural(rng: &mut StdRng, name: &str) -> Ask {
     }
 }
 
-/// Two directories change places with each other, or with a third that is never written.
+/// Renames one of two directories to the other, or to or from a third that is never written.
 fn rename(rng: &mut StdRng, branch: &str) -> Ask {
     let [from, to] = [["d/", "e/"], ["e/", "d/"], ["d/", "f/"], ["f/", "d/"]][rng.random_range(0..4)];
     Ask::Move { branch: branch.to_owned(), from: file_of(branch, from), to: file_of(branch, to) }
@@ -270,7 +271,7 @@ fn delete(rng: &mut StdRng, branch: &str) -> Ask {
     one(Write { value: None, ..write(rng, "", branch) })
 }
 
-/// Two of these, each putting where the other wants nothing, must not both succeed.
+/// Two of these, each putting a path that the other requires to be absent, must not both succeed.
 fn exclusive(rng: &mut StdRng, name: &str, branch: &str) -> Ask {
     let (written, wanted) = if rng.random_bool(0.5) { ("x", "y") } else { ("y", "x") };
     let write = Write { path: file_of(branch, written), ..write(rng, name, branch) };

@@ -1,4 +1,4 @@
-//! What clients ask for as calls of a catalog, and what it answers as answers.
+//! Translation of requests into catalog calls, and of their results into responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::importing;
 /// The repositories: most branches are in the first; `pond/main` is in the second.
 pub(super) const REPOSITORIES: [&str; 2] = ["lake", "pond"];
 
-/// Where a branch, or a tag, of this name is.
+/// Returns the repository and the local name of a branch or tag.
 fn place_of(name: &str) -> (&str, &str) {
     name.split_once('/').unwrap_or((REPOSITORIES[0], name))
 }
@@ -37,10 +37,11 @@ fn name_of(branch: &str) -> BranchName {
     BranchName::new(branch).expect("it is a name")
 }
 
-/// Does what was asked, and says what came of it.
+/// Executes a request and returns its response.
 ///
 /// # Errors
-/// Those after which nothing is known of the lake: it was done if [`Error::may_have_happened`], and else not.
+/// Errors that reveal nothing about the lake's state. The request can have taken effect only if
+/// [`Error::may_have_happened`].
 pub(super) async fn carry_out(catalog: &Catalog, ask: &Ask, by: &RequestContext) -> Result<Answer, Error> {
     match tried(catalog, ask, by).await {
         Err(error) => refusal(ask, error),
@@ -100,13 +101,13 @@ async fn tried(catalog: &Catalog, ask: &Ask, by: &RequestContext) -> Result<Answ
     Ok(Answer::Done)
 }
 
-/// What a refusal says of the lake, if anything.
+/// Converts an error into a response if it reveals something about the lake's state.
 pub(super) fn refusal(ask: &Ask, error: Error) -> Result<Answer, Error> {
     if error.may_have_happened() {
         return Err(error);
     }
     let is_hard_reset = matches!(ask, Ask::HardReset { to: To::Back(_), .. });
-    // What is missing may be what was to be found at either of their moments.
+    // A two-step operation may have found something missing in either step.
     let is_two_step = matches!(ask, Ask::Commit { .. } | Ask::Merge { .. } | Ask::Set { .. });
     match error.code() {
         Code::Internal | Code::Corrupt => panic!("{ask:?}: {error}"),
@@ -120,7 +121,7 @@ pub(super) fn refusal(ask: &Ask, error: Error) -> Result<Answer, Error> {
     }
 }
 
-/// What a branch or a tag is called in an expression.
+/// Returns the ref expression for a branch or tag.
 pub(super) fn reference(name: &str, of: Of) -> RefExpression {
     expression(name, if of == Of::Head { "@" } else { "" })
 }
@@ -184,7 +185,7 @@ async fn list(catalog: &Catalog, branch: &str, of: Of) -> Result<Tree, Error> {
     }
 }
 
-/// A path of a listing and what it holds.
+/// Returns the path and value of a listed item.
 pub(super) fn seen(item: Listing) -> (String, String) {
     match item {
         Listing::Object(object) => (object.path.to_string(), object.entry.checksum),

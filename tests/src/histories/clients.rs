@@ -1,4 +1,4 @@
-//! Clients that ask two nodes for this and that while nodes die, and write down what they were told.
+//! Clients that send random requests to two nodes while nodes are killed, and record the responses.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use super::calls::{branch_at, carry_out};
 use super::importing;
 use super::world::{NODES, Node, World};
 
-/// How often a client asks again after an answer was lost.
+/// Maximum number of attempts per request when responses are lost.
 pub(super) const ATTEMPTS: u32 = 6;
 
-/// What was asked and answered, in the order of the calls.
+/// Requests and responses, in call order.
 #[derive(Default)]
 pub(super) struct History {
     moment: usize,
@@ -38,7 +38,7 @@ impl History {
         self.answer_at(call, moment, answer);
     }
 
-    /// An answer that was fixed at a moment that is over.
+    /// Records a response at an earlier instant.
     pub(super) fn answer_at(&mut self, call: usize, moment: usize, answer: Answer) {
         let operation = &mut self.operations[call];
         operation.answered = Some(moment);
@@ -67,7 +67,7 @@ impl Client {
         Self { number, world, history, place: number % NODES, rng }
     }
 
-    /// Does so many things, one after the other.
+    /// Runs `operations` operations sequentially.
     pub(super) async fn work(mut self, operations: usize, mix: Mix) {
         for n in 0..operations {
             let ask = mix.ask(&mut self.rng, &format!("{}-{n}", self.number));
@@ -81,8 +81,8 @@ impl Client {
         }
     }
 
-    /// What nodes do in the background: uncommitted changes are folded, of which nobody must see anything, and imports are run
-    /// that nobody runs.
+    /// Runs the nodes' background work: folding uncommitted changes, which must be invisible to clients, and
+    /// running unclaimed imports.
     async fn work_behind(&mut self) {
         let Some(node) = self.node().await else { return };
         let at = branch_at(TRUNK);
@@ -90,7 +90,7 @@ impl Client {
         importing::run_all(&node.catalog).await;
     }
 
-    /// The node that the client prefers now, if one can be had.
+    /// Returns the client's preferred node, if one is available.
     pub(super) async fn node(&self) -> Option<Arc<Node>> {
         self.world.node(self.place).await
     }
@@ -105,7 +105,7 @@ impl Client {
         }
     }
 
-    /// Asks, and writes down what was asked and answered.
+    /// Sends a request and records it with its response.
     pub(super) async fn ask(&mut self, ask: &Ask) -> Answer {
         let call = self.history.lock().call(self.number, ask);
         if let Ask::Pages { branch, of } = ask {
@@ -118,8 +118,8 @@ impl Client {
         answer
     }
 
-    /// Asks until there is an answer. Once one was lost, only a success tells what happened: a refusal is about the attempt
-    /// that was refused, and the other may still be under way.
+    /// Retries until there is a response. After a lost response only a success is conclusive: a rejection
+    /// applies to that attempt alone, and the earlier one may still be in flight.
     async fn answered(&mut self, ask: &Ask) -> Answer {
         let by = RequestContext {
             principal: format!("client {}", self.number),
@@ -153,7 +153,7 @@ impl Client {
         Answer::Unknown
     }
 
-    /// The tags that were asked for so far.
+    /// Returns the tags requested so far.
     pub(super) fn asked_tags(&self) -> Vec<String> {
         let history = self.history.lock();
         let sets = history.operations.iter().filter_map(|operation| match &operation.ask {

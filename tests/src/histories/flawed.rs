@@ -1,5 +1,5 @@
-//! A store that leaves out one of the guards that transactions rely on: some history must then be impossible, or nothing
-//! shows that the guard is needed.
+//! A store that omits one of the guards that transactions rely on. Some history must then fail the check;
+//! otherwise nothing shows that the guard is needed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,24 +8,24 @@ use async_trait::async_trait;
 use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use bytes::Bytes;
 
-/// What is left out.
+/// The omitted guard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Flaw {
     /// Writers pass the fence of a branch without leaving a trace.
     SharedFence,
     /// Sealers neither hold nor mark the fence.
     ExclusiveFence,
-    /// What a transaction relies on but does not write is not locked.
+    /// Keys that a transaction depends on but does not write are not locked.
     Locks,
-    /// Answers of requests are not kept, so that a retry does the work again.
+    /// Request results are not stored, so a retry repeats the work.
     RequestRecords,
-    /// Of several heads that move in one transaction only the first does.
+    /// Only the first of several heads in a transaction moves.
     WholeSets,
-    /// What transactions that hold the fence stage is lost.
+    /// Entries staged by transactions that hold the fence are lost.
     StagedRows,
-    /// That an import was done is not written down, so that it is done again.
+    /// An import's completion is not recorded, so it runs again.
     ImportRecords,
-    /// Pages are read of the newest state, not of the one that their token names.
+    /// Pages are read from the newest state instead of the one in their token.
     PageStates,
 }
 
@@ -39,14 +39,14 @@ struct FlawedTransaction {
     inner: Box<dyn Transaction>,
     flaw: Flaw,
     mode: Mode,
-    /// It makes a commit.
+    /// Whether the transaction creates a commit.
     commits: bool,
-    /// It has moved a head.
+    /// Whether the transaction has moved a head.
     moved: bool,
 }
 
 impl FlawedTransaction {
-    /// Whether this transaction does not do what is asked of a key.
+    /// Returns whether this transaction skips the operation on a key.
     fn leaves_out(&self, key: &[u8]) -> bool {
         match self.flaw {
             Flaw::SharedFence => self.mode == Mode::Optimistic && is_stripe(key),
@@ -59,7 +59,7 @@ impl FlawedTransaction {
         }
     }
 
-    /// Commits come before the branches whose heads they are.
+    /// Commits are written before the branches that point to them.
     fn note(&mut self, key: &[u8]) {
         self.commits |= key.starts_with(b"c");
         self.moved |= key.starts_with(b"b");

@@ -1,4 +1,4 @@
-//! Imports from a bucket in which there is everything: an address says what is at it.
+//! Imports from a fake bucket in which every address exists and determines its own content.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,10 +18,10 @@ const BUCKET: &str = "s3://bucket/";
 /// The directory of the bucket that is empty.
 const EMPTY: &str = "empty";
 
-/// How often one looks after an import that another node does.
+/// Number of status polls for an import that another node runs.
 const LOOKS: u32 = 4;
 
-/// How long in between: of one import in four until it can be taken from a node that died.
+/// Polling intervals. One import in four uses the longer one, which allows a takeover from a dead node.
 const BETWEEN: [Duration; 2] = [Duration::from_millis(20), Duration::from_secs(12)];
 
 /// Every directory but the empty one has the same files, with its own name as their entity tag.
@@ -50,7 +50,7 @@ fn directory_of(name: &str) -> String {
     format!("{BUCKET}{name}/")
 }
 
-/// The directory that an address is in.
+/// Returns the directory of an address.
 fn name_in(address: &str) -> &str {
     let inside = address.strip_prefix(BUCKET).expect("it is an address of the bucket");
     inside.split('/').next().expect("there is a first part")
@@ -79,7 +79,7 @@ fn source(source: &Source) -> ImportSource {
     }
 }
 
-/// Imports, and says how that ended. One that another node has is looked after for a while, and then cancelled.
+/// Runs an import and returns its outcome. If another node runs it, polls for a while and then cancels it.
 pub(super) async fn import(
     catalog: &Catalog,
     at: &BranchAddress,
@@ -99,18 +99,18 @@ pub(super) async fn import(
         }
         tokio::time::sleep(BETWEEN[usize::from(is_patient)]).await;
     }
-    // One that is over cannot be cancelled; how it ended is seen next.
+    // A finished import cannot be cancelled; its outcome is read next.
     let _is_over = catalog.cancel_import(&at.repository, id).await;
     ended(catalog, at, id).await?.map_or_else(|| Err(still_running(id)), Ok)
 }
 
 async fn run(catalog: &Catalog, at: &BranchAddress, id: ImportId) {
     let store: Arc<dyn ImportStore> = Arc::new(Bucket);
-    // How it ended is in the import.
+    // The outcome is recorded in the import.
     let _may_fail = catalog.run_import(&at.repository, id, &store).await;
 }
 
-/// Runs the imports that nobody runs.
+/// Runs all unclaimed imports.
 pub(super) async fn run_all(catalog: &Catalog) {
     let store: Arc<dyn ImportStore> = Arc::new(Bucket);
     for (repository, id) in catalog.imports_to_run().await.unwrap_or_default() {
@@ -118,7 +118,7 @@ pub(super) async fn run_all(catalog: &Catalog) {
     }
 }
 
-/// How an import has ended, if it has.
+/// Returns the outcome of an import, if it has finished.
 async fn ended(catalog: &Catalog, at: &BranchAddress, id: ImportId) -> Result<Option<Answer>> {
     let unknown = Error::that_may_have_happened;
     let import = catalog.import(&at.repository, id).await.map_err(unknown)?;

@@ -1,4 +1,4 @@
-//! Listings in pages: each page from whatever node can be reached, all of them of the state of the first.
+//! Paged listings. Each page comes from any reachable node, and all must show the state of the first.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,14 +13,14 @@ use super::calls::{branch_at, reference, refusal, seen};
 use super::clients::{ATTEMPTS, Client};
 use super::world::SNAPSHOT_AGE;
 
-/// How many paths a page has.
+/// Paths per page.
 const SIZE: usize = 2;
 
-/// What every now and then a reader waits between two pages: its token is refused then.
+/// An occasional pause between two pages, long enough for the token to expire.
 const TOO_LONG: Duration = SNAPSHOT_AGE.saturating_add(Duration::from_secs(5));
 
 impl Client {
-    /// Lists in pages. What it finds is what was there at one moment before the first page was answered.
+    /// Lists page by page. The result is the state at one instant before the first page's response.
     pub(super) async fn read_pages(&mut self, call: usize, branch: &str, of: Of) -> Answer {
         let first = self.page(branch, of, String::new()).await;
         let answered = self.history.lock().next();
@@ -58,7 +58,7 @@ impl Client {
         }
     }
 
-    /// One page, from the first node that answers.
+    /// Fetches one page from the first node that responds.
     async fn page(&mut self, branch: &str, of: Of, token: String) -> Result<Page<Listing>> {
         let (repository, reference) = (branch_at(branch).repository, reference(branch, of));
         let request = PageRequest { token, size: SIZE };

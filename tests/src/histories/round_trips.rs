@@ -1,4 +1,4 @@
-//! How many calls of an operation wait for one another: on a cluster, that is what its time is made of.
+//! The number of sequential round trips per operation, which determines its latency on a cluster.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use super::calls::carry_out;
 use super::create_repositories;
 use super::world::World;
 
-/// How long every call takes; nothing else takes any time that counts.
+/// Latency of every call; all other time is negligible.
 const CALL: Duration = Duration::from_millis(10);
 
 fn put(branch: &str, path: &str) -> Ask {
@@ -22,7 +22,7 @@ fn put(branch: &str, path: &str) -> Ask {
     Ask::Apply { writes: vec![write], absent: Vec::new() }
 }
 
-/// Asks once, and counts the calls that followed one another.
+/// Sends a request once and counts its sequential round trips.
 async fn count(world: &World, ask: &Ask, number: usize) -> u128 {
     let node = world.node(0).await.unwrap();
     let request = RequestId::new(format!("request-{number}")).unwrap();

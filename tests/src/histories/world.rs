@@ -1,5 +1,5 @@
-//! A cluster in memory, and the nodes that work on it and die. Nothing waits for the machine: with the runtime's clock
-//! paused, time passes only where everybody waits for it, so that a seed tells what happens.
+//! An in-memory cluster and its nodes, which can be killed. The runtime's clock is paused and advances only
+//! when all tasks wait, so a seed determines the whole run.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -19,16 +19,16 @@ use tokio_util::sync::CancellationToken;
 
 use super::flawed::{Flaw, FlawedKv};
 
-/// How many nodes there are.
+/// Number of nodes.
 pub(super) const NODES: usize = 2;
 
-/// How long a state of the store can be read: a page token that is older is refused.
+/// Maximum age of a readable snapshot. Older page tokens are rejected.
 pub(super) const SNAPSHOT_AGE: Duration = Duration::from_secs(20);
 
-/// The bits of a node's seed behind which that of its run is.
+/// Number of bits by which the run's seed is shifted within a node's seed.
 const RUN: u32 = 16;
 
-/// Computes parts of trees for a node, but for some that it loses.
+/// A worker that computes parts of trees for a node, but loses some of the tasks.
 struct Worker {
     catalog: Catalog,
     tasks: AtomicU64,
@@ -52,7 +52,7 @@ impl PartWorkers for Worker {
     }
 }
 
-/// What nodes share, and the nodes.
+/// The nodes and their shared state.
 pub(super) struct World {
     place: TestPlace,
     ranges: Arc<MemoryRangeStore>,
@@ -62,7 +62,7 @@ pub(super) struct World {
     nodes: [Mutex<Option<Arc<Node>>>; NODES],
 }
 
-/// A metadata node, as long as it lives.
+/// One incarnation of a metadata node.
 pub(super) struct Node {
     pub(super) catalog: Catalog,
     pub(super) dead: CancellationToken,
@@ -70,7 +70,7 @@ pub(super) struct Node {
 }
 
 impl Node {
-    /// To the cluster and to its clients, it is gone.
+    /// Cuts the node off from the cluster and its clients.
     pub(super) fn kill(&self) {
         self.dead.cancel();
         self.lifeline.cut();
@@ -78,7 +78,7 @@ impl Node {
 }
 
 impl World {
-    /// What a seed tells, on a store with a flaw if there is to be one.
+    /// Creates the simulation for a seed, optionally on a flawed store.
     pub(super) async fn new(seed: u64, flaw: Option<Flaw>) -> Self {
         let options = Options {
             stores: 3,
@@ -102,7 +102,8 @@ impl World {
         self.place.server().expect("the place is a server of this process")
     }
 
-    /// A node that lives, started if the last one in this place is dead. `None`: the cluster cannot be reached.
+    /// Returns the live node in this slot, starting one if the last was killed. Returns `None` if the cluster
+    /// is unreachable.
     pub(super) async fn node(&self, place: usize) -> Option<Arc<Node>> {
         let mut node = self.nodes[place].lock().await;
         if let Some(alive) = node.as_ref().filter(|node| !node.dead.is_cancelled()) {
@@ -140,7 +141,7 @@ impl World {
             ..Settings::default()
         };
         let mut catalog = Catalog::new(parts.clone(), settings.clone());
-        // In every second run workers make the trees.
+        // In every second run, workers build the trees.
         if (seed >> RUN).is_multiple_of(2) {
             let worker = Worker { catalog: Catalog::new(parts, settings), tasks: AtomicU64::new(seed) };
             catalog = catalog.with_part_workers(Arc::new(worker));
@@ -148,7 +149,7 @@ impl World {
         Some(Node { catalog, dead: CancellationToken::new(), lifeline })
     }
 
-    /// Lets calls fail by chance from now on; with some seeds, calls that decide are mostly lost.
+    /// Starts injecting random faults. With some seeds, the calls that decide a commit are mostly lost.
     pub(super) fn strike(&self, seed: u64) {
         let effects = [
             Effect::LoseReply,
@@ -162,7 +163,7 @@ impl World {
             Effect::Region(RegionFault::UndeterminedResult { applied: false }),
         ];
         let cluster = self.cluster();
-        // Nothing takes no time, so that everything happens in between.
+        // Delay calls so that operations interleave.
         cluster.inject(Filter::any().with_chance(0.5), Effect::Delay(Duration::from_millis(1)));
         for effect in effects {
             let often = if effect == Effect::SwallowReply { 0.001 } else { 0.003 };
@@ -177,14 +178,14 @@ impl World {
 }
 
 impl World {
-    /// Lets some writes come late from now on, when what they rely on has long changed.
+    /// Starts delaying some writes until long after the state that they depend on has changed.
     pub(super) fn slow_writes(&self) {
         let late = Duration::from_millis(40);
         self.cluster().inject(Filter::on(Call::KvPrewrite).with_chance(0.25), Effect::Delay(late));
     }
 }
 
-/// A client that notices soon that something was lost, so that much can happen in a run.
+/// Returns client settings with short timeouts, so that a run covers many events.
 fn hasty(client: braid_tikv::Settings, seed: u64) -> braid_tikv::Settings {
     braid_tikv::Settings {
         backoff_base: Duration::from_millis(1),
@@ -202,7 +203,7 @@ fn hasty(client: braid_tikv::Settings, seed: u64) -> braid_tikv::Settings {
     }
 }
 
-/// The runtime's clock, as the time of day.
+/// A wall clock driven by the runtime's clock.
 #[derive(Debug)]
 struct PausedClock {
     begun: Instant,
@@ -214,7 +215,7 @@ impl Clock for PausedClock {
     }
 }
 
-/// Every namespace is the same place.
+/// Maps every namespace to the same store.
 struct OneNamespace(Arc<MemoryRangeStore>);
 
 #[async_trait]

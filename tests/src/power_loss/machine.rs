@@ -1,4 +1,4 @@
-//! A machine with everything that a metadata service has below it.
+//! A machine with all the layers below a metadata service.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use braid_types::{Code, CommitId, Error, ManualClock, RequestId, Result, SeededR
 
 use crate::lake::{branch, lake, reference};
 
-/// Up to how many bytes the object store keeps in its index: the data of objects, and of trees none.
+/// Maximum size of objects that the object store holds in its index. Covers object data but no tree files.
 const SMALL: usize = 64;
 
-/// One life of a machine, from its start to its death.
+/// One run of a machine, from boot to power loss.
 pub(super) struct Machine {
     pub(super) catalog: Catalog,
     pub(super) objects: Arc<dyn ObjectStore>,
@@ -56,7 +56,7 @@ impl Storage for Ranges {
 }
 
 impl Machine {
-    /// Opens the stores on `disk`. Ids of this life come from `seed`, which no other life of the disk may have.
+    /// Opens the stores on `disk`. Ids derive from `seed`, which must differ for every boot on the same disk.
     pub(super) fn start(
         disk: &Lossy,
         clock: &Arc<ManualClock>,
@@ -90,7 +90,7 @@ impl Machine {
         RequestContext { principal: "tester".into(), request: RequestId::random(&*self.random) }
     }
 
-    /// Makes the repository with its branches `main` and `side`.
+    /// Creates the repository with its branches `main` and `side`.
     pub(super) async fn prepare(&self) {
         let create = CreateRepository {
             name: lake(),
@@ -102,7 +102,7 @@ impl Machine {
         self.catalog.create_branch(&lake(), &side, &main, &self.by()).await.unwrap();
     }
 
-    /// Everything at a ref.
+    /// Returns the content at a ref.
     pub(super) async fn content(&self, at: &str) -> std::result::Result<Content, String> {
         let (reference, all) = (reference(at), ListRequest::default());
         let failed = |error: Error| format!("'{at}' cannot be listed: {error}");
@@ -120,7 +120,7 @@ impl Machine {
         }
     }
 
-    /// The data of everything at a ref is there.
+    /// Checks that the data of every object at a ref exists.
     pub(super) async fn check_data(&self, at: &str) -> std::result::Result<(), String> {
         for text in self.content(at).await?.into_values() {
             let data = self.objects.get(&format!("data/{text}"), None).await;
@@ -131,7 +131,7 @@ impl Machine {
         Ok(())
     }
 
-    /// All commits from a branch's head backwards.
+    /// Returns all commits from a branch's head backwards.
     pub(super) async fn history(&self, of: &str) -> std::result::Result<Vec<CommitId>, String> {
         let request = LogRequest {
             start: reference(of),

@@ -1,7 +1,7 @@
-//! What clients do to the machine, what they are told, and whether that is so after a loss of power.
+//! The clients' workload, and checks that acknowledged operations survive a power loss.
 //!
-//! Each branch has pairs of paths of its own, which are put and deleted in one transaction. Merges go both ways and bring
-//! the pairs of one branch to the other, without conflicts.
+//! Each branch has its own pairs of paths; a pair is put or deleted in one transaction. Merges go both ways
+//! and bring one branch's pairs to the other without conflicts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,23 +17,23 @@ use crate::lake::{branch, lake, path, reference};
 
 const BRANCHES: [&str; 2] = ["main", "side"];
 
-/// Pairs of each branch.
+/// Pairs per branch.
 const PAIRS: usize = 12;
 
-/// Transactions at a time.
+/// Number of concurrent transactions.
 const WRITERS: usize = 3;
 
 /// A branch and the number of one of its pairs.
 type Pair = (&'static str, usize);
 
-/// What clients were told.
+/// The operations acknowledged to clients.
 #[derive(Default)]
 pub(super) struct Told {
-    /// What each pair may hold: what was acknowledged last, and what was tried after that without a clear answer.
+    /// The allowed values of each pair: the last acknowledged one, and later writes with an unknown outcome.
     pairs: BTreeMap<Pair, Vec<Option<String>>>,
-    /// Commits and merges, with their branch and what was seen in them.
+    /// Commits and merges, with their branch and observed content.
     pub(super) commits: Vec<(&'static str, CommitId, Option<Content>)>,
-    /// How many of them are merges.
+    /// Number of merges among them.
     pub(super) merges: usize,
     texts: usize,
 }
@@ -45,11 +45,11 @@ impl Told {
     }
 }
 
-/// The power is off: whatever was under way ended with an error.
+/// The error of an operation interrupted by a power loss.
 #[derive(Debug)]
 pub(super) struct Dead(Error);
 
-/// Tells refusals, which happen to the living, from the end.
+/// Distinguishes ordinary rejections from a power loss.
 fn alive<T>(result: Result<T, Error>) -> Result<Option<T>, Dead> {
     use Code::{Conflict, DirtyBranch, NothingToCommit, NothingToMerge};
     match result {
@@ -83,7 +83,7 @@ impl Machine {
         }
     }
 
-    /// Several transactions at once, and a commit among them.
+    /// Runs several transactions concurrently with a commit.
     async fn write_and_commit(&self, random: &SeededRandom, told: &mut Told) -> Result<(), Dead> {
         let pairs: BTreeSet<Pair> =
             (0..WRITERS).map(|_| (BRANCHES[below(random, 2)], below(random, PAIRS))).collect();
@@ -155,12 +155,12 @@ impl Machine {
 
     async fn remember(&self, on: &'static str, id: Option<CommitId>, told: &mut Told) {
         if let Some(id) = id {
-            // The power may be off by now; the commit was acknowledged all the same.
+            // The power may be off by now, but the commit was acknowledged.
             told.commits.push((on, id, self.content(&id.to_hex()).await.ok()));
         }
     }
 
-    /// What is wrong with what is found, given what clients were told.
+    /// Checks the recovered state against the acknowledged operations.
     pub(super) async fn check(&self, told: &Told) -> Result<(), String> {
         for on in BRANCHES {
             let found = self.content(on).await?;
@@ -177,7 +177,7 @@ impl Machine {
         Ok(())
     }
 
-    /// Every commit from the head backwards can be read, and none is missing or another than it was.
+    /// Checks that every commit from the head backwards is readable, and that none is missing or altered.
     async fn check_history(&self, on: &str, told: &Told) -> Result<(), String> {
         let history = self.history(on).await?;
         for id in &history {
@@ -195,7 +195,7 @@ impl Machine {
         Ok(())
     }
 
-    /// Only whole transactions are there.
+    /// Checks that no transaction is partially visible.
     async fn check_whole(&self, at: &str) -> Result<(), String> {
         let found = self.content(at).await?;
         let side = |folder: &str| -> Vec<(String, String)> {
@@ -205,7 +205,7 @@ impl Machine {
         if side("left/") == side("right/") { Ok(()) } else { Err(format!("half a transaction: {found:?}")) }
     }
 
-    /// The machine works again: writes, commits and merges go through.
+    /// Checks that writes, commits and merges succeed after recovery.
     pub(super) async fn go_on(&self, told: &mut Told) -> Result<(), String> {
         self.settle(told).await?;
         for on in BRANCHES {
@@ -221,7 +221,7 @@ impl Machine {
         self.check(told).await
     }
 
-    /// Takes note of what became of the writes whose answers never came.
+    /// Records the outcome of the writes that got no response.
     async fn settle(&self, told: &mut Told) -> Result<(), String> {
         for on in BRANCHES {
             let found = self.content(on).await?;
@@ -245,7 +245,7 @@ impl Told {
     }
 }
 
-/// The two paths of a pair.
+/// Returns the two paths of a pair.
 fn names((on, number): Pair) -> [String; 2] {
     ["left", "right"].map(|folder| format!("{folder}/{on}-{number:02}"))
 }

@@ -1,4 +1,4 @@
-//! `braid admin`: the processes of a cluster as an administrator sees and changes them.
+//! `braid admin`: inspecting and managing the processes of a cluster.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use super::server::{Key, Server};
 use super::workers::counted;
 use crate::lake::{commit, create_lake, listing, write};
 
-/// The workers, once one with the key-value store has registered.
+/// Returns the workers, once one with access to the key-value store has registered.
 async fn workers(key: &Key, node: &Server) -> Vec<Value> {
     loop {
         let found = key.run(node, &["admin", "workers", "-o", "json"]).json();

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// What a run of the binary left.
+/// The exit status and output of a run of the binary.
 #[derive(Debug)]
 pub(super) struct Ended {
     pub(super) code: Option<i32>,
@@ -16,20 +16,20 @@ pub(super) struct Ended {
 }
 
 impl Ended {
-    /// What was printed, if all went well.
+    /// Asserts success and returns the output.
     #[track_caller]
     pub(super) fn ok(self) -> String {
         assert_eq!(self.code, Some(0), "{self:?}");
         self.stdout
     }
 
-    /// The documents that were printed, one a line.
+    /// Parses the output as one JSON document per line.
     #[track_caller]
     pub(super) fn json(self) -> Vec<Value> {
         self.ok().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// That the run ended with this exit code, and said this.
+    /// Asserts that the run ended with this exit code and these messages.
     #[track_caller]
     pub(super) fn refused(&self, code: i32, said: &[&str]) {
         assert_eq!(self.code, Some(code), "{self:?}");
@@ -39,7 +39,7 @@ impl Ended {
     }
 }
 
-/// Runs the binary to its end, without any setting of whoever runs the tests.
+/// Runs the binary to completion, without the settings of the user running the tests.
 pub(super) fn run<S: AsRef<OsStr>>(arguments: &[S], environment: &[(&str, &str)]) -> Ended {
     let home = tempfile::tempdir().unwrap();
     let output = command(&home).args(arguments).envs(environment.iter().copied()).output().unwrap();
@@ -47,7 +47,7 @@ pub(super) fn run<S: AsRef<OsStr>>(arguments: &[S], environment: &[(&str, &str)]
     Ended { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) }
 }
 
-/// A command of the binary in an empty environment, which asks no instance for credentials.
+/// Returns a command for the binary with an empty environment and instance credential lookup disabled.
 pub(super) fn command(home: &TempDir) -> Command {
     let mut command = Command::new(path());
     command
@@ -58,7 +58,7 @@ pub(super) fn command(home: &TempDir) -> Command {
     command
 }
 
-/// Where the binary is.
+/// Returns the path of the binary.
 pub(super) fn path() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_braid-under-test"))
 }

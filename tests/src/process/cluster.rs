@@ -1,4 +1,4 @@
-//! `braid metadata`: processes that share a cluster and keep nothing.
+//! `braid metadata`: stateless processes that share a cluster.
 
 use braid_kv::{Kv, KvError, Mode, Outcome};
 use bytes::Bytes;

@@ -1,4 +1,4 @@
-//! The command line against a server, as a user goes about it.
+//! Typical use of the command line against a server.
 
 use std::fs;
 use std::path::Path;
@@ -26,7 +26,7 @@ impl User {
     }
 
     fn run(&self, line: &str) -> super::binary::Ended {
-        // Words beginning with `@` are files of the user's.
+        // Words beginning with `@` name the user's files.
         let words = line.split(' ').map(|word| match word.strip_prefix('@') {
             Some(name) => self.file(name).display().to_string(),
             None => word.replace("lake:", "braid://lake/"),
@@ -46,14 +46,14 @@ impl User {
         self.run(&format!("{line} -o json")).json()
     }
 
-    /// The text of this field in each document.
+    /// Returns the text of this field in each document.
     #[track_caller]
     fn field(&self, line: &str, field: &str) -> Vec<String> {
         let documents = self.json(line);
         documents.iter().map(|document| document[field].as_str().unwrap().to_owned()).collect()
     }
 
-    /// The id of the commit that a command makes.
+    /// Runs a command and returns the id of the commit that it creates.
     #[track_caller]
     fn commit(&self, line: &str) -> String {
         self.field(line, "id").remove(0)

@@ -1,4 +1,4 @@
-//! `braid coordinator`: how nodes find workers, and that they go on without it.
+//! `braid coordinator`: worker discovery, and nodes that keep working without a coordinator.
 
 use super::binary::run;
 use super::ground::Ground;
@@ -20,7 +20,7 @@ async fn nodes_find_registered_workers_and_keep_them_without_a_coordinator() {
     let mut written = 0;
     let mut coordinator = Some(coordinator);
     for wanted in [2, 4] {
-        // The node may learn of the worker later, and on a slow machine the worker may be too late for a file.
+        // The node may discover the worker late, and on a slow machine a read from the worker may time out.
         while counted(&two, FOUND).await < wanted {
             write(&key.client(&one), "main", &written.to_string(), "text").await;
             commit(&key.client(&one), "main").await.unwrap();

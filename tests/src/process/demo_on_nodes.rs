@@ -11,7 +11,7 @@ use super::ground::Ground;
 use super::server::{Key, Server};
 use crate::tcp_proxy::TcpProxy;
 
-/// At how many points of the story the node is killed, one a run.
+/// Number of points in the demo at which the node is killed, one per run.
 const KILLS: u64 = 8;
 
 fn small_folder() -> TempDir {
@@ -23,7 +23,7 @@ fn small_folder() -> TempDir {
     folder
 }
 
-/// Runs the demonstration against the door and the node.
+/// Runs the demo against the proxy and the node.
 async fn demo(key: &Key, proxy: &TcpProxy, node: &Server, folder: &Path) -> Ended {
     let endpoints = format!("{},http://{}", proxy.url(), node.grpc);
     let (key, folder) = (key.clone(), folder.to_str().unwrap().to_owned());
@@ -47,7 +47,7 @@ async fn the_demonstration_goes_on_when_one_of_two_nodes_is_killed_in_the_middle
     assert!(all > 20_000, "the nodes share the work: {all} bytes");
 
     for kill in 0..KILLS {
-        // All in the first half: not every run sends as much this way.
+        // All kills fall in the first half, since some runs send fewer bytes through the proxy.
         let proxy = TcpProxy::open_for(all * (2 * kill + 1) / (4 * KILLS)).await;
         proxy.set_target(first.grpc);
         let mut story = pin!(demo(&key, &proxy, &second, folder.path()));

@@ -10,17 +10,17 @@ use super::binary;
 use super::server::Server;
 use crate::checkout::manifest_dir;
 
-/// The pages in the order in which they continue each other.
+/// The pages, in the order in which they build on each other.
 const PAGES: [&str; 4] = ["README.md", "docs/search.md", "docs/change-feed.md", "docs/cli.md"];
 
-/// What the reader has done before: installed Braid, and started the server.
+/// The reader's prerequisites: Braid is installed and the server is running.
 const BEFORE: &str = r#"
 set -e
 cargo() { :; }
 braid() { if [ "$1" != up ]; then command braid "$@"; fi; }
 "#;
 
-/// The `sh` blocks of a page, each with the line that it begins at.
+/// Returns the `sh` blocks of a page, each with its starting line.
 fn blocks(page: &str) -> Vec<(usize, String)> {
     let (mut blocks, mut open) = (Vec::new(), None);
     for (number, line) in (1..).zip(page.lines()) {
@@ -34,7 +34,8 @@ fn blocks(page: &str) -> Vec<(usize, String)> {
     blocks
 }
 
-/// All blocks as one script, which writes the place of each to the file `place` before it.
+/// Joins all blocks into one script, which writes each block's location to the file `place` before running
+/// it.
 fn script(place: &Path) -> String {
     let mut script = BEFORE.to_owned();
     for page in PAGES {

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use super::binary;
 use super::server::{Key, Server};
 
-/// Runs an example, which `cargo test --workspace` has built beside the binary; what it prints.
+/// Runs an example, which `cargo test --workspace` has built next to the binary, and returns its output.
 #[track_caller]
 fn run(name: &str, arguments: &[&str], server: &Server, key: &Key) -> String {
     let program = binary::path().with_file_name("examples").join(name);

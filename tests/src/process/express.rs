@@ -1,4 +1,4 @@
-//! S3 Express in front of a durable bucket, and alone, on a local S3 with all of their faults.
+//! S3 Express, alone and in front of a durable bucket, on a local S3 that simulates all of their faults.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,7 +19,7 @@ use crate::lake::{commit, create_lake, impatient, lake, listing, read, reference
 const DURABLE: &str = "lake";
 const EXPRESS: &str = "ranges--use1-az4--x-s3";
 
-/// Where a server keeps committed trees.
+/// A server's storage layout for committed trees.
 #[derive(Debug, Clone, Copy)]
 enum Storage {
     Durable,
@@ -37,7 +37,7 @@ const STORAGES: [Storage; 5] = [
     Storage::DataInExpress,
 ];
 
-/// A server and its cloud.
+/// A server and its simulated cloud storage.
 struct Cloud {
     s3: DevS3,
     server: Server,
@@ -54,7 +54,7 @@ impl Cloud {
         Self { s3, server, folder }
     }
 
-    /// The same with nothing in memory.
+    /// Restarts the server with empty caches.
     async fn restart(self, storage: Storage) -> Self {
         let Self { s3, server, folder } = self;
         server.stop().await.unwrap();

@@ -16,7 +16,7 @@ const CONSUMERS: usize = 10;
 const WRITES: usize = 24;
 const LAST: &str = "last";
 
-/// Replays events up to the last write. Each must continue exactly what the consumer has.
+/// Replays events up to the last write. Each event must follow exactly from the consumer's state.
 async fn consume(client: Client, from: WatchFrom) -> (BTreeMap<String, String>, Vec<String>) {
     let mut events = client.watch_resuming(Watch {
         repository: lake(),

@@ -1,4 +1,4 @@
-//! What processes of one cluster share.
+//! The shared infrastructure of a cluster's processes.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,24 +11,24 @@ use braid_types::{SystemClock, SystemRandom};
 use super::binary::{Ended, run};
 use super::server::{Key, Server};
 
-/// A cluster and an object store, and what processes are told of them.
+/// A cluster and an object store, with the settings that processes need to use them.
 pub(super) struct Ground {
     pub(super) place: TestPlace,
-    /// How processes are told to reach the cluster.
+    /// The cluster URI passed to processes.
     kv: String,
     pub(super) store: StoreServer,
     pub(super) folder: tempfile::TempDir,
-    /// Variables of nodes and workers, beside the store's key.
+    /// Environment variables of nodes and workers, in addition to the store's key.
     pub(super) variables: Vec<(&'static str, String)>,
 }
 
 impl Ground {
-    /// The cluster for tests, which may be a real one.
+    /// Uses the test cluster, which may be a real one.
     pub(super) async fn new() -> Self {
         Self::on(TestPlace::new().await, "").await
     }
 
-    /// A cluster that begins so; `settings` follow its address.
+    /// Starts a cluster with these options; `settings` is appended to its URI.
     pub(super) async fn over(options: Options, settings: &str) -> Self {
         Self::on(TestPlace::started(options).await, settings).await
     }
@@ -47,7 +47,7 @@ impl Ground {
         self.folder.path().join("master.key")
     }
 
-    /// Old versions are left alone: in a real cluster they are others', too.
+    /// Old versions are not collected, since a real cluster may be shared.
     pub(super) fn kv_options(&self) -> [&str; 4] {
         ["--kv", &self.kv, "--mvcc-retention", "off"]
     }
@@ -75,14 +75,14 @@ impl Ground {
         self.node_with(&[]).await
     }
 
-    /// A node with more options.
+    /// Starts a node with extra options.
     pub(super) async fn node_with(&self, more: &[&str]) -> Server {
         let options = self.options();
         let options: Vec<&str> = options.iter().map(String::as_str).chain(more.iter().copied()).collect();
         Server::node(&options, &self.environment()).await
     }
 
-    /// A worker with more options.
+    /// Starts a worker with extra options.
     pub(super) async fn worker(&self, more: &[&str]) -> Server {
         let endpoint = format!("http://{}", self.store.address());
         let key_file = self.key_file().display().to_string();
@@ -91,14 +91,14 @@ impl Ground {
         Server::worker(&options, &self.environment()).await
     }
 
-    /// A coordinator that is the only one, with more options.
+    /// Starts a single coordinator with extra options.
     pub(super) async fn coordinator(&self, more: &[&str]) -> Server {
         let (data, key_file) = (self.folder.path().join("coordinator"), self.key_file());
         let options = ["--data", data.to_str().unwrap(), "--master-key-file", key_file.to_str().unwrap()];
         Server::coordinator(&[&options[..], more].concat(), &[]).await
     }
 
-    /// Starts a node that is to refuse, with one option changed.
+    /// Runs a node that is expected to fail at startup, with one option changed.
     pub(super) fn refused(&self, option: &str, value: &str) -> Ended {
         let mut arguments = self.options();
         let place = arguments.iter().position(|argument| argument == option).unwrap();
@@ -106,7 +106,7 @@ impl Ground {
         self.run_node(arguments)
     }
 
-    /// Starts a node that is to refuse, with more options.
+    /// Runs a node that is expected to fail at startup, with extra options.
     pub(super) fn refused_with(&self, more: &[&str]) -> Ended {
         self.run_node(self.options().into_iter().chain(more.iter().map(ToString::to_string)).collect())
     }
@@ -125,12 +125,12 @@ impl Ground {
         run(&["key", "reseal", "--kv", &self.kv, "--master-key-file", self.key_file().to_str().unwrap()], &[])
     }
 
-    /// Another key of the administrator.
+    /// Creates another key for the administrator.
     pub(super) fn key(&self) -> Key {
         printed_key(&self.create_key().ok())
     }
 
-    /// The store as a node sees it.
+    /// Opens the key-value store as a node does.
     pub(super) async fn kv(&self) -> Tikv {
         let (clock, settings) = (Arc::new(SystemClock), TikvSettings::default());
         Tikv::connect(self.place.uri(), settings, clock, &SystemRandom).await.unwrap()

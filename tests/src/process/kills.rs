@@ -1,4 +1,4 @@
-//! A server that is killed over and over while clients write, commit and merge.
+//! A server that is killed repeatedly while clients write, commit and merge.
 
 use crate::lake::patient;
 use crate::tcp_proxy::TcpProxy;
@@ -18,7 +18,7 @@ async fn a_killed_server_loses_nothing_that_it_acknowledged() {
     grpc.set_target(server.grpc);
     http.set_target(server.http);
     let key = server.key().await;
-    // An error after a kill is resolved by the client, which sends the same request again under the same id.
+    // The client recovers from a kill by retrying with the same request id.
     let client = patient(&grpc.url(), &key.id, &key.secret);
     let mut traffic = Traffic::prepare(&client).await;
     for writer in ["a", "b", "c"] {
@@ -27,7 +27,7 @@ async fn a_killed_server_loses_nothing_that_it_acknowledged() {
     traffic.commit(&client);
     traffic.merge(&client);
     for round in 0..ROUNDS {
-        // Commits and merges go through after each restart, and the kill comes at another moment each time.
+        // Commits and merges succeed after each restart, and each kill comes at a different point.
         traffic.more(4 + 6 * round, 1, 1).await;
         server.kill().await;
         server = Server::start_with(data.path(), &options, &[]).await;

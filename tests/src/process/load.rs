@@ -1,10 +1,10 @@
-//! `braid-bench`, as its users run it, on a server that is a process of its own.
+//! End-to-end tests of `braid-bench` against a server process.
 
 use braid_types::{BranchName, ObjectPath, RepositoryName};
 
 use super::server::{Key, Server};
 
-/// Runs the harness with the key of both targets; what it printed, or why it refused.
+/// Runs the harness with the same key for all targets. Returns its output or its error.
 async fn bench(key: &Key, arguments: &[&str]) -> Result<String, String> {
     let variable = |name: &str| match name {
         "BRAID_ACCESS_KEY_ID" | "REST_ACCESS_KEY_ID" | "S3_ACCESS_KEY_ID" => Some(key.id.clone()),

@@ -15,13 +15,13 @@ async fn page(server: &Server) -> String {
     String::from_utf8(answer.bytes().await.unwrap().into()).unwrap()
 }
 
-/// The value of a sample, written as on the page.
+/// Returns the value of a sample, named as on the metrics page.
 fn value(page: &str, sample: &str) -> f64 {
     let line = page.lines().find_map(|line| line.strip_prefix(sample)?.strip_prefix(' '));
     line.unwrap_or_else(|| panic!("there is no {sample}: {page}")).parse().unwrap()
 }
 
-/// The kinds of metrics by name, and that each has its description before its samples.
+/// Returns the metric types by name, and checks that each description precedes its samples.
 fn kinds(page: &str) -> BTreeMap<&str, &str> {
     let mut kinds = BTreeMap::new();
     let mut described = "";

@@ -41,7 +41,7 @@ impl Used {
         self.key.client(&self.server)
     }
 
-    /// Runs a command that must be refused, saying this, and change nothing.
+    /// Runs a command that must fail with these messages and change nothing.
     async fn refused(&self, code: i32, arguments: &[&str], said: &[&str]) {
         let before = state(&self.client()).await;
         let ended = self.key.run(&self.server, arguments);
@@ -50,7 +50,7 @@ impl Used {
     }
 }
 
-/// All that a user can see of the repository.
+/// Returns the user-visible state of the repository.
 async fn state(client: &Client) -> String {
     let branches: Vec<_> = client.branches(&lake(), "").try_collect().await.unwrap();
     let tags: Vec<_> = client.tags(&lake(), "").try_collect().await.unwrap();

@@ -1,4 +1,4 @@
-//! A server whose credentials for S3 end and are renewed while clients are at work: none of them may notice.
+//! A server whose S3 credentials expire and are renewed under load. No client may be affected.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,13 +12,14 @@ use tokio_util::sync::CancellationToken;
 use super::server::Server;
 use crate::lake::{commit, create_branch, create_lake, lake, path, read, reference, write};
 
-/// How many clients are at work, each on a branch of its own.
+/// Number of clients, each on its own branch.
 const CLIENTS: usize = 4;
 
-/// Each client commits after so many objects.
+/// Objects per commit.
 const OBJECTS_A_COMMIT: usize = 5;
 
-/// How long the clients are at work, in seconds: longer than the first credentials live. `SECONDS` makes a long run.
+/// Returns the test's duration in seconds, which exceeds the lifetime of the first credentials. Set `SECONDS`
+/// for a long run.
 fn seconds() -> u32 {
     std::env::var("SECONDS").map_or(14, |seconds| seconds.parse().expect("SECONDS is a number"))
 }
@@ -28,7 +29,7 @@ fn credentials_seconds() -> u32 {
     (seconds() / 10).max(12)
 }
 
-/// Writes, reads and commits on a branch until told to stop; answers how many objects it wrote.
+/// Writes, reads and commits on a branch until cancelled. Returns the number of objects written.
 async fn work(client: &Client, on: &str, stop: &CancellationToken) -> usize {
     let mut objects = 0;
     while !stop.is_cancelled() {
@@ -54,7 +55,7 @@ async fn credentials_that_end_fail_no_request_to_a_directory_bucket() {
     work_over("ranges--use1-az4--x-s3").await;
 }
 
-/// Has clients work on a server with this bucket while its credentials end.
+/// Runs clients against a server with this bucket while its credentials expire.
 async fn work_over(bucket: &str) {
     let settings = Settings { credentials_seconds: credentials_seconds(), ..Settings::instant() };
     let options = Options { buckets: vec![bucket.parse().unwrap()], settings, ..Options::default() };

@@ -10,7 +10,7 @@ use super::ground::Ground;
 use super::server::{Key, Server};
 use crate::lake::{branch, create_lake, lake, path, read, write};
 
-/// Begins an upload on one node and ends it on another.
+/// Starts an upload on one node and completes it on another.
 async fn upload_across(key: &Key, first: &Server, second: &Server) {
     let (first, second, main) = (key.client(first), key.client(second), branch("main"));
     let target = UploadTarget { path: path("a"), content_type: String::new(), size: Some(1) };

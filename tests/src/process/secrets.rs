@@ -1,4 +1,4 @@
-//! Secrets stay out of logs, however much is logged.
+//! Checks that secrets stay out of logs at any log level.
 
 use std::fs;
 

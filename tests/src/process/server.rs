@@ -22,7 +22,7 @@ pub(super) struct Key {
 }
 
 impl Key {
-    /// A client with this key that tries everything once.
+    /// Returns a client with this key that does not retry.
     pub(super) fn client(&self, server: &Server) -> Client {
         impatient(&format!("http://{}", server.grpc), &self.id, &self.secret)
     }
@@ -39,7 +39,7 @@ impl Key {
     }
 }
 
-/// A server that is up. It is killed when this is dropped.
+/// A running server, killed on drop.
 pub(super) struct Server {
     pub(super) grpc: SocketAddr,
     pub(super) http: SocketAddr,
@@ -56,7 +56,7 @@ impl Server {
         Self::start_with(data, &[], &[]).await
     }
 
-    /// The same with more options and settings.
+    /// Like `start`, with extra options and environment variables.
     pub(super) async fn start_with(data: &Path, options: &[&str], environment: &[(&str, &str)]) -> Self {
         let data = data.to_str().unwrap();
         let mut server = Self::spawn(&[&["up", "--data", data], options].concat(), environment).await;
@@ -92,7 +92,7 @@ impl Server {
         server
     }
 
-    /// Starts a server, and waits until it tells its addresses.
+    /// Starts a server and waits until it prints its addresses.
     async fn spawn(arguments: &[&str], environment: &[(&str, &str)]) -> Self {
         let home = tempfile::tempdir().unwrap();
         let mut command = command(&home);
@@ -121,14 +121,14 @@ impl Server {
         server
     }
 
-    /// Starts a server on a new folder; also the key that it prints.
+    /// Starts a server on a new folder and returns it with the key that it prints.
     pub(super) async fn first(data: &Path) -> (Self, Key) {
         let mut server = Self::start(data).await;
         let key = server.key().await;
         (server, key)
     }
 
-    /// The key that a first start prints.
+    /// Reads the key that a first start prints.
     pub(super) async fn key(&mut self) -> Key {
         let id = self.after("export BRAID_ACCESS_KEY_ID=").await;
         Key { id, secret: self.after("export BRAID_SECRET_ACCESS_KEY=").await }
@@ -139,7 +139,7 @@ impl Server {
         url.rsplit('/').next().unwrap().parse().unwrap()
     }
 
-    /// What the server prints after `label`, on the next line that has it.
+    /// Returns the text after `label` on the next output line that contains it.
     async fn after(&mut self, label: &str) -> String {
         while let Some(line) = self.lines.next_line().await.unwrap() {
             self.printed.push_str(&line);
@@ -152,12 +152,12 @@ impl Server {
         panic!("the server ended before it printed '{label}': {stderr}");
     }
 
-    /// Kills the server, at whatever it is.
+    /// Kills the server immediately.
     pub(super) async fn kill(mut self) {
         self.child.kill().await.unwrap();
     }
 
-    /// Stops the server where it is, until it is [resumed](Self::resume).
+    /// Suspends the server until it is [resumed](Self::resume).
     pub(super) fn pause(&self) {
         self.signal(Signal::STOP);
     }
@@ -171,7 +171,7 @@ impl Server {
         kill_process(Pid::from_raw(id).unwrap(), signal).unwrap();
     }
 
-    /// Tells the server to stop; how it ended, all that it printed, and its log.
+    /// Signals the server to stop. Returns its exit status, output and log.
     pub(super) async fn terminate(mut self) -> (ExitStatus, String, String) {
         self.signal(Signal::TERM);
         while let Some(line) = self.lines.next_line().await.unwrap() {
@@ -183,7 +183,7 @@ impl Server {
     }
 }
 
-/// Starts a server that is to refuse.
+/// Runs a server that is expected to fail at startup.
 pub(super) fn refused_start(data: &Path, options: &[&str]) -> Ended {
     let data = data.to_str().unwrap();
     let mut arguments = vec!["up", "--data", data];

@@ -1,4 +1,4 @@
-//! `braid.toml`: options of servers in a file.
+//! `braid.toml`: the server configuration file.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! Nodes of a cluster whose connections are encrypted, and whose servers want to know who calls.
+//! Nodes of a cluster that uses TLS with client authentication.
 
 use std::path::Path;
 
@@ -7,12 +7,12 @@ use braid_tikv::testing::{Authority, Certified, Options};
 use super::ground::Ground;
 use crate::lake::{create_lake, read, write};
 
-/// A cluster of `authority` under the name `tikv.example`.
+/// Returns options for a cluster with a certificate from `authority` for `tikv.example`.
 fn cluster(authority: &Authority, client_ca: Option<&Authority>) -> Options {
     Options { tls: Some(authority.server("tikv.example", client_ca)), ..Options::default() }
 }
 
-/// Writes the files of a node into `folder`; what follows the cluster's address.
+/// Writes a node's TLS files into `folder` and returns the suffix for the cluster's URI.
 fn files(folder: &Path, authority: &Authority, is_known: bool) -> String {
     let file = |name: &str, text: &str| {
         let path = folder.join(name);
@@ -43,7 +43,7 @@ async fn nodes_reach_a_cluster_by_tls_and_show_who_they_are_where_it_asks() {
     }
 }
 
-/// The options by which a process of a cluster shows a certificate of `authority` and trusts `trusted`.
+/// Returns the options that make a process present a certificate from `authority` and trust `trusted`.
 fn cluster_options(folder: &Path, authority: &Authority, trusted: &Authority) -> Vec<String> {
     let Certified { certificate, key } = authority.issue("127.0.0.1");
     let option = |name: &str, content: &str| {

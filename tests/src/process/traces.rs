@@ -1,4 +1,4 @@
-//! Traces as a collector receives them, and logs that name them.
+//! Traces as a collector receives them, and logs that refer to them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -38,7 +38,7 @@ struct Span {
     parent: String,
 }
 
-/// A collector that takes spans by HTTP and by gRPC.
+/// A collector that accepts spans over HTTP and gRPC.
 #[derive(Debug, Clone, Default)]
 struct Collector(Arc<Mutex<Vec<Span>>>);
 
@@ -78,7 +78,7 @@ impl Collector {
         }
     }
 
-    /// The spans of a trace, by their ids.
+    /// Returns the spans of a trace, by id.
     fn trace(&self, trace: &str) -> BTreeMap<String, Span> {
         let spans = self.0.lock();
         let of_trace = spans.iter().filter(|span| span.trace == trace);

@@ -1,4 +1,4 @@
-//! What an upload through the server asks of the object store.
+//! The object store requests caused by an upload through the server.
 
 use std::sync::Arc;
 

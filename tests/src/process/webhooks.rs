@@ -1,4 +1,4 @@
-//! Webhooks, sent to an endpoint of the test's.
+//! Webhooks sent to a test endpoint.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use super::server::Server;
 use crate::lake::{create_lake, write};
 
-/// Answers the first requests with these statuses, and all others with 200.
+/// Starts an endpoint that responds to the first requests with these statuses, and to all others with 200.
 async fn endpoint(statuses: &'static [u16]) -> (String, mpsc::UnboundedReceiver<(HeaderMap, String)>) {
     let ((sender, requests), statuses) =
         (mpsc::unbounded_channel(), Arc::new(std::sync::Mutex::new(statuses.iter())));
@@ -31,7 +31,7 @@ async fn endpoint(statuses: &'static [u16]) -> (String, mpsc::UnboundedReceiver<
     (host, requests)
 }
 
-/// The subject of an event whose signature is right.
+/// Verifies an event's signature and returns its subject.
 fn verified(secret: &str, (headers, body): (HeaderMap, String)) -> Value {
     let header = |name: &str| headers[name].to_str().unwrap();
     let mut mac = Hmac::<Sha256>::new_from_slice(

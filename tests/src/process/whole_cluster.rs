@@ -1,4 +1,4 @@
-//! A whole cluster, of which one part after the other fails while clients are at work.
+//! A whole cluster under load, whose components fail one after another.
 
 use std::sync::Arc;
 
@@ -17,12 +17,12 @@ use crate::traffic::Traffic;
 
 const EXPRESS: &str = "ranges--use1-az4--x-s3";
 
-/// Its stores, and what its processes are told.
+/// The cluster's stores and the settings of its processes.
 struct Installation {
     _place: TestPlace,
     s3: DevS3,
     folder: tempfile::TempDir,
-    /// The addresses of the coordinators, which outlive them.
+    /// Coordinator addresses that stay valid across restarts.
     coordinators: [TcpProxy; 3],
     peers: String,
     environment: Vec<(&'static str, String)>,
@@ -54,7 +54,7 @@ impl Installation {
         self.environment.iter().map(|(name, value)| (*name, &**value)).collect()
     }
 
-    /// Starts a coordinator, with what it kept.
+    /// Starts a coordinator with its persisted state.
     async fn coordinator(&self, number: usize) -> Server {
         let proxy = &self.coordinators[number];
         let (advertised, data) = (proxy.address().to_string(), self.folder.path().join(number.to_string()));
@@ -68,7 +68,7 @@ impl Installation {
         Server::worker(&[], &self.environment()).await
     }
 
-    /// Starts a node, to which `proxy` leads from then on.
+    /// Starts a node and points `proxy` at it.
     async fn node(&self, proxy: &TcpProxy) -> Server {
         let server = Server::node(&[], &self.environment()).await;
         proxy.set_target(server.grpc);
@@ -85,7 +85,7 @@ impl Installation {
     }
 }
 
-/// Clients of both nodes at work.
+/// Starts traffic on both nodes.
 async fn traffic(one: &Client, two: &Client) -> Traffic {
     let mut traffic = Traffic::prepare(one).await;
     traffic.write("a", one, two);
@@ -130,7 +130,7 @@ async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
         work_while("cache_refills").await;
     }
 
-    // One of them leads the others.
+    // Kill each coordinator in turn, since one of them is the leader.
     for number in 0..3 {
         coordinators.remove(0).kill().await;
         work_while("coordinator_killed").await;
@@ -145,7 +145,7 @@ async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
     work_while("express_lost").await;
     installation.zone_is_lost(false);
 
-    // The clients of a node that is paused, and then wakes up in the middle of its work, turn to the other one.
+    // A node is paused and later resumes in the middle of its work; its clients fail over to the other node.
     second.pause();
     proxies[1].set_target(first.grpc);
     work_while("node_cut_off").await;

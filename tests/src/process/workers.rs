@@ -1,4 +1,4 @@
-//! `braid worker`: trees from one cache for all nodes, which may be lost at any time.
+//! `braid worker`: a tree cache that all nodes share and that may be lost at any time.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use super::ground::Ground;
 use super::server::{Key, Server};
 use crate::lake::{commit, create_lake, listing, write};
 
-/// What a process counts under this name, with these labels.
+/// Returns a process's counter with this name and these labels.
 pub(super) async fn counted(server: &Server, name: &str) -> u64 {
     let url = format!("http://{}/metrics", server.http);
     let page = crate::http::client().get(url).send().await.unwrap().bytes().await.unwrap();
@@ -62,7 +62,7 @@ async fn a_node_reads_from_a_worker_what_another_wrote_also_after_a_restart() {
     let (one, two) = tokio::join!(ground.node_with(&options), ground.node_with(&options));
     create_lake(&key.client(&one)).await;
     let mut written = 0;
-    // On a slow machine a worker may be too late for a file.
+    // On a slow machine a read from a worker may time out.
     while counted(&two, "worker_reads_total{outcome=\"found\"}").await < 2 {
         write(&key.client(&one), "main", &written.to_string(), "text").await;
         commit(&key.client(&one), "main").await.unwrap();

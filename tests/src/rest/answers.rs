@@ -1,4 +1,4 @@
-//! Answers that lakeFS's clients rely on.
+//! Responses that lakeFS's clients rely on.
 
 use reqwest::{Method, StatusCode};
 
@@ -88,7 +88,7 @@ async fn headers_say_how_an_object_is_to_be_taken() {
         assert!(disposition.starts_with(&format!("{way}; filename")), "{path}: {disposition}");
         assert_eq!(answer.headers()["content-type"], kind);
     }
-    // A caller that has the object already is not sent for it.
+    // A caller that already has the object is not redirected.
     let etag = "\"8d777f385d3dfec8815d20f7496026dc\"";
     let known = served.get(&format!("{}&presign=true", object("a.png"))).header("if-none-match", etag);
     let answer = known.send().await.unwrap();
@@ -99,7 +99,7 @@ async fn headers_say_how_an_object_is_to_be_taken() {
     served.server.stop().await.unwrap();
 }
 
-/// Hadoop's clients delete the root of a branch after each file, by an empty path.
+/// Hadoop's clients delete the root of a branch after each file, using an empty path.
 #[tokio::test]
 async fn nothing_is_at_the_empty_path_to_be_deleted() {
     let folder = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! What differs between refs.
+//! Diffs between refs.
 
 use super::*;
 

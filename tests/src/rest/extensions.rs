@@ -1,4 +1,4 @@
-//! What lakeFS's API does not have: search, server-sent events, inline objects.
+//! Extensions to lakeFS's API: search, server-sent events, inline objects.
 
 use reqwest::StatusCode;
 

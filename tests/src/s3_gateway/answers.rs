@@ -1,4 +1,4 @@
-//! What answers carry, beside what was asked for.
+//! Additional metadata in responses.
 
 use aws_sdk_s3::operation::RequestId;
 use aws_sdk_s3::operation::RequestIdExt;

@@ -1,4 +1,4 @@
-//! Uploads that ask for access lists, storage classes and encryption.
+//! Uploads that request ACLs, storage classes and encryption.
 
 use aws_sdk_s3::types::{ObjectCannedAcl, ServerSideEncryption, StorageClass};
 

@@ -1,4 +1,4 @@
-//! Removing what is not there, and what cannot be removed.
+//! Deletion of objects that do not exist or cannot be deleted.
 
 use aws_sdk_s3::types::{Delete, ObjectIdentifier};
 use braid_client::CreateTag;
@@ -7,7 +7,7 @@ use braid_types::TagName;
 use super::{Lake, refusal, refused};
 use crate::lake::{commit, lake as name, reference, write};
 
-/// A repository whose tag `v1` has the object `a`.
+/// Creates a repository whose tag `v1` has the object `a`.
 async fn tagged() -> Lake {
     let lake = Lake::start().await;
     write(&lake.grpc, "main", "a", "kept").await;
@@ -18,7 +18,7 @@ async fn tagged() -> Lake {
     lake
 }
 
-/// Keys that name no object: roots of branches, other refs, and branches that are not there.
+/// Keys that name no object: branch roots, other refs and missing branches.
 const ABSENT: [&str; 7] = ["main/t/a/", "main/t/", "main/", "main", "none/a", "v1/b", "main~7/a"];
 
 #[tokio::test]

@@ -1,4 +1,4 @@
-//! Objects whose data is in somebody else's place.
+//! Imported objects, whose data is outside the repository's storage namespace.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use super::signed::http;
 use super::{Lake, refusal, refused};
 use crate::lake::{branch, lake as name};
 
-/// A lake on an object store that others write to as well, by way of `source`.
+/// A lake on an object store that others also write to, through `source`.
 struct Shared {
     lake: Lake,
     source: Arc<dyn ObjectStore>,

@@ -7,7 +7,7 @@ use super::Lake;
 use super::signed::http;
 use crate::lake::read;
 
-/// Paths that are hard on URLs, file systems or XML.
+/// Returns paths that are awkward for URLs, file systems or XML.
 fn odd_paths() -> Vec<String> {
     let paths = [
         "a",
@@ -47,12 +47,12 @@ fn odd_paths() -> Vec<String> {
         "colon:",
     ];
     let mut paths: Vec<String> = paths.map(str::to_owned).to_vec();
-    // With the branch and the slash behind it: as long as a key of S3 may be.
+    // With the branch name and its slash, this is the maximum length of an S3 key.
     paths.push("湖/".repeat(254) + "abc");
     paths
 }
 
-/// A request of REST for the object at this path, every byte of which is encoded.
+/// Builds a REST request for the object at this path, with every byte percent-encoded.
 fn rest(lake: &Lake, method: Method, at: &str, path: &str) -> RequestBuilder {
     let encoded = path.bytes().fold(String::new(), |mut encoded, byte| {
         write!(encoded, "%{byte:02X}").unwrap();

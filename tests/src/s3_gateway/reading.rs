@@ -99,7 +99,7 @@ async fn presigned_urls_of_users_work_until_they_are_changed() {
     assert_eq!(sent.status(), 200, "{}", sent.text().await.unwrap());
     let get = lake.s3.get_object().bucket("lake").key("main/dir/a b+c%é").response_content_type("text/x");
     let get = get.presigned(ttl).await.unwrap();
-    // A client that was sent here by the REST API shows its password as well.
+    // A client redirected here by the REST API also sends its password.
     let answer = http.get(get.uri()).basic_auth("a", Some("b")).send().await.unwrap();
     assert_eq!(answer.headers()["content-type"], "text/x");
     assert_eq!(answer.text().await.unwrap(), "by url");

@@ -51,7 +51,7 @@ async fn only_true_signatures_of_known_keys_are_taken() {
     lake.server.stop().await.unwrap();
 }
 
-/// A URL to read the object that was presigned `ago` for `lifetime`.
+/// Returns a read URL for the object, presigned `ago` for `lifetime`.
 async fn url(lake: &Lake, ago: Duration, lifetime: Duration) -> String {
     let now = UNIX_EPOCH + Duration::from_secs(SystemClock.now().seconds.unsigned_abs());
     let config = PresigningConfig::builder().start_time(now - ago).expires_in(lifetime).build().unwrap();
@@ -59,7 +59,7 @@ async fn url(lake: &Lake, ago: Duration, lifetime: Duration) -> String {
     get.presigned(config).await.unwrap().uri().to_owned()
 }
 
-/// The URL without a parameter, or with it changed.
+/// Returns the URL with a parameter removed or changed.
 fn changed(url: &str, name: &str, value: Option<&str>) -> String {
     let (path, query) = url.split_once('?').unwrap();
     let kept = query.split('&').filter(|pair| !pair.starts_with(&format!("{name}="))).map(str::to_owned);
@@ -191,7 +191,7 @@ async fn nothing_malformed_is_a_fault_of_the_server() {
         ("PUT", long.as_str(), &[][..], "x"),
     ] {
         let (status, code) = told(Signed::new(&lake.server, method, path).headers(headers), body).await;
-        // A listing or a read may pass over what it does not understand.
+        // A listing or a read may ignore what it does not understand.
         let passed_over = method == "GET" && (200..300).contains(&status);
         let said = !code.is_empty() && (400..500).contains(&status);
         if !said && !passed_over {

@@ -1,4 +1,4 @@
-//! Requests signed by hand, with whatever an SDK would not send.
+//! Hand-signed requests, including ones that an SDK would not send.
 
 use std::fmt::Write;
 
@@ -8,9 +8,9 @@ use hmac::{Hmac, KeyInit, Mac};
 use reqwest::{Method, RequestBuilder, StatusCode};
 use sha2::{Digest, Sha256};
 
-/// A client that goes nowhere by itself.
+/// Returns a client that uses no proxy.
 pub(super) fn http() -> reqwest::Client {
-    // Another test may have installed it.
+    // Another test may have installed the TLS provider.
     crate::http::client()
 }
 
@@ -24,7 +24,7 @@ pub(super) struct Signed {
     pub(super) headers: Vec<(String, String)>,
     pub(super) key_id: String,
     pub(super) secret: String,
-    /// Seconds that the client's clock is fast.
+    /// Seconds by which the client's clock is ahead.
     pub(super) skew: i64,
     pub(super) region: String,
     pub(super) service: String,
@@ -97,7 +97,7 @@ impl Signed {
         request.header("authorization", authorization)
     }
 
-    /// The parameters in order, each with a `=`.
+    /// Returns the sorted parameters, each with a `=`.
     fn canonical_query(&self) -> String {
         let mut parameters: Vec<String> = self
             .query
@@ -109,13 +109,13 @@ impl Signed {
         parameters.join("&")
     }
 
-    /// The status, and the S3 code if the answer is an error.
+    /// Returns the status and, for an error response, the S3 code.
     pub(super) async fn answer(&self, body: &'static str) -> (StatusCode, String) {
         told(self.request().body(body)).await
     }
 }
 
-/// The status, and the S3 code if the answer is an error, which is then in S3's form.
+/// Returns the status and, for an error response, the S3 code. Errors must be in S3's format.
 pub(super) async fn told(request: RequestBuilder) -> (StatusCode, String) {
     let answer = request.send().await.unwrap();
     let (status, headers) = (answer.status(), answer.headers().clone());
@@ -132,7 +132,7 @@ fn hmac(key: &[u8], text: &str) -> Vec<u8> {
     mac.finalize().into_bytes().to_vec()
 }
 
-/// `20260102T030405Z`, by the calendar of the civil days since 1970.
+/// Formats seconds since 1970 as `20260102T030405Z`.
 fn timestamp(seconds: i64) -> String {
     let (days, rest) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
     let shifted = days + 719_468;

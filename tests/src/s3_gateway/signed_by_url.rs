@@ -1,4 +1,4 @@
-//! URLs that are signed by Version 2, as boto3 makes them for `us-east-1`.
+//! URLs presigned with Signature Version 2, as boto3 creates them for `us-east-1`.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -8,7 +8,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use super::Lake;
 use super::signed::{http, told};
 
-/// A URL for one method, which ends after so many seconds.
+/// Returns a URL for one method that expires after `seconds`.
 fn url(lake: &Lake, method: &str, path: &str, seconds: i64) -> String {
     let key = lake.server.first_key().unwrap();
     let expires = SystemClock.now().seconds + seconds;

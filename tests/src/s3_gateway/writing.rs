@@ -46,7 +46,7 @@ async fn the_root_of_a_branch_is_there_as_a_directory() {
 async fn conditional_writes_leave_what_is_there() {
     let lake = Lake::start().await;
     let stored = lake.stored();
-    // In files of their own: small ones are in the store's index.
+    // Large enough to be stored as files; small objects go in the store's index.
     let put = |key: &str| lake.s3.put_object().bucket("lake").key(key).body(vec![b'n'; 8 << 10].into());
     put("main/a").if_none_match("*").send().await.unwrap();
     let taken = put("main/a").if_none_match("*").send().await;
@@ -90,7 +90,8 @@ async fn checksums_of_every_kind_are_checked_in_front_and_behind() {
         ChecksumAlgorithm::Sha1,
         ChecksumAlgorithm::Sha256,
     ] {
-        // A file is streamed in signed chunks, with its checksum in a trailer; bytes have it in a header.
+        // A file is streamed in signed chunks with its checksum in a trailer; an in-memory body has it in a
+        // header.
         for body in [ByteStream::from_path(&file).await.unwrap(), vec![7; 3_000_000].into()] {
             let put = lake.s3.put_object().bucket("lake").key("main/a").body(body);
             put.checksum_algorithm(algorithm.clone()).send().await.unwrap();
@@ -134,7 +135,7 @@ async fn a_client_that_vanishes_leaves_nothing() {
 }
 
 impl Lake {
-    /// How many objects are being written.
+    /// Returns the number of objects being written.
     fn temporary(&self) -> usize {
         super::files(&self._folder.path().join("objects/tmp"))
     }

@@ -17,7 +17,7 @@ impl User {
         history(&self.client, "main").await[0]
     }
 
-    /// All branches, also hidden ones.
+    /// Returns all branches, including hidden ones.
     async fn branches(&self) -> Vec<String> {
         let list = ListBranches {
             repository: lake(),
@@ -95,7 +95,7 @@ async fn what_a_failed_commit_uploaded_is_not_uploaded_again() {
         fs::write(folder.join(file), "mine").unwrap();
     }
     fs::remove_file(folder.join("c")).unwrap();
-    // It is refused when everything has been uploaded.
+    // The commit is rejected only after everything has been uploaded.
     let long = "x".repeat(100_000);
     let refused = user.run(&["commit", "-m", &long, folder.to_str().unwrap()]).await;
     refused.refused("message");

@@ -78,7 +78,7 @@ async fn what_was_interrupted_goes_on() {
     let user = User::with(&[("a", "1"), ("b", "1")]).await;
     let folder = user.cloned("folder").await;
     let at = folder.to_str().unwrap();
-    // A clone that wrote one file.
+    // Simulate a clone interrupted after one file.
     let link = folder.join(".lakefs_ref.yaml");
     let text = fs::read_to_string(&link).unwrap();
     fs::write(&link, text.replace("active_operation: \"\"", "active_operation: clone")).unwrap();

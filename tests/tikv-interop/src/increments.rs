@@ -1,4 +1,5 @@
-//! Both clients count on the same keys at the same time, in every way to commit: no count is lost, and none is made up.
+//! Concurrent increments of the same keys by both clients, in every commit mode. No increment may be lost or
+//! duplicated.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +17,7 @@ fn count(value: Option<&[u8]>) -> u64 {
     value.map_or(0, |value| std::str::from_utf8(value).unwrap().parse().unwrap())
 }
 
-/// Adds one to each counter; `false`: somebody else was there first.
+/// Increments each counter. Returns `false` on a conflict.
 async fn add_ours(client: &Client, mode: Mode, counters: &[&str]) -> bool {
     let mut txn = client.begin(mode).await.unwrap();
     for counter in counters {
@@ -45,7 +46,7 @@ async fn add_theirs(client: &TransactionClient, way: Way, counters: &[&str]) -> 
             Way::Pessimistic => txn.get_for_update(key.clone()).await,
             _ => txn.get(key.clone()).await,
         };
-        // It gives up on a lock sooner than we do.
+        // The published client stops waiting for a lock sooner than ours.
         let Ok(value) = read else {
             let _ = txn.rollback().await;
             return false;

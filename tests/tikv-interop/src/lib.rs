@@ -1,5 +1,5 @@
-//! Braid's client of TiKV and the published one, at work on the same keys of the same cluster: what either writes the other
-//! reads, what either leaves locked the other clears away, and both keep their promises at the same time.
+//! Interoperability tests of Braid's TiKV client and the published one on the same keys of one cluster. Each
+//! reads the other's writes and resolves the other's locks, and both keep their guarantees under concurrency.
 
 #[cfg(test)]
 mod increments;

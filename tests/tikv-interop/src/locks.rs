@@ -1,4 +1,4 @@
-//! What either leaves locked when it dies, the other clears away.
+//! Resolution of the locks that the other client leaves when it dies.
 
 use std::time::Duration;
 
@@ -53,7 +53,7 @@ async fn ours_dies(cluster: &TestCluster, held_key: &'static str) {
     held.lose();
 }
 
-/// Whether the transaction of a client that dies at the commit of the key was committed.
+/// Returns whether a transaction is committed if its client dies while committing this key.
 fn is_decided(way: Way, held_key: &str) -> bool {
     // An async commit is decided once every key is locked.
     way == Way::Async || held_key != "a"

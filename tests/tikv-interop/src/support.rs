@@ -6,7 +6,7 @@ use bytes::Bytes;
 use tikv_client::{CheckLevel, TransactionClient, TransactionOptions};
 use tokio::runtime::{Builder, Runtime};
 
-/// How the published client commits.
+/// The commit mode of the published client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     TwoPhases,
@@ -34,7 +34,7 @@ pub(crate) fn b(text: &str) -> Bytes {
     Bytes::copy_from_slice(text.as_bytes())
 }
 
-/// Three stores, and regions that begin at "h" and "p".
+/// Starts a cluster with three stores and regions that begin at "h" and "p".
 pub(crate) async fn cluster() -> TestCluster {
     let split_at = vec![b("h"), b("p")];
     TestCluster::start(Options { stores: 3, split_at, ..Options::default() }).await.unwrap()
@@ -48,8 +48,8 @@ pub(crate) async fn ours_with(cluster: &TestCluster, settings: Settings) -> Clie
     cluster.client(settings, 1).await.unwrap()
 }
 
-/// The published client. It knows every region already: where it does not, a failed look-up makes it report commits that
-/// were none.
+/// Returns the published client with all regions already cached. Otherwise a failed region lookup makes it
+/// report commits that did not happen.
 pub(crate) async fn theirs(cluster: &TestCluster) -> TransactionClient {
     let client = TransactionClient::new(cluster.endpoints()).await.unwrap();
     let mut txn = client.begin_with_options(Way::TwoPhases.options()).await.unwrap();
@@ -75,7 +75,7 @@ pub(crate) async fn put_theirs(client: &TransactionClient, way: Way, pairs: &[(&
     txn.commit().await.unwrap();
 }
 
-/// A runtime that ends at once with all that runs in it, as a process would.
+/// A runtime that aborts all its tasks at once, like a killed process.
 pub(crate) struct Process(Option<Runtime>);
 
 impl Process {

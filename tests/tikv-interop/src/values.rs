@@ -1,4 +1,4 @@
-//! What either writes, the other reads.
+//! Checks that each client reads the other's writes.
 
 use braid_tikv::{KeyRange, Mode, Outcome, ScanOptions, Settings};
 

@@ -1,23 +1,23 @@
-//! Plots as SVG.
+//! SVG plots.
 
 use std::fmt::Write;
 
 use crate::table::{millis, number};
 
 const WIDTH: f64 = 760.0;
-/// Where plots begin and end, between their labels.
+/// Edges of the plot area, between the labels.
 const LEFT: f64 = 110.0;
 const RIGHT: f64 = 680.0;
 const COLOURS: [&str; 6] = ["#1f77d0", "#e07020", "#2f9e58", "#9060c8", "#b8901a", "#d04a70"];
 
-/// A target's number, and those of its rounds.
+/// A target's overall value and its values per round.
 pub(super) struct Bar {
     pub(super) name: String,
     pub(super) median: f64,
     pub(super) rounds: Vec<f64>,
 }
 
-/// A target's times, in milliseconds, of parts of its calls.
+/// A target's latency by quantile, in milliseconds.
 pub(super) struct Curve {
     pub(super) name: String,
     pub(super) points: Vec<(f64, f64)>,
@@ -27,7 +27,7 @@ fn colour(place: usize) -> &'static str {
     COLOURS[place % COLOURS.len()]
 }
 
-/// A plot of this height, which a heading names.
+/// Renders a plot with this title and height.
 fn plot(title: &str, height: f64, content: &str) -> String {
     format!(
         "<h3>{title}</h3>\n<svg viewBox=\"0 0 {WIDTH} {height}\" width=\"{WIDTH}\" role=\"img\" aria-label=\"{title}\">\n{content}</svg>\n"
@@ -38,7 +38,7 @@ fn text(x: f64, y: f64, anchor: &str, class: &str, text: &str) -> String {
     format!("<text x=\"{x:.1}\" y=\"{y:.1}\" text-anchor=\"{anchor}\" class=\"{class}\">{text}</text>\n")
 }
 
-/// Bars from zero, with a dot for each round.
+/// Renders bars starting at zero, with a dot for each round.
 pub(super) fn bars(title: &str, bars: &[Bar]) -> String {
     let longest = bars.iter().flat_map(|bar| bar.rounds.iter().copied()).fold(f64::MIN_POSITIVE, f64::max);
     let x = |value: f64| LEFT + value / longest * (RIGHT - LEFT);
@@ -62,13 +62,13 @@ pub(super) fn bars(title: &str, bars: &[Bar]) -> String {
     plot(title, bars.len() as f64 * 34.0 + 4.0, &content)
 }
 
-/// Parts of the calls that have a mark.
+/// Quantiles marked on the axis.
 const MARKS: [(f64, &str); 5] =
     [(0.0, "0 %"), (0.9, "90 %"), (0.99, "99 %"), (0.999, "99.9 %"), (0.9999, "99.99 %")];
 const TOP: f64 = 10.0;
 const BOTTOM: f64 = 260.0;
 
-/// Lines over the parts of all calls, where each further nine takes as much room as the one before.
+/// Renders latency curves on a logarithmic quantile axis, where each additional nine has the same width.
 pub(super) fn curves(title: &str, curves: &[Curve]) -> String {
     let nines = |part: f64| -(1.0 - part).log10();
     let x = |part: f64| LEFT + nines(part) / 4.0 * (RIGHT - LEFT);

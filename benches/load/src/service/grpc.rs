@@ -12,7 +12,7 @@ use super::data;
 use crate::call::{Answer, Failure, Request};
 use crate::key::Key;
 
-/// A caller with a connection of its own.
+/// A client with its own connection.
 pub(crate) struct Grpc {
     client: Client,
     repository: RepositoryName,

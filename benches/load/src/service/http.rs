@@ -1,4 +1,4 @@
-//! A connection over HTTP/1.1 that stays open, without what makes other clients costly.
+//! A persistent HTTP/1.1 connection without the overhead of a full client.
 
 use bytes::Bytes;
 use http::header::HOST;
@@ -10,13 +10,13 @@ use tokio::net::TcpStream;
 
 use crate::call::Failure;
 
-/// A connection to a server. It is made with the first request, and anew after it broke.
+/// A connection to a server, opened on the first request and reopened after a failure.
 pub(super) struct Connection {
     address: String,
     sender: Option<SendRequest<Full<Bytes>>>,
 }
 
-/// What came back.
+/// An HTTP response.
 pub(super) struct Response {
     pub(super) status: StatusCode,
     pub(super) headers: HeaderMap,
@@ -32,7 +32,7 @@ impl Connection {
         &self.address
     }
 
-    /// Sends a request, whose target is a path with its query, and reads all of the answer.
+    /// Sends a request and reads the whole response. The target is a path with its query.
     pub(super) async fn send(
         &mut self,
         method: Method,
@@ -53,7 +53,7 @@ impl Connection {
         Ok(Response { status: parts.status, headers: parts.headers, body })
     }
 
-    /// The open connection, or a new one.
+    /// Returns the open connection, or opens a new one.
     async fn sender(&mut self) -> Result<SendRequest<Full<Bytes>>, Failure> {
         if let Some(mut sender) = self.sender.take()
             && sender.ready().await.is_ok()
@@ -63,7 +63,7 @@ impl Connection {
         let stream = TcpStream::connect(&self.address).await.map_err(|error| self.broken(&error))?;
         stream.set_nodelay(true).map_err(Failure::error)?;
         let (mut sender, connection) = handshake(TokioIo::new(stream)).await.map_err(Failure::error)?;
-        // It ends with its sender; what goes wrong with it, the sender's calls say.
+        // The task ends when the sender is dropped; its errors surface in the sender's calls.
         tokio::spawn(connection);
         sender.ready().await.map_err(Failure::error)?;
         Ok(sender)

@@ -1,4 +1,4 @@
-//! lakeFS's REST API, which Braid's gateway speaks as well.
+//! lakeFS's REST API, which Braid's gateway also implements.
 
 mod changes;
 mod reads;
@@ -20,18 +20,18 @@ use crate::call::{Answer, Failure, Request};
 use crate::key::Key;
 use views::Stats;
 
-/// A caller with a connection of its own.
+/// A client with its own connection.
 pub(crate) struct LakeFs {
     connection: Connection,
-    /// To the object store, once a presigned URL has named it.
+    /// Connection to the object store, once a presigned URL has supplied its address.
     store: Option<Connection>,
     authorization: HeaderValue,
     /// The path of the repository.
     repository: String,
     name: String,
-    /// What is known of the objects that others are copies of.
+    /// Cached metadata of the objects used as copy sources.
     sources: BTreeMap<String, Stats>,
-    /// Whether the server takes any address for an object; where it does not, objects are copied.
+    /// Whether the server accepts any physical address for an object. If not, objects are copied.
     stages: bool,
 }
 
@@ -65,7 +65,7 @@ impl LakeFs {
         self.json::<Value>(Method::POST, "/api/v1/repositories", &body).await.map(drop)
     }
 
-    /// Where the server would keep the repository's objects.
+    /// Returns the server's default storage namespace for the repository.
     async fn usual_namespace(&mut self) -> Result<String, Failure> {
         let config: Value = self.get("/api/v1/config").await?;
         let prefix = config["storage_config"]["default_namespace_prefix"].as_str().unwrap_or_default();
@@ -123,13 +123,13 @@ impl LakeFs {
         self.connection.send(method, target, headers, body).await
     }
 
-    /// Asks for what is read as JSON.
+    /// Sends a GET request and parses the JSON response.
     async fn get<T: for<'a> Deserialize<'a>>(&mut self, target: &str) -> Result<T, Failure> {
         let answer = self.send(Method::GET, target, None).await?;
         read(&succeeded(target, answer)?)
     }
 
-    /// Sends JSON, and gets some back.
+    /// Sends JSON and parses the JSON response.
     async fn json<T: for<'a> Deserialize<'a>>(
         &mut self,
         method: Method,
@@ -140,7 +140,7 @@ impl LakeFs {
         read(&succeeded(target, answer)?)
     }
 
-    /// Asks for what is answered with nothing that matters.
+    /// Sends a request and ignores the response body.
     async fn done(&mut self, method: Method, target: &str, body: Option<&Value>) -> Result<Answer, Failure> {
         let answer = self.send(method, target, body).await?;
         succeeded(target, answer).map(|_| Answer::items(1))
@@ -151,7 +151,7 @@ fn read<'a, T: Deserialize<'a>>(body: &'a Bytes) -> Result<T, Failure> {
     serde_json::from_slice(body).map_err(|error| Failure::Wrong(format!("{error} in {body:?}")))
 }
 
-/// The body of an answer that is no refusal.
+/// Returns the body of a successful response.
 fn succeeded(target: &str, answer: Response) -> Result<Bytes, Failure> {
     if answer.status.is_success() {
         return Ok(answer.body);

@@ -1,4 +1,4 @@
-//! S3's API: of a store, or of a gateway in front of branches.
+//! The S3 API, of an object store or of a gateway in front of branches.
 
 mod listing;
 mod signature;
@@ -22,10 +22,11 @@ use signature::{Signed, Signer};
 const AUTHORIZATION: HeaderName = HeaderName::from_static("authorization");
 const DATE: HeaderName = HeaderName::from_static("x-amz-date");
 const PAYLOAD: HeaderName = HeaderName::from_static("x-amz-content-sha256");
-/// What stands for the hash of data that is not signed.
+/// Placeholder for the hash of an unsigned payload.
 const UNSIGNED: &str = "UNSIGNED-PAYLOAD";
 
-/// A caller with a connection of its own. Branches are nothing to it: all that it reads and writes is below its place.
+/// A client with its own connection. It ignores branches and reads and writes only under its bucket and
+/// prefix.
 pub(crate) struct S3 {
     connection: Connection,
     place: Place,
@@ -38,7 +39,7 @@ impl S3 {
         Self { connection: Connection::new(address), place, signer: Signer::new(key), clock }
     }
 
-    /// Makes the bucket. That of a gateway is a repository, which is there.
+    /// Creates the bucket unless it exists. A gateway's bucket is an existing repository.
     pub(super) async fn create_bucket(&mut self) -> Result<(), Failure> {
         let bucket = format!("/{}", self.place.bucket);
         let found = self.send(Method::HEAD, &bucket, "", Bytes::new()).await?;
@@ -56,7 +57,7 @@ impl S3 {
             Request::ListAll { prefix, .. } => self.list_all(prefix).await,
             Request::Put { path, bytes, fill, .. } => self.put(path, data(*bytes, *fill)).await,
             Request::Copy { source, paths, .. } => self.copies(source, paths).await,
-            // Whatever is stored is there at once, in the one state that there is.
+            // There is only one state, and writes are visible in it immediately.
             Request::CreateBranch { .. } | Request::DeleteBranches { .. } | Request::Commit { .. } => {
                 Ok(Answer::items(1))
             }
@@ -79,7 +80,7 @@ impl S3 {
         succeeded(&target, answer).map(|_| Answer::object(path.to_owned(), bytes))
     }
 
-    /// The content of the seeds is known, and small: it is sent again.
+    /// Uploads the content again, since the seeds are small and known.
     async fn copies(&mut self, source: &str, paths: &[String]) -> Result<Answer, Failure> {
         let fill = if source == SEEDS[0] { b'0' } else { b'1' };
         for path in paths {
@@ -105,7 +106,7 @@ impl S3 {
         }
     }
 
-    /// By the first version of the protocol, which can begin after any key.
+    /// Uses version 1 of the listing API, which can start after any key.
     async fn page(
         &mut self,
         prefix: &str,
@@ -117,7 +118,7 @@ impl S3 {
         let encode = |path: &str| signature::encode(&format!("{begins}{path}"), false);
         let delimiter = if directories { "delimiter=%2F&" } else { "" };
         let marker = if after.is_empty() { String::new() } else { format!("marker={}&", encode(after)) };
-        // By name, as they are signed.
+        // Sorted by name, as signing requires.
         let query = format!("{delimiter}{marker}max-keys={amount}&prefix={}", encode(prefix));
         let answer = self.send(Method::GET, &bucket, &query, Bytes::new()).await?;
         let text = succeeded(&bucket, answer)?;

@@ -1,20 +1,20 @@
-//! What moves the heads of branches, and what compares and lists commits.
+//! Commit, merge, diff and log workloads.
 
 use super::scene::{MAIN, Scene, branch, commit, copies};
 use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
 
-/// Merges of a turn for each client.
+/// Merges per client and turn.
 const MERGES: usize = 50;
-/// Commits of a turn for each client.
+/// Commits per client and turn.
 const HEADS: usize = 5;
-/// Branches that a train has for each client.
+/// Branches per client in a merge train.
 const TRAIN: usize = 50;
-/// Commits that a log is asked for.
+/// Number of commits requested from the log.
 const COMMITS: u32 = 100;
 
-/// Branches with changes that are staged.
+/// Commits branches with staged changes.
 pub(super) fn commits(scene: &Scene) -> Plan {
     let names = names(scene, "commit", HEADS);
     let commits = names.iter().map(|name| {
@@ -24,7 +24,7 @@ pub(super) fn commits(scene: &Scene) -> Plan {
     Plan::of(scene.each(commits.collect())).after(changed(scene, &names))
 }
 
-/// A branch with changes that are committed, merged into many that are as `main` was.
+/// Merges one branch with committed changes into many unchanged branches of `main`.
 pub(super) fn merges(scene: &Scene) -> Plan {
     let (sources, destinations) = ([scene.branch("merge")], names(scene, "into", MERGES));
     let mut before = changed(scene, &sources);
@@ -34,7 +34,7 @@ pub(super) fn merges(scene: &Scene) -> Plan {
     Plan::of(scene.each(merges.collect())).after(before)
 }
 
-/// Branches with one new object each, all merged into one.
+/// Merges branches with one new object each into one branch.
 pub(super) fn train(scene: &Scene) -> Plan {
     let (sources, into) = (names(scene, "train", TRAIN), scene.branch("into"));
     let mut before = vec![vec![branch(&into, MAIN)], Vec::new(), Vec::new()];
@@ -65,7 +65,7 @@ pub(super) fn diffs(scene: &Scene) -> Plan {
 pub(super) fn log(scene: &Scene) -> Plan {
     let name = scene.branch("log");
     let path = [lake::path(0)];
-    // The same path changes from one seed to the other and back.
+    // One path alternates between the two seeds.
     let history = (0..COMMITS as usize)
         .flat_map(|number| [copies(&name, (number + 1) % 2, &path), vec![commit(&name)]]);
     let before = std::iter::once(vec![branch(&name, MAIN)]).chain(history);
@@ -85,12 +85,12 @@ fn merge(source: &str, into: &str) -> Call {
     Call::new("merge", request, Expected::Success)
 }
 
-/// So many branches for each client.
+/// Returns `each` branch names per client.
 fn names(scene: &Scene, kind: &str, each: usize) -> Vec<String> {
     (0..scene.clients * each).map(|number| scene.branch(&format!("{kind}-{number}"))).collect()
 }
 
-/// Makes branches with changes all over the lake, and commits none.
+/// Creates branches with uncommitted changes spread over the lake.
 fn changed(scene: &Scene, names: &[String]) -> Vec<Vec<Call>> {
     let paths = scene.changed();
     let branches = names.iter().map(|name| branch(name, MAIN)).collect();

@@ -1,4 +1,4 @@
-//! Several operations at once, each with its share.
+//! Weighted mixes of operations.
 
 use rand::{Rng, RngExt};
 
@@ -27,7 +27,8 @@ pub(super) enum Operation {
     Branch,
 }
 
-/// Of 10,002. Source: Niazi and others, "HopsFS: Scaling hierarchical file system metadata using NewSQL databases", 2017, table 1.
+/// Weights sum to 10,002. Source: Niazi et al., "HopsFS: Scaling hierarchical file system metadata using
+/// NewSQL databases", 2017, table 1.
 pub(super) const SPOTIFY: [(Operation, u32); 10] = [
     (Operation::Read, 6873),
     (Operation::StatFile, 1304),
@@ -41,7 +42,7 @@ pub(super) const SPOTIFY: [(Operation, u32); 10] = [
     (Operation::MakeDirectory, 2),
 ];
 
-/// lakeFS's guide measures the three one by one: it names no shares.
+/// lakeFS's guide measures the three operations separately and specifies no weights.
 const LAKEFS: [(Operation, u32); 3] =
     [(Operation::StatFile, 90), (Operation::Upload, 9), (Operation::Branch, 1)];
 
@@ -75,7 +76,7 @@ fn mix(scene: &Scene, shares: &'static [(Operation, u32)]) -> Plan {
     Plan::of(streams).after(vec![vec![branch(&name, MAIN)]])
 }
 
-/// An operation, as often as its share says.
+/// Draws an operation according to the weights.
 pub(super) fn draw(shares: &[(Operation, u32)], random: &mut impl Rng) -> Operation {
     let mut left = random.random_range(0..shares.iter().map(|(_, share)| share).sum());
     for (operation, share) in shares {
@@ -87,14 +88,14 @@ pub(super) fn draw(shares: &[(Operation, u32)], random: &mut impl Rng) -> Operat
     unreachable!("what is drawn is below the sum of all shares")
 }
 
-/// What one client does. It reads what is in the lake, and changes only what it has made.
+/// The call generator of one client. It reads from the lake and modifies only objects that it created.
 struct Mixer {
     lake: Lake,
     zipf: Zipf,
     branch: String,
     home: String,
     bytes: usize,
-    /// How many names it has given.
+    /// Number of names generated.
     made: u64,
     /// Objects that it can move and delete.
     own: Vec<String>,
@@ -124,7 +125,7 @@ impl Mixer {
         Call::new("read", Request::Locate { at: self.branch.clone(), path }, expected)
     }
 
-    /// What is in the directory of an object. That there is such a directory, the first item says.
+    /// Lists the directory that contains an object. The first item shows that the directory exists.
     fn directory(&self, number: u64, amount: u32, kind: &'static str) -> Call {
         let files = self.lake.files(number / lake::FILES);
         let items = (files.end - files.start).min(u64::from(amount));
@@ -153,7 +154,7 @@ impl Mixer {
         )
     }
 
-    /// Without data: that is another one's work in such a file system.
+    /// Creates an object without uploading data, which a separate service handles in such a file system.
     fn create(&mut self, kind: &'static str) -> Call {
         let (branch, source, path) = (self.branch.clone(), SEEDS[0].to_owned(), self.name());
         self.own.push(path.clone());

@@ -1,4 +1,4 @@
-//! Single objects and lists.
+//! Lookup and listing workloads.
 
 use rand::{Rng, RngExt};
 
@@ -7,12 +7,12 @@ use super::{Call, Plan};
 use crate::call::{Expected, List, Request};
 use crate::lake::{self, Lake, ROOT, SEED_BYTES};
 
-/// Items of a page.
+/// Items per page.
 pub(super) const PAGE: u32 = 1000;
-/// Objects that are staged to be read.
+/// Number of objects staged for reading.
 const STAGED: u64 = 2000;
 
-/// The object of a branch at this path.
+/// Returns a lookup of this path.
 pub(super) fn stat(at: &str, path: String) -> Call {
     let expected = Expected::Object { path: path.clone(), bytes: SEED_BYTES };
     Call::new("stat", Request::Stat { at: at.to_owned(), path }, expected)
@@ -38,7 +38,7 @@ pub(super) fn mixed(scene: &Scene) -> Plan {
     reads_of_staged(scene, 0.5)
 }
 
-/// Reads of a branch, of which `share` are of objects that are staged on it.
+/// Reads from a branch; a fraction `share` of the reads go to staged objects.
 fn reads_of_staged(scene: &Scene, share: f64) -> Plan {
     let (lake, name) = (scene.lake, scene.branch("staged"));
     let path = |number: u64| format!("staged/{}", lake::path(number));
@@ -55,7 +55,7 @@ fn reads_of_staged(scene: &Scene, share: f64) -> Plan {
     Plan::of(streams).after(before)
 }
 
-/// A file of each directory, in an order without neighbours.
+/// Reads one file from each directory, in scattered order.
 pub(super) fn cold(scene: &Scene) -> Plan {
     let directories = crate::zipf::Zipf::new(scene.lake.directories());
     let first = |rank| scene.lake.files(directories.place(rank)).start;
@@ -71,7 +71,7 @@ pub(super) fn pages(scene: &Scene) -> Plan {
     }))
 }
 
-/// The page that begins with this object.
+/// Returns a request for the page that starts at this object.
 fn page(lake: Lake, first: u64) -> Call {
     let items = u64::from(PAGE).min(lake.objects - first);
     let after = first.checked_sub(1).map(lake::path).unwrap_or_default();

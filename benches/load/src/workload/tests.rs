@@ -1,4 +1,4 @@
-//! What workloads ask for.
+//! Tests of the calls that workloads generate.
 
 use std::collections::BTreeMap;
 

@@ -5,10 +5,10 @@ use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
 
-/// What uploads are filled with.
+/// The byte that fills uploads.
 pub(super) const FILL: u8 = b'x';
 
-/// Branches that a client creates in a turn; they are deleted one by one afterwards.
+/// Number of branches that a client creates per turn. They are deleted one by one afterwards.
 const BRANCHES: u64 = 32;
 
 pub(super) fn put(scene: &Scene, presigned: bool) -> Plan {
@@ -40,7 +40,7 @@ pub(super) fn branches(scene: &Scene) -> Plan {
     }))
 }
 
-/// Each client moves a directory of its own there and back.
+/// Each client moves its own directory back and forth.
 pub(super) fn renames(scene: &Scene) -> Plan {
     let name = scene.branch("renames");
     let directories = scene.lake.directories();
@@ -58,7 +58,7 @@ pub(super) fn renames(scene: &Scene) -> Plan {
     Plan::of(streams).after(vec![vec![branch(&name, MAIN)]])
 }
 
-/// Each client imports to a branch of its own.
+/// Each client imports into its own branch.
 pub(super) fn imports(scene: &Scene) -> Plan {
     let name = |client: usize| scene.branch(&format!("import-{client}"));
     let streams = scene.streams(|client| {

@@ -1,4 +1,4 @@
-//! A commit of many staged entries, on a node without workers and with one, two and four.
+//! A commit of many staged entries, on a node with zero, one, two and four workers.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,9 +15,9 @@ use crate::data::{self, Addresses};
 use crate::figures::Figures;
 use crate::machine::process_time;
 
-/// Staged entries, if `STAGED` does not say how many.
+/// Number of staged entries, unless `STAGED` overrides it.
 const STAGED: usize = 500_000;
-/// Entries of a transaction that stages, and how many of those are under way.
+/// Entries per staging transaction, and the number of such transactions in flight.
 const BATCH: usize = 5000;
 const AT_ONCE: usize = 4;
 const WORKERS: [usize; 4] = [0, 1, 2, 4];
@@ -40,7 +40,7 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
         if workers > 0 {
             figures.time(&format!("{name}_workers_cpu_ms"), all)?;
         }
-        // On machines of their own, with one processor each, the node waits for the worker that has most to do.
+        // On separate single-core machines, the node would wait for the busiest worker.
         let apart = cost.node + most;
         let alone = *alone.get_or_insert(apart);
         figures.ratio(&format!("{name}_computed_speedup"), alone.as_secs_f64(), apart.as_secs_f64())?;
@@ -48,7 +48,7 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a commit took.
+/// The cost of a commit.
 struct Cost {
     time: Duration,
     node: Duration,
@@ -59,7 +59,7 @@ struct Cost {
 }
 
 impl Cluster {
-    /// Makes a repository and stages entries on its branch `main`.
+    /// Creates a repository and stages entries on its branch `main`.
     async fn stage(&self, name: &str, staged: usize) -> anyhow::Result<RepositoryName> {
         let (repository, main) = (RepositoryName::new(name)?, BranchName::new("main")?);
         let by = |id: String| {
@@ -86,7 +86,7 @@ impl Cluster {
         Ok(repository)
     }
 
-    /// Commits on a new node with so many new workers.
+    /// Commits on a new node with `workers` new workers.
     async fn commit(&self, repository: RepositoryName, workers: usize) -> anyhow::Result<Cost> {
         let mut started = Vec::new();
         for _ in 0..workers {
@@ -100,7 +100,7 @@ impl Cluster {
         let node = Process::start("metadata", &environment).await?;
         let client = self.client_of(&node)?;
         client.get_repository(&repository).await?;
-        // Workers open the key-value store after they serve.
+        // Workers open the key-value store after they start serving.
         tokio::time::sleep(Duration::from_secs(2)).await;
 
         let computed = || started.iter().map(Process::computed).collect::<anyhow::Result<Vec<_>>>();

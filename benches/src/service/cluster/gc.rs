@@ -1,6 +1,7 @@
-//! Garbage collections of a long history, each by a node of its own. The store is a local S3 without latency.
+//! Garbage collections of a long history, each on a separate node. The store is a local S3 without latency.
 //!
-//! Each commit replaces 100 objects. History is packed beforehand, as servers do in the background. The objects have no data: deleting one costs its request all the same.
+//! Each commit replaces 100 objects. History is packed beforehand, as servers do in the background. The
+//! objects have no data, but deleting one still costs a request.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -1,4 +1,4 @@
-//! Servers as processes of this program, and what they compute.
+//! Servers run as child processes of this program, and their CPU time.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use tokio::process::{Child, ChildStdout, Command};
 
 use crate::suite::ROLE;
 
-/// A server on a free port. It is killed when this is dropped.
+/// A server on a free port, killed on drop.
 pub(super) struct Process {
     child: Child,
-    /// Where it serves gRPC.
+    /// The gRPC address.
     pub(super) grpc: String,
-    /// Kept open, as the server goes on printing.
+    /// Kept open because the server continues to print.
     _lines: Lines<BufReader<ChildStdout>>,
 }
 
@@ -40,7 +40,7 @@ impl Process {
         anyhow::bail!("'braid {role}' ended before it served")
     }
 
-    /// The processor time that it has taken.
+    /// Returns the CPU time used so far.
     pub(super) fn computed(&self) -> anyhow::Result<Duration> {
         braid_bench::processor_time(self.child.id().context("the process runs")?)
     }

@@ -1,5 +1,5 @@
-//! Reads of single objects, few of them often and most rarely, where the worker has memory for a tenth of the tree and the node for
-//! little more than its description.
+//! Skewed reads of single objects. The worker's memory holds a tenth of the tree, and the node's little more
+//! than the tree's metadata.
 
 use std::time::{Duration, Instant};
 
@@ -12,15 +12,15 @@ use crate::data;
 use crate::figures::Figures;
 use crate::service::express::{Installation, Lake, STANDARD};
 
-/// The reads that fill the worker's memory, and those that are measured after them.
+/// Number of reads that warm the worker's cache, and of measured reads after them.
 const FILLING: usize = 40_000;
 const READS: usize = 20_000;
-/// How many nodes are started for one read each.
+/// Number of nodes started for one read each.
 const NEW_NODES: usize = 200;
-/// How many are under way at a time.
+/// Number of reads in flight.
 const CLIENTS: usize = 32;
 
-/// The node's memory: what describes ranges, and no entries.
+/// The node's cache: range metadata, but no entries.
 const NODE: CacheOptions =
     CacheOptions { metarange_bytes: 64 << 20, index_bytes: 64 << 20, block_bytes: 0, file_bytes: 0 };
 
@@ -57,7 +57,8 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     from_cache(figures, installation.with_worker(usize::try_from(4 * lake.bytes)?, NODE).await?, &lake).await
 }
 
-/// One read at a time, anywhere in a tree that the worker has all of: by a node that knows the ranges, and by new nodes.
+/// Measures sequential reads anywhere in a tree that the worker has fully cached, from a node that knows the
+/// ranges and from new nodes.
 async fn from_cache(figures: &mut Figures, installation: Installation, lake: &Lake) -> anyhow::Result<()> {
     let (running, main) = (installation.new_node()?, RefExpression::parse("main")?);
     let (repository, reference) = (lake.repository.clone(), main.clone());
@@ -81,7 +82,8 @@ async fn from_cache(figures: &mut Figures, installation: Installation, lake: &La
     figures.count("cluster_stat_store_requests", requests, "requests")
 }
 
-/// An entry: the one of rank n is chosen 1/n as often as the first (Zipf's law), and ranks lie anywhere in the tree.
+/// Picks an entry by Zipf's law: rank n is chosen 1/n as often as the first. Ranks are scattered over the
+/// tree.
 fn chosen(random: &dyn Random, entries: usize) -> usize {
     let share = u32::from_be_bytes(random.bytes()) as f64 / f64::from(u32::MAX);
     scattered((entries as f64).powf(share) as usize, entries)

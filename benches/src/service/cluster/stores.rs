@@ -12,7 +12,7 @@ use braid_tikv::testing::TestCluster;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use std::sync::Arc;
 
-/// The stores of a cluster, and what prepares repositories there.
+/// The stores of a cluster, and the means to set up repositories in them.
 pub(super) struct Cluster {
     pub(super) s3: DevS3,
     pub(super) metadata: Metadata,
@@ -46,7 +46,7 @@ impl Cluster {
             ("AWS_SECRET_ACCESS_KEY", SECRET_ACCESS_KEY.to_owned()),
             ("AWS_EC2_METADATA_DISABLED", "true".to_owned()),
         ];
-        // The first node makes the installation.
+        // The first node initializes the installation.
         Process::start("metadata", &environment).await?;
         let uri = kv.parse()?;
         let kv = Tikv::connect(&uri, TikvSettings::default(), Arc::clone(&clock), &*random).await?;

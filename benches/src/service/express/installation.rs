@@ -1,4 +1,4 @@
-//! An installation whose nodes come and go.
+//! An installation with short-lived nodes.
 
 use std::sync::Arc;
 
@@ -18,24 +18,24 @@ use tokio::net::TcpListener;
 
 use super::storage::{Storage, stores};
 
-/// Reads that a client learns from before anything is measured, and how many are under way at a time.
+/// Number of reads that warm up the store client, and the number in flight.
 const WARMING_READS: usize = 2000;
 const CONNECTIONS: usize = 16;
 
-/// Memory of a worker: more than all trees take.
+/// A worker's memory, enough for all trees.
 const WORKER_BYTES: usize = 4 << 30;
 
 /// Mutable state in a folder, and committed trees in a storage.
 pub(in crate::service) struct Installation {
     s3: DevS3,
-    /// How the storage behaves while it is measured.
+    /// The storage's settings during measurement.
     measured: Settings,
     parts: Parts,
-    /// The memory of nodes.
+    /// The cache options of nodes.
     node: CacheOptions,
-    /// Reaches the storage while it is not measured: a client learns how long its store takes.
+    /// A separate store client for setup, because a client learns its store's latency.
     unmeasured: Arc<dyn Stores>,
-    /// Where the repository goes.
+    /// The repository's storage namespace.
     pub(in crate::service) namespace: String,
     _folder: TempDir,
 }
@@ -79,7 +79,7 @@ impl Installation {
         })
     }
 
-    /// The same with a new worker that has so much memory, and nodes that have this.
+    /// Adds a new worker with the given memory, and sets the cache options of nodes.
     pub(in crate::service) async fn with_worker(
         mut self,
         memory_bytes: usize,
@@ -90,17 +90,17 @@ impl Installation {
         Ok(self)
     }
 
-    /// A client of a node that has nothing in memory but its connections.
+    /// Returns a client of a node with empty caches but open connections.
     pub(in crate::service) fn new_node(&self) -> anyhow::Result<Client> {
         client(self.parts.clone(), self.node)
     }
 
-    /// A client of a node that prepares what is measured.
+    /// Returns a client of a node used for setup.
     pub(in crate::service) fn unmeasured_node(&self) -> anyhow::Result<Client> {
         client(Parts { stores: Arc::clone(&self.unmeasured), ..self.parts.clone() }, self.node)
     }
 
-    /// Lets the client for the store open connections and learn how long its answers take.
+    /// Lets the store client open connections and learn the store's latency.
     pub(in crate::service) async fn warm_up(&self) -> anyhow::Result<()> {
         self.take_time(true)?;
         let objects = self.parts.stores.open(&self.namespace.parse()?)?;
@@ -108,13 +108,13 @@ impl Installation {
         Ok(reads.buffer_unordered(CONNECTIONS).try_for_each(|_| future::ready(Ok(()))).await?)
     }
 
-    /// The repository's trees, without a node.
+    /// Returns direct access to the repository's trees, bypassing nodes.
     pub(in crate::service) fn trees(&self) -> anyhow::Result<Arc<dyn RangeStore>> {
         let objects = self.unmeasured.open(&self.namespace.parse()?)?;
         Ok(Arc::new(RangeCache::new(memory(), self.namespace.as_str(), objects)))
     }
 
-    /// The size of the first page of objects under a prefix of the repository's namespace.
+    /// Returns the total size of the first page of objects under a prefix of the repository's namespace.
     pub(in crate::service) async fn stored_bytes(&self, prefix: &str) -> anyhow::Result<u64> {
         let (store, mut after, mut bytes) =
             (self.unmeasured.open(&self.namespace.parse()?)?, None::<String>, 0);
@@ -128,13 +128,13 @@ impl Installation {
         }
     }
 
-    /// Lets the storage take its time from now on, or no longer.
+    /// Turns the storage's latency on or off.
     pub(in crate::service) fn take_time(&self, takes: bool) -> anyhow::Result<()> {
         let settings = if takes { self.measured.clone() } else { Settings::instant() };
         Ok(self.s3.set(settings)?)
     }
 
-    /// What the storage was asked for since the last call.
+    /// Returns the storage's request counts since the last call.
     pub(in crate::service) fn take_counts(&self) -> Counts {
         let counts = self.s3.counts();
         self.s3.reset_counts();
@@ -142,7 +142,7 @@ impl Installation {
     }
 }
 
-/// A client of a new node.
+/// Returns a client of a new node.
 fn client(parts: Parts, memory: CacheOptions) -> anyhow::Result<Client> {
     let parts = Parts { range_memory: Arc::new(RangeMemory::new(memory)), ..parts };
     let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));
@@ -152,7 +152,7 @@ fn client(parts: Parts, memory: CacheOptions) -> anyhow::Result<Client> {
     Ok(client.with_extension(Principal { user, key_id }))
 }
 
-/// A worker in this process, which is reached as any other.
+/// Starts an in-process worker that is reached like any other.
 async fn start_worker(stores: Arc<dyn Stores>, memory_bytes: usize) -> anyhow::Result<Arc<Workers>> {
     let key = [7; 32];
     let cache = FileCache::open(FileCacheOptions { memory_bytes, disk: None }).await?;

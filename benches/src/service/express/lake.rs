@@ -1,4 +1,4 @@
-//! The repository, and branches that differ from its main one.
+//! The repository, and branches that differ from `main`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,22 +15,22 @@ use crate::data::{self, Addresses};
 /// Entries of a tree of 1,000 ranges.
 const DEFAULT_ENTRIES: usize = 7_080_000;
 
-/// Entries that are changed at a time.
+/// Entries per set of changes.
 pub(in crate::service) const CHANGES: usize = 10_000;
 
-/// In so many directories, if not everywhere.
+/// Number of directories changed, unless changes are spread everywhere.
 const DIRECTORIES: usize = 10;
 
-/// Where changes lie.
+/// The distribution of changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::service) enum Where {
     /// In a few directories.
     Few,
-    /// All over the ranges.
+    /// Across all ranges.
     All,
 }
 
-/// Of the same place, two sides change other paths in the same ranges.
+/// A side of a merge. For the same distribution, the two sides change different paths in the same ranges.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::service) enum Side {
     Ours,
@@ -46,14 +46,14 @@ pub(in crate::service) struct Lake {
     trees: Arc<dyn RangeStore>,
     pool: Pool,
     format: TreeFormat,
-    /// What the branch `main` has.
+    /// The tree of `main`.
     pub(in crate::service) base: TreeId,
-    /// The date of commits; now if there is none.
+    /// The date of commits; the current time if `None`.
     pub(in crate::service) date: Option<Time>,
 }
 
 impl Where {
-    /// The branch that theirs are committed on.
+    /// Returns the branch that holds the other side's commit.
     pub(in crate::service) fn theirs(self) -> &'static str {
         match self {
             Self::Few => "theirs-few",
@@ -61,7 +61,7 @@ impl Where {
         }
     }
 
-    /// The numbers of the paths that a side changes.
+    /// Returns the indexes of the paths that a side changes.
     pub(in crate::service) fn changed(self, entries: usize, side: Side) -> Vec<usize> {
         let (parts, step) = (CHANGES / DIRECTORIES, entries / CHANGES);
         let parts_of = |first: usize| data::in_directories(DIRECTORIES, entries, first..first + parts);
@@ -75,7 +75,7 @@ impl Where {
 }
 
 impl Lake {
-    /// Makes the repository, with the branches of the other side.
+    /// Creates the repository and the other side's branches.
     pub(in crate::service) async fn make(installation: &Installation) -> anyhow::Result<Self> {
         let client = installation.unmeasured_node()?;
         let mut lake = Self::build(&client, &installation.namespace, installation.trees()?, Ok).await?;
@@ -87,7 +87,7 @@ impl Lake {
         Ok(lake)
     }
 
-    /// Makes the repository and its first tree, which is not committed. `adapt` may change each record.
+    /// Creates the repository and its first tree, without committing it. `adapt` may change each record.
     pub(in crate::service) async fn build(
         client: &Client,
         namespace: &str,
@@ -113,12 +113,12 @@ impl Lake {
         Ok(Self { repository, entries, bytes: 0, trees, pool, format, base, date: None })
     }
 
-    /// How many ranges the branch `main` has.
+    /// Returns the number of ranges of `main`.
     pub(in crate::service) async fn ranges(&self) -> anyhow::Result<usize> {
         Ok(open_tree(&*self.trees, self.base).await?.ranges().len())
     }
 
-    /// Makes a branch at `main`.
+    /// Creates a branch from `main`.
     pub(in crate::service) async fn branch(&self, client: &Client, name: &str) -> anyhow::Result<BranchName> {
         let (repository, name) = (self.repository.clone(), BranchName::new(name)?);
         let source = RefExpression::parse("main")?;
@@ -126,7 +126,7 @@ impl Lake {
         Ok(name)
     }
 
-    /// Makes a branch with a commit of a side's changes. Each seed gives other content.
+    /// Creates a branch with a commit of a side's changes. Each seed produces different content.
     pub(in crate::service) async fn change(
         &self,
         client: &Client,
@@ -141,7 +141,7 @@ impl Lake {
         Ok(branch)
     }
 
-    /// Makes the first tree of `main` with other content at the paths of these numbers.
+    /// Creates a copy of the first tree of `main` with new content at the paths with these indexes.
     pub(in crate::service) async fn rewritten(&self, seed: u64, paths: Vec<usize>) -> anyhow::Result<TreeId> {
         let changes = stream::iter(data::rewritten(seed, paths).into_iter().map(Ok));
         Ok(fold(&self.trees, &self.pool, &self.format, self.base, changes).await?.tree)

@@ -1,4 +1,4 @@
-//! What is measured, each time by a new node.
+//! The measured operations, each run on a new node.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ use super::lake::{CHANGES, Lake, Side, Where};
 use crate::data;
 use crate::figures::Figures;
 
-/// An operation, and how often it is measured.
+/// An operation and its number of rounds.
 pub(super) struct Operation {
     pub(super) name: &'static str,
     kind: Kind,
@@ -42,10 +42,10 @@ pub(super) const OPERATIONS: [Operation; 8] = [
     Operation { name: "commit_all", kind: Kind::Commit(Where::All), rounds: 3 },
 ];
 
-/// What an operation costs.
+/// The cost of an operation.
 #[derive(Default)]
 pub(super) struct Cost {
-    /// Of each round.
+    /// The time of each round.
     times: Vec<Duration>,
     requests: u64,
     bytes: u64,
@@ -57,7 +57,7 @@ impl Cost {
         self.at(0.5)
     }
 
-    /// The time that this share of the rounds took at most.
+    /// Returns the round time at this quantile.
     fn at(&self, share: f64) -> Duration {
         let mut times = self.times.clone();
         times.sort_unstable();
@@ -96,9 +96,9 @@ impl Operation {
         Ok(cost)
     }
 
-    /// What comes before a round, and is no part of it.
+    /// Runs the unmeasured setup of a round.
     async fn prepare(&self, client: &Client, lake: &Lake, round: usize) -> anyhow::Result<Prepared> {
-        // Far from the one before.
+        // Far from the previous round's path.
         let path = data::path((round * 7919 + 13) * 104_729 % lake.entries);
         let name = format!("{}-{round}", self.name);
         Ok(match self.kind {
@@ -119,7 +119,7 @@ impl Operation {
     }
 }
 
-/// Stages changes of paths that are there.
+/// Stages changes to existing paths.
 async fn stage(client: &Client, lake: &Lake, branch: &BranchName, place: Where) -> anyhow::Result<()> {
     let source = ObjectPath::new(data::path(lake.entries / 3))?;
     let copy = |number: usize| {
@@ -142,7 +142,7 @@ async fn stage(client: &Client, lake: &Lake, branch: &BranchName, place: Where) 
     Ok(())
 }
 
-/// One round.
+/// A prepared round.
 enum Prepared {
     Stat(ObjectPath),
     List(PathPrefix),

@@ -21,14 +21,14 @@ use crate::data;
 use crate::figures::Figures;
 use crate::timing::middle;
 
-/// Changes of one commit.
+/// Changes per commit.
 const CHANGES: usize = 10_000;
-/// Objects that are put at a time.
+/// Number of concurrent puts.
 const AT_ONCE: usize = 512;
-/// What is imported.
+/// The import source.
 const SOURCE: &str = "s3://braid.local/sources/";
 
-/// How many objects the lake has.
+/// Returns the number of objects in the lake.
 pub(super) fn entries() -> anyhow::Result<usize> {
     match std::env::var("ENTRIES") {
         Ok(entries) => entries.parse().with_context(|| format!("ENTRIES is '{entries}', not a number")),
@@ -36,7 +36,7 @@ pub(super) fn entries() -> anyhow::Result<usize> {
     }
 }
 
-/// Puts what is to be imported where the server is going to have its data.
+/// Writes the objects to import into the server's future data folder.
 pub(super) async fn put_sources(data: &Path, entries: usize) -> anyhow::Result<()> {
     std::fs::create_dir_all(data)?;
     let folder = braid::DataFolder::open(data)?.objects();
@@ -88,7 +88,7 @@ impl Lake {
         Ok(lake)
     }
 
-    /// Commits of changes, in one directory and all over the lake.
+    /// Measures commits of changes in one directory and across the lake.
     pub(super) async fn commits(
         &self,
         figures: &mut Figures,
@@ -105,7 +105,7 @@ impl Lake {
         figures.time(&backend.name("commit_10k_scattered_ms"), scattered)
     }
 
-    /// Makes a directory of so many objects, committed. Gives the name of one of them.
+    /// Creates and commits a directory with the given number of objects. Returns the name of one of them.
     pub(super) async fn make_directory(
         &self,
         fleet: &Fleet,
@@ -129,7 +129,7 @@ impl Lake {
         Ok(pool)
     }
 
-    /// The median time of commits of objects at these paths, each time others.
+    /// Returns the median time to commit objects at these paths, with new objects in each round.
     async fn commit_each(
         &self,
         fleet: &Fleet,
@@ -147,7 +147,7 @@ impl Lake {
     }
 }
 
-/// The prefix that is this text.
+/// Parses a prefix.
 pub(super) fn prefix(text: &str) -> anyhow::Result<PathPrefix> {
     Ok(PathPrefix::new(text)?)
 }

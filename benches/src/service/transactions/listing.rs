@@ -1,5 +1,5 @@
-//! Listings across what was deleted: a page that begins before a deleted directory and ends after it, and the names in its parent.
-//! The floor is the same of a branch on which it never was.
+//! Listings across a deleted directory: a page that starts before it and ends after it, and the names in its
+//! parent. The floor is the same listing on a branch that never had the directory.
 
 use std::time::{Duration, Instant};
 
@@ -14,12 +14,12 @@ use crate::data;
 use crate::figures::Figures;
 use crate::timing::middle;
 
-/// Objects on each side of the lake: together a page.
+/// Objects on each side of the lake; together they fill a page.
 const BESIDE: usize = 500;
 const ROUNDS: usize = 21;
-/// Objects that are deleted in one call.
+/// Objects deleted per call.
 const BATCH: usize = 1000;
-/// How long the background fold may take.
+/// Timeout for the background fold.
 const PATIENCE: Duration = Duration::from_secs(180);
 
 /// Listings of one branch.
@@ -71,7 +71,7 @@ async fn stage(
     Ok(fleet.first().link_uploads(repository, branch, pool.links).await.map(drop)?)
 }
 
-/// Deletes every object of the lake on its own, many in a call.
+/// Deletes every object of the lake individually, in batched calls.
 async fn delete_each(fleet: &Fleet, lake: &Lake) -> anyhow::Result<()> {
     let paths: Vec<ObjectPath> =
         (0..lake.entries).map(|index| ObjectPath::new(data::path(index))).collect::<Result<_, _>>()?;
@@ -83,7 +83,7 @@ async fn delete_each(fleet: &Fleet, lake: &Lake) -> anyhow::Result<()> {
     fleet.each(calls.collect(), delete).await.map(drop)
 }
 
-/// Pages and names of both branches in turn; how much longer the one's take than the other's.
+/// Lists pages and names on both branches in turn, and prints the ratio of their times.
 async fn compare(
     figures: &mut Figures,
     name: &str,
@@ -103,7 +103,7 @@ async fn compare(
 }
 
 impl Listings<'_> {
-    /// How long a page takes that has all that is there.
+    /// Measures the time to list a page that contains everything.
     async fn list(&self, delimiter: Option<&str>) -> anyhow::Result<Duration> {
         let list = ListObjects {
             repository: self.repository.clone(),
@@ -122,7 +122,7 @@ impl Listings<'_> {
         Ok(took)
     }
 
-    /// Waits until a page takes no more than twice as long as one of `plain`, for as long as the fold may take.
+    /// Waits until a page takes at most twice as long as on `plain`, or until the fold's timeout.
     async fn wait_until_folded(&self, plain: &Listings<'_>) -> anyhow::Result<Duration> {
         let started = Instant::now();
         while started.elapsed() < PATIENCE && self.list(None).await? > 2 * plain.list(None).await? {

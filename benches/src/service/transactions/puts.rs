@@ -15,13 +15,13 @@ use crate::figures::Figures;
 use crate::timing::{ROUNDS, middle};
 
 const OBJECTS: usize = 20_000;
-/// Rows of a batch of the floor are those of so many puts.
+/// Number of puts whose rows form one batch of the floor.
 const BATCH: usize = 64;
-/// Puts that one client has under way at a time.
+/// Puts in flight for a single client.
 const SOME: usize = 64;
-/// Puts of a client that are under way at a time, so that 1,024 are in all: each a call, or all in one call.
+/// Puts in flight per client, 1,024 in total, sent as separate calls or as one call.
 const DEEP: usize = 16;
-/// What a put writes, in bytes of key and value: the entry, the row of the change log, and the result of the request.
+/// Key and value sizes of a put's rows, in bytes: the entry, the change log row and the request's result.
 const ROWS: [(usize, usize); 3] = [(64, 200), (32, 420), (48, 90)];
 
 type Put<T> = (RepositoryName, BranchName, T);
@@ -54,7 +54,7 @@ pub(super) async fn measure(
     figures.rate(&backend.name("put_1024_per_s"), OBJECTS, middle(many), "puts/s").map(drop)
 }
 
-/// Puts every object where nothing is staged.
+/// Puts every object, starting with nothing staged.
 async fn put_all(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.first().reset_branch(&pool.repository, &pool.branch, ResetScope::All).await?;
     let calls = pool.links.iter().map(|link| (pool.repository.clone(), pool.branch.clone(), link.clone()));
@@ -64,7 +64,7 @@ async fn put_all(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.each(calls.collect(), put).await
 }
 
-/// The same, with several objects in each call.
+/// Puts every object, several per call.
 async fn put_batches(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.first().reset_branch(&pool.repository, &pool.branch, ResetScope::All).await?;
     let batches = pool.links.chunks(DEEP);
@@ -75,7 +75,7 @@ async fn put_batches(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
     fleet.each(calls.collect(), put).await
 }
 
-/// Commits the rows of as many puts, batch by batch.
+/// Commits the rows of the same number of puts, in batches.
 async fn floor(backend: &Backend, folder: &Path, round: usize) -> anyhow::Result<Duration> {
     let folder = folder.join(format!("bare-{round}"));
     std::fs::create_dir_all(&folder)?;

@@ -1,4 +1,4 @@
-//! Renames of directories, there and back, and what reads and listings take right after.
+//! Directory renames, and the latency of reads and listings immediately afterwards.
 
 use std::time::{Duration, Instant};
 
@@ -16,10 +16,11 @@ use crate::timing::{ROUNDS, middle};
 
 /// Items of the page that is listed after a rename.
 const PAGE: u32 = 1000;
-/// Objects of the smaller directories. Those with fewer than the last are rewritten object by object.
+/// Object counts of the smaller directories. Directories smaller than the last are rewritten object by
+/// object.
 const SMALLER: [usize; 2] = [1000, 33];
 
-/// What a directory's renames took.
+/// The cost of a directory's renames.
 struct Renames {
     time: Duration,
     after: Duration,
@@ -56,7 +57,7 @@ pub(super) async fn measure(
     Ok(())
 }
 
-/// Renames a directory there and back, [`ROUNDS`] times. `inside` is an object in it.
+/// Renames a directory back and forth [`ROUNDS`] times. `inside` is an object in it.
 async fn rename(
     fleet: &Fleet,
     lake: &Lake,
@@ -78,7 +79,7 @@ async fn rename(
             };
             fleet.first().move_directory(request).await?;
             times.push(started.elapsed());
-            // What runs in the background may have written as well: the least is the rename's own.
+            // Background tasks may also have written, so the minimum is the rename's own count.
             counts.push(mutations.so_far() - before);
             after.push(read_and_list(fleet, lake, to, inside).await?);
         }
@@ -87,7 +88,7 @@ async fn rename(
     Ok(Renames { time: middle(times), after: middle(after), mutations })
 }
 
-/// How long the first read and the first page under a directory take.
+/// Measures the first read and the first page under a directory.
 async fn read_and_list(
     fleet: &Fleet,
     lake: &Lake,

@@ -14,11 +14,11 @@ use crate::figures::Figures;
 
 /// Entries of the small branch.
 const ENTRIES: usize = 1000;
-/// Branches that are merged into the small one, and into the lake.
+/// Numbers of branches merged into the small branch and into the lake.
 const SMALL: usize = 4000;
 const LARGE: usize = 400;
 
-/// Into a branch of a thousand entries.
+/// Measures merges into a branch of a thousand entries.
 pub(super) async fn measure_small(
     figures: &mut Figures,
     backend: &Backend,
@@ -30,7 +30,7 @@ pub(super) async fn measure_small(
     measure(figures, &backend.name("merge_train_per_s"), fleet, &pool, sides(ENTRIES, SMALL)?).await
 }
 
-/// Into the lake.
+/// Measures merges into the lake.
 pub(super) async fn measure_large(
     figures: &mut Figures,
     backend: &Backend,
@@ -56,7 +56,7 @@ async fn measure(
     check(fleet, pool, count).await
 }
 
-/// That each of the last `count` commits differs from its first parent by one new object.
+/// Checks that each of the last `count` commits differs from its first parent by one new object.
 async fn check(fleet: &Fleet, pool: &Pool, count: usize) -> anyhow::Result<()> {
     let commits: Vec<_> = fleet.first().log(first_parents(pool)).try_collect().await?;
     let merges = commits.iter().take_while(|commit| commit.commit.parents.len() == 2).count();

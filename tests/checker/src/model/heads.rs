@@ -1,4 +1,5 @@
-//! What moves heads: commits, merges, hard resets, sets of them, imports that commit, and new branches.
+//! Operations that move heads: commits, merges, hard resets, sets of these, committing imports, and branch
+//! creations.
 
 use std::sync::Arc;
 
@@ -8,7 +9,8 @@ use crate::commits::{Commit, Maker};
 use crate::words::{Ask, Member, Source, To};
 
 impl State {
-    /// The states after the last moment of an operation: one for each thing that it can have taken at its first.
+    /// Returns the states after an operation's second step, one for each input that it may have captured in
+    /// the first.
     pub(super) fn move_heads(&self, operation: usize, ask: &Ask) -> Vec<Self> {
         let choices = self.choices(operation, ask).into_iter();
         choices.filter_map(|taken| self.moved(operation, ask, &taken)).collect()
@@ -33,7 +35,7 @@ impl State {
         Some(after)
     }
 
-    /// All members, or none: each on what those before it left.
+    /// Applies all members or none, each to the result of the previous ones.
     fn carry_out(&mut self, operation: usize, members: &[Member], taken: &Taken) -> Option<()> {
         for (number, member) in members.iter().enumerate() {
             let maker = (operation, number);
@@ -52,7 +54,7 @@ impl State {
         Some(())
     }
 
-    /// A commit takes with it what was sealed before it, so that those commits have to begin later.
+    /// A commit includes everything sealed before it, so commits of those earlier seals must restart.
     fn publish(&mut self, maker: Maker, name: &str, taken: &Taken) -> Option<()> {
         let part = taken.iter().find(|part| part.branch == name)?;
         let What::Sealed(tree, version) = &part.what else { return None };
@@ -65,7 +67,7 @@ impl State {
         Some(())
     }
 
-    /// What was taken of the source, or what the members before it made of it, comes onto a clean branch.
+    /// Merges the captured source, or the result of earlier members on it, into a clean branch.
     fn merge(&mut self, maker: Maker, source: &str, destination: &str, taken: &Taken) -> Option<()> {
         let made = || self.branches.get(source).map(|branch| Arc::clone(&branch.head));
         let source = head_of(taken, source).or_else(made)?;
@@ -84,7 +86,7 @@ impl State {
         self.move_head(name, Commit::new(maker, tree, vec![head]))
     }
 
-    /// A clean branch becomes what a commit holds.
+    /// Resets a clean branch to a commit.
     fn move_head(&mut self, name: &str, head: Arc<Commit>) -> Option<()> {
         let branch = self.branches.get_mut(name).filter(|branch| branch.is_clean())?;
         branch.working = Arc::clone(&head.tree);
@@ -102,7 +104,7 @@ impl State {
     }
 }
 
-/// The head that was taken of a branch.
+/// Returns the captured head of a branch.
 fn head_of(taken: &Taken, name: &str) -> Option<Arc<Commit>> {
     let part = taken.iter().find(|part| part.branch == name)?;
     match &part.what {

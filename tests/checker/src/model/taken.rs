@@ -1,4 +1,4 @@
-//! What operations of two moments take at their first.
+//! The inputs that two-step operations capture in their first step.
 
 use std::sync::Arc;
 
@@ -6,10 +6,10 @@ use super::State;
 use crate::commits::Commit;
 use crate::words::{Ask, Of, Tree};
 
-/// What an operation takes of its branches at one moment.
+/// The input captured from an operation's branches at one instant.
 pub(super) type Taken = Vec<Part>;
 
-/// What it takes of one branch.
+/// The input captured from one branch.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Part {
     pub(super) branch: String,
@@ -18,14 +18,14 @@ pub(super) struct Part {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) enum What {
-    /// What was sealed: the content, and how often that had changed.
+    /// The sealed content and its version.
     Sealed(Tree, u32),
     /// The head.
     Head(Arc<Commit>),
 }
 
 impl Part {
-    /// The version of a branch that was sealed.
+    /// Returns the sealed version of a branch.
     fn sealed(&self, branch: &str) -> Option<u32> {
         match &self.what {
             What::Sealed(_, version) if self.branch == branch => Some(*version),
@@ -42,13 +42,13 @@ impl Part {
 }
 
 impl State {
-    /// All that an operation may have taken: before, or now.
+    /// Returns every input that an operation may have captured, earlier or now.
     pub(super) fn choices(&self, operation: usize, ask: &Ask) -> Vec<Taken> {
         let before = self.taken.get(&operation).into_iter().flatten().cloned();
         before.chain(self.take(ask)).collect()
     }
 
-    /// What an operation takes now.
+    /// Returns the input that an operation would capture now.
     fn take(&self, ask: &Ask) -> Option<Taken> {
         let takes = ask.takes().into_iter();
         takes.map(|(name, of)| self.part(name, of)).collect()
@@ -63,8 +63,8 @@ impl State {
         Some(Part { branch: name.to_owned(), what })
     }
 
-    /// This state, which an operation made of `before`, with what others could have taken just before it. That is kept only where
-    /// it makes a difference.
+    /// Adds to this state, the successor of `before`, the inputs that other operations could have captured
+    /// just before the change. They are recorded only if they make a difference.
     pub(super) fn remember<'a>(
         mut self,
         operation: usize,
@@ -88,13 +88,14 @@ impl State {
         self
     }
 
-    /// What was sealed on a branch is gone: who was about to commit it begins later.
+    /// Discards the seals of a branch, so commits that depend on them must restart.
     pub(super) fn forget_seals(&mut self, branch: &str) {
         self.forget(|part| part.sealed(branch).is_some());
         self.forgotten.push(branch.to_owned());
     }
 
-    /// What was sealed with this version or before it is committed: who was about to commit it begins later.
+    /// Discards the seals up to this version, which are now committed, so commits that depend on them must
+    /// restart.
     pub(super) fn forget_seals_up_to(&mut self, branch: &str, newest: u32) {
         self.forget(|part| part.sealed(branch).is_some_and(|version| version <= newest));
     }

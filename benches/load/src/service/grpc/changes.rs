@@ -1,4 +1,4 @@
-//! Requests that change something.
+//! Write requests.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use futures::TryStreamExt;
 use super::Grpc;
 use crate::call::{Answer, Failure};
 
-/// How long to wait between questions whether an import is over.
+/// Polling interval for an import's status.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 
 impl Grpc {

@@ -1,4 +1,4 @@
-//! Requests that change nothing.
+//! Read requests.
 
 use braid_client::{Diff, DiffItem, ListItem, ListObjects, Log, StreamObjects};
 use braid_types::{DiffMode, ObjectPath, PathPrefix, RefExpression};
@@ -35,7 +35,7 @@ impl Grpc {
         Ok(Answer::list(page.items.iter().map(name)))
     }
 
-    /// By one stream.
+    /// Uses a single stream.
     pub(super) async fn list_all(&self, at: &str, prefix: &str) -> Result<Answer, Failure> {
         let request = StreamObjects {
             repository: self.repository.clone(),
@@ -57,7 +57,7 @@ impl Grpc {
         Ok(Answer { items: count, ends, bytes: None })
     }
 
-    /// By one stream.
+    /// Uses a single stream.
     pub(super) async fn diff(&self, left: &str, right: &str) -> Result<Answer, Failure> {
         let request = Diff {
             repository: self.repository.clone(),

@@ -1,4 +1,4 @@
-//! Requests that change something.
+//! Write requests.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use super::{LakeFs, read, succeeded};
 use crate::call::{Answer, Failure};
 use crate::service::http::Connection;
 
-/// How long to wait between questions whether an import is over.
+/// Polling interval for an import's status.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 
 impl LakeFs {
-    /// Through the server.
+    /// Uploads through the server.
     pub(super) async fn put(&mut self, branch: &str, path: &str, data: Bytes) -> Result<Answer, Failure> {
         let target = self.objects(branch, path);
         let mut headers = HeaderMap::new();
@@ -47,7 +47,7 @@ impl LakeFs {
         Ok(Answer::object(stored.path, stored.size_bytes))
     }
 
-    /// Puts data to a presigned URL; the entity tag that the store gives it.
+    /// Uploads data to a presigned URL and returns the store's entity tag.
     async fn store(&mut self, url: &str, data: Bytes) -> Result<String, Failure> {
         let rest =
             url.strip_prefix("http://").ok_or_else(|| Failure::error("presigned URLs must be of HTTP"))?;
@@ -63,7 +63,7 @@ impl LakeFs {
         succeeded(target, answer).map(|_| tag)
     }
 
-    /// One request for each path: there is none for several.
+    /// Sends one request per path, as the API has no batch copy.
     pub(super) async fn copy_all(
         &mut self,
         branch: &str,
@@ -79,7 +79,7 @@ impl LakeFs {
         Ok(Answer::items(paths.len()))
     }
 
-    /// Gives the address of another object's data to a path; says whether the server allows that.
+    /// Stages a path with the physical address of another object. Returns whether the server allows this.
     async fn stage(&mut self, branch: &str, source: &str, path: &str) -> Result<bool, Failure> {
         let stats = match self.sources.get(source) {
             Some(stats) => stats.clone(),
@@ -118,7 +118,7 @@ impl LakeFs {
         self.done(Method::DELETE, &target, None).await
     }
 
-    /// This API has no move: clients copy, and delete.
+    /// Copies and then deletes, as the API has no move.
     pub(super) async fn move_object(
         &mut self,
         branch: &str,
@@ -129,7 +129,7 @@ impl LakeFs {
         self.delete(branch, from).await
     }
 
-    /// The same for every object of a directory.
+    /// Copies and deletes every object of a directory.
     pub(super) async fn move_directory(
         &mut self,
         branch: &str,

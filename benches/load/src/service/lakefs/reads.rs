@@ -1,4 +1,4 @@
-//! Requests that change nothing.
+//! Read requests.
 
 use serde::Deserialize;
 
@@ -6,7 +6,7 @@ use super::LakeFs;
 use super::views::{Id, Page, Path, Stats};
 use crate::call::{Answer, Failure, List};
 
-/// Most items of a page.
+/// Maximum number of items per page.
 const PAGE: u32 = 1000;
 
 impl LakeFs {
@@ -32,7 +32,7 @@ impl LakeFs {
         format!("{}/refs/{at}/objects/ls?prefix={prefix}&amount={amount}{after}{delimiter}", self.repository)
     }
 
-    /// By pages, one after the other.
+    /// Fetches the pages sequentially.
     pub(super) async fn list_all(&mut self, at: &str, prefix: &str) -> Result<Answer, Failure> {
         let target = format!("{}/refs/{at}/objects/ls?prefix={prefix}&amount={PAGE}", self.repository);
         let mut all = Answer::default();
@@ -44,7 +44,7 @@ impl LakeFs {
         Ok(all)
     }
 
-    /// By pages, one after the other.
+    /// Fetches the pages sequentially.
     pub(super) async fn diff(&mut self, left: &str, right: &str) -> Result<Answer, Failure> {
         let target = format!("{}/refs/{left}/diff/{right}?type=two_dot&amount={PAGE}", self.repository);
         let mut changes = 0;
@@ -58,7 +58,7 @@ impl LakeFs {
         Ok(Answer::items(commits.results.len()))
     }
 
-    /// Hands over each page of a list whose first one is at `target`.
+    /// Visits each page of a listing whose first page is at `target`.
     pub(super) async fn pages<T: for<'a> Deserialize<'a>>(
         &mut self,
         target: &str,

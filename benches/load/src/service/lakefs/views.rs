@@ -1,4 +1,4 @@
-//! What is read of answers.
+//! The response fields that are parsed.
 
 use serde::Deserialize;
 
@@ -39,7 +39,7 @@ pub(super) struct Id {
     pub(super) id: String,
 }
 
-/// How far an import is.
+/// The status of an import.
 #[derive(Debug, Deserialize)]
 pub(super) struct Import {
     pub(super) completed: bool,
@@ -54,7 +54,7 @@ pub(super) struct Message {
     pub(super) message: String,
 }
 
-/// Where the data of an object is to be put.
+/// The upload location for an object's data.
 #[derive(Debug, Deserialize)]
 pub(super) struct Location {
     pub(super) physical_address: String,

@@ -1,14 +1,14 @@
-//! Keys in a list of S3's.
+//! Parsing of S3 listings.
 
 /// A page.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Listing {
-    /// Without what all keys of the place begin with, in their order.
+    /// The keys in order, without the target's prefix.
     pub(super) paths: Vec<String>,
     pub(super) more: bool,
 }
 
-/// What a page says. Keys of the lake hold nothing that XML writes in another way, so this needs no parser.
+/// Extracts a page. The lake's keys contain nothing that XML escapes, so no XML parser is needed.
 pub(super) fn read(text: &str, place: &str) -> Listing {
     let keys = between(text, "<Key>", "</Key>");
     let directories = between(text, "<CommonPrefixes><Prefix>", "</Prefix>");

@@ -1,4 +1,4 @@
-//! Signature Version 4 in a header: what every request to S3 needs, without the rest of a client for it.
+//! Signature Version 4 in a header, without a full S3 client.
 
 use braid_types::Time;
 use hmac::{Hmac, KeyInit, Mac};
@@ -9,7 +9,7 @@ use crate::key::Key;
 const REGION: &str = "us-east-1";
 const HEADERS: &str = "host;x-amz-content-sha256;x-amz-date";
 
-/// What is signed of a request.
+/// The signed parts of a request.
 pub(super) struct Signed<'a> {
     pub(super) method: &'a str,
     /// Encoded, as it is sent.
@@ -18,11 +18,11 @@ pub(super) struct Signed<'a> {
     pub(super) query: &'a str,
     pub(super) host: &'a str,
     pub(super) payload: &'a str,
-    /// As [`date`] writes it.
+    /// Formatted by [`date`].
     pub(super) at: &'a str,
 }
 
-/// Signs with one key. What it computes for a day is kept.
+/// A signer for one key. Caches the day's signing key.
 pub(super) struct Signer {
     id: String,
     secret: String,
@@ -34,7 +34,7 @@ impl Signer {
         Self { id: key.id.clone(), secret: key.secret.clone(), today: None }
     }
 
-    /// The value of the header `authorization`.
+    /// Returns the value of the `authorization` header.
     pub(super) fn sign(&mut self, request: &Signed<'_>) -> String {
         let Signed { method, path, query, host, payload, at } = request;
         let canonical = format!(
@@ -70,12 +70,12 @@ fn mac(key: &[u8], text: &str) -> [u8; 32] {
     mac.finalize().into_bytes().into()
 }
 
-/// A time as signatures have it: `20130524T000000Z`.
+/// Formats a time for signatures: `20130524T000000Z`.
 pub(super) fn date(time: Time) -> String {
     time.whole_seconds().to_string().replace(['-', ':'], "")
 }
 
-/// Encodes what is not plain, in a path without its slashes.
+/// Percent-encodes all but unreserved characters. Slashes are preserved if `path` is set.
 pub(super) fn encode(text: &str, path: bool) -> String {
     let mut encoded = String::with_capacity(text.len() + 16);
     for byte in text.bytes() {
@@ -92,7 +92,7 @@ pub(super) fn encode(text: &str, path: bool) -> String {
 mod tests {
     use super::*;
 
-    /// An example of AWS's documentation, "Signature Calculations for the Authorization Header".
+    /// An example from AWS's documentation, "Signature Calculations for the Authorization Header".
     #[test]
     fn signatures_are_those_of_aws() {
         let secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY".to_owned();
