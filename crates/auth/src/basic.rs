@@ -3,8 +3,8 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-/// The access key id and the secret in the value of an `Authorization` header; none if the scheme is another one, or if the
-/// value is malformed.
+/// Parses the access key id and the secret from an `Authorization` header value. Returns `None` if the scheme
+/// is not Basic or the value is malformed.
 pub fn basic_credentials(header: &str) -> Option<(String, String)> {
     let (scheme, encoded) = header.split_once(' ')?;
     if !scheme.eq_ignore_ascii_case("basic") {

@@ -1,7 +1,7 @@
-//! Keys that were read a moment ago, so that not every call asks the store.
+//! Cache of recently read keys, so that not every call reads the store.
 //!
-//! A key that was taken away is refused everywhere one [`TIME_TO_LIVE`] later. Only keys that exist are kept: callers
-//! who guess cannot fill the cache.
+//! A deleted key is rejected on all nodes after at most one [`TIME_TO_LIVE`]. Only existing keys are cached,
+//! so callers cannot fill the cache by guessing.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,13 +12,13 @@ use parking_lot::Mutex;
 
 use crate::Secret;
 
-/// How long a key is taken as it was read.
+/// Time for which a cached key is valid.
 pub(crate) const TIME_TO_LIVE: Duration = Duration::from_secs(10);
 
-/// Most keys kept.
+/// Maximum number of cached keys.
 const CAPACITY: usize = 10_000;
 
-/// A key with its secret opened.
+/// A key with its secret unsealed.
 #[derive(Debug)]
 pub(crate) struct OpenedKey {
     pub(crate) user: String,
@@ -29,14 +29,15 @@ pub(crate) struct OpenedKey {
 pub(crate) struct KeyCache(Mutex<HashMap<String, (Time, Arc<OpenedKey>)>>);
 
 impl KeyCache {
-    /// The key, if it was read at most [`TIME_TO_LIVE`] before `now`.
+    /// Returns the key if it was read at most [`TIME_TO_LIVE`] before `now`.
     pub(crate) fn get(&self, id: &str, now: Time) -> Option<Arc<OpenedKey>> {
         let keys = self.0.lock();
         let (read, key) = keys.get(id)?;
         is_fresh(*read, now).then(|| Arc::clone(key))
     }
 
-    /// Keeps a key that was read at `now`. A full cache first loses what is stale, and if that is nothing, everything.
+    /// Caches a key that was read at `now`. A full cache first evicts its stale entries, or all entries if
+    /// none is stale.
     pub(crate) fn insert(&self, id: &str, key: Arc<OpenedKey>, now: Time) {
         let mut keys = self.0.lock();
         if keys.len() >= CAPACITY {
@@ -48,13 +49,13 @@ impl KeyCache {
         keys.insert(id.to_owned(), (now, key));
     }
 
-    /// Forgets a key that was taken away.
+    /// Evicts a deleted key.
     pub(crate) fn remove(&self, id: &str) {
         self.0.lock().remove(id);
     }
 }
 
-/// A clock that was set back makes nothing fresh.
+/// Returns whether an entry is still valid. An entry from the future (the clock was set back) is not.
 fn is_fresh(read: Time, now: Time) -> bool {
     read <= now && now.since(read) < TIME_TO_LIVE
 }

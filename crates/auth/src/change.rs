@@ -7,21 +7,21 @@ use braid_kv::{Conflict, Kv, Mode, Outcome, Transaction};
 
 use crate::AuthError;
 
-/// How often a write that met another one, or whose answer was lost, is done again.
+/// Maximum number of attempts of a write that conflicts or whose outcome is unknown.
 const ATTEMPTS: u32 = 16;
 
-/// What is to be changed. It is decided anew in each attempt, by what the transaction reads.
+/// A change to the records. Each attempt decides it anew from what its transaction reads.
 #[async_trait]
 pub(crate) trait Change: Send + Sync {
-    /// What the change answers.
+    /// The result of the change.
     type Answer: Send;
 
-    /// Writes into `txn`. After an attempt whose end is not known, `again` is set: what is found then may be this change's
-    /// own work, and is to be answered as such.
+    /// Writes the change into `txn`. `again` is set after an attempt with an unknown outcome: the records
+    /// found may then have been written by that attempt, and must be reported as this change's result.
     async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<Self::Answer, AuthError>;
 }
 
-/// Carries out a change once; `record` is what it is about, for errors.
+/// Applies a change once, with retries. `record` names the affected record in errors.
 pub(crate) async fn carry_out<C: Change>(
     kv: &Arc<dyn Kv>,
     record: &str,
@@ -44,7 +44,7 @@ pub(crate) async fn carry_out<C: Change>(
     }
 }
 
-/// How a transaction ended, other than by a failure that left nothing behind.
+/// Outcome of a transaction that the store did not refuse.
 enum Ended {
     Committed,
     Lost(Conflict),

@@ -1,20 +1,20 @@
-//! What can go wrong with keys.
+//! Errors of operations on users and keys.
 
 use braid_kv::{Conflict, KvError};
 use braid_types::{Code, Error};
 
-/// Why a key was not made or not accepted.
+/// An error from creating or checking a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AuthError {
-    /// There is no such key, or the secret is not its. Which of both is not said.
+    /// The key does not exist or the secret is wrong. The error does not reveal which.
     #[error("unknown access key or wrong secret")]
     Unauthenticated,
-    /// A user's name breaks the rule for them.
+    /// The user name is invalid.
     #[error("'{}' is not a user name: 1 to {limit} bytes without control characters", name.escape_debug())]
     InvalidUser {
         /// The name.
         name: String,
-        /// Most bytes it may have.
+        /// Maximum length, in bytes.
         limit: usize,
     },
     /// There is no such user.
@@ -37,7 +37,7 @@ pub enum AuthError {
         /// The key's id.
         id: String,
     },
-    /// The user has as many keys as a user may have.
+    /// The user has reached the limit of keys.
     #[error("user '{user}' has {limit} access keys, which is the limit")]
     TooManyKeys {
         /// The user.
@@ -45,7 +45,7 @@ pub enum AuthError {
         /// The limit.
         limit: usize,
     },
-    /// What was given is no key.
+    /// The given access key is invalid.
     #[error(
         "'{id}' is not a valid access key: its id has 3 to 20 letters or digits, its secret 8 to 255 characters"
     )]
@@ -53,44 +53,44 @@ pub enum AuthError {
         /// The key's id.
         id: String,
     },
-    /// A key was made before.
+    /// A key has already been created.
     #[error("the installation has its first access key already")]
     AlreadySetUp,
-    /// What is stored was sealed under another master key.
+    /// The stored secrets were sealed under another master key.
     #[error("the master key is not the one that this store's secrets were sealed under")]
     WrongMasterKey,
-    /// A stored record is not what was written.
+    /// A stored record is corrupt.
     #[error("the stored record '{record}' cannot be read: {reason}")]
     Corrupt {
-        /// Which record.
+        /// The record.
         record: String,
-        /// How that shows.
+        /// Description of the corruption.
         reason: String,
     },
     /// A stored record was written by a newer version.
     #[error("the stored record '{record}' has format {found}; this version reads up to {supported}")]
     Format {
-        /// Which record.
+        /// The record.
         record: String,
         /// Its format.
         found: u8,
-        /// The newest format that is understood.
+        /// The newest supported format.
         supported: u8,
     },
-    /// Other transactions came first, again and again; nothing happened.
+    /// Every attempt conflicted with another transaction; nothing was written.
     #[error("could not write '{record}': {conflict}")]
     Contended {
-        /// Which record.
+        /// The record.
         record: String,
-        /// What stood in the way last.
+        /// The last conflict.
         conflict: Conflict,
     },
-    /// Whether the record was written is not known.
+    /// The outcome of the write is unknown.
     #[error("outcome unknown for '{record}': {reason}")]
     Unknown {
-        /// Which record.
+        /// The record.
         record: String,
-        /// What was met.
+        /// The cause.
         reason: String,
     },
     /// The store failed.

@@ -1,4 +1,4 @@
-//! The master keys of a process, and which of them the stored secrets are sealed under.
+//! The master keys of a process, one of which seals the stored secrets.
 //!
 //! All secrets are sealed under one master key at any time: the one that opens the check record. So a process that can open the check
 //! record can open every secret, and a key that is dropped too early stops the process at its start.
@@ -15,23 +15,23 @@ use crate::record::{self, StoredKey};
 use crate::seal::Sealer;
 use crate::{AuthError, MasterKey, NewKey, Secret};
 
-/// What is sealed in the check record, and for whom.
+/// Plaintext and owner of the check record.
 const CHECK_TEXT: &[u8] = b"braid";
 const CHECK_OWNER: &str = "check";
 
-/// Access keys that are read in one request.
+/// Number of access keys read per request.
 const PAGE: usize = 1_000;
 
 /// Seals and opens the secrets of access keys.
 pub(crate) struct KeyRing {
-    /// One for each master key, in their order.
+    /// One sealer per master key, in the same order.
     sealers: Vec<Sealer>,
     random: Arc<dyn Random>,
     pub(crate) installation: String,
 }
 
 impl KeyRing {
-    /// Checks that one of the master keys is the store's. A new store is tied to the first.
+    /// Checks that one of the master keys is the store's. A new store is bound to the first.
     pub(crate) async fn open(
         kv: &Arc<dyn Kv>,
         master: &MasterKey,
@@ -52,7 +52,8 @@ impl KeyRing {
         Ok(Self { sealers, random, installation })
     }
 
-    /// Seals the secret of a key that `txn` stores. The user is sealed in with the id, so that a record cannot be given to another user.
+    /// Seals the secret of a key that `txn` stores. The seal covers the user and the id, so that a record
+    /// cannot be reassigned to another user.
     pub(crate) async fn seal(
         &self,
         txn: &mut dyn Transaction,
@@ -68,7 +69,7 @@ impl KeyRing {
         Ok(sealer.seal(&owner(&key.id, user), key.secret.expose().as_bytes(), &*self.random))
     }
 
-    /// Opens the secret of a stored key.
+    /// Unseals the secret of a stored key.
     pub(crate) fn unseal(&self, id: &str, stored: &StoredKey) -> Result<Secret, AuthError> {
         let owner = owner(id, &stored.user);
         let plain = self.sealers.iter().find_map(|sealer| sealer.open(&owner, &stored.sealed_secret).ok());
@@ -112,7 +113,7 @@ impl Change for Reseal<'_> {
     }
 }
 
-/// A known text, sealed, unless one is there.
+/// Writes the check record, a sealed known text, unless it exists.
 struct Check<'a> {
     sealed: &'a Bytes,
 }
@@ -140,13 +141,14 @@ fn opener_of(sealers: &[Sealer], check: &[u8]) -> Result<usize, AuthError> {
     sealers.iter().position(|sealer| sealer.open(CHECK_OWNER, check).is_ok()).ok_or(AuthError::WrongMasterKey)
 }
 
-/// The name of the installation that began with this key. It is stored in storage namespaces, and tells nothing of the key.
+/// Derives the name of an installation from its initial master key. The name is stored in storage namespaces
+/// and reveals nothing about the key.
 fn installation_name(first: &MasterKey) -> String {
     let hash = IdentityHasher::new().string("installation").bytes(&first.derive("upload intents")).finish();
     hex::encode(&hash[..16])
 }
 
-/// What a secret is sealed for. Ids hold no blank, so no two keys have the same owner.
+/// Returns the owner that a secret is sealed for. Ids contain no spaces, so no two keys have the same owner.
 fn owner(id: &str, user: &str) -> String {
     format!("{id} {user}")
 }

@@ -1,4 +1,4 @@
-//! Making and checking access keys.
+//! Creation and verification of access keys.
 
 #[cfg(test)]
 mod tests;
@@ -20,7 +20,7 @@ use crate::{AuthError, MasterKey, Secret};
 /// The name of the first administrator.
 const FIRST_ADMIN_USER: &str = "admin";
 
-/// Longest user name, in bytes.
+/// Maximum length of a user name, in bytes.
 const USER_BYTES: usize = 255;
 
 /// All access keys of an installation.
@@ -32,7 +32,7 @@ pub struct Keys {
     pub(crate) cache: KeyCache,
 }
 
-/// An access key as it is given out, once: the secret cannot be read again.
+/// A new access key. It is returned only once: the secret cannot be read again.
 #[derive(Debug, Clone)]
 pub struct NewKey {
     /// The public half: `AKIAJ`, 14 upper-case letters or digits, `Q`.
@@ -41,7 +41,7 @@ pub struct NewKey {
     pub secret: Secret,
 }
 
-/// Who is calling.
+/// An authenticated caller.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Principal {
     /// The user's name: 1 to 255 bytes without control characters.
@@ -50,20 +50,21 @@ pub struct Principal {
     pub key_id: String,
 }
 
-/// What checks signatures that were made with a key.
+/// The data needed to verify an access key's signatures.
 #[derive(Debug, Clone)]
 pub struct SigningKey {
-    /// Who has the key.
+    /// The key's owner.
     pub principal: Principal,
     /// The secret half.
     pub secret: Secret,
 }
 
 impl Keys {
-    /// The keys in `kv`, sealed under `master`. The first ever use of a store ties it to its master key.
+    /// Opens the keys in `kv`, sealed under `master`. The first use of a store binds it to its master key.
     ///
     /// # Errors
-    /// [`AuthError::WrongMasterKey`] if the store is tied to another one: nothing may be started with it.
+    /// [`AuthError::WrongMasterKey`] if the store is bound to another master key; the process must not start
+    /// then.
     pub async fn open(
         kv: Arc<dyn Kv>,
         master: &MasterKey,
@@ -74,17 +75,18 @@ impl Keys {
         Ok(Self { kv, ring, clock, random, cache: KeyCache::default() })
     }
 
-    /// The name of the installation: the same on all its nodes and after a rotation of its master key.
+    /// Returns the name of the installation. It is the same on all nodes and survives a rotation of the
+    /// master key.
     pub fn installation(&self) -> &str {
         &self.ring.installation
     }
 
-    /// Seals all stored secrets under the first master key, in one transaction. Returns how many there are.
+    /// Seals all stored secrets under the first master key, in one transaction. Returns their number.
     pub async fn reseal(&self) -> Result<usize, AuthError> {
         self.ring.reseal(&self.kv).await
     }
 
-    /// Makes a key for `user`, and the user if there is none.
+    /// Creates a key for `user`, and the user too if it does not exist.
     pub async fn create(&self, user: &str) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = self.new_key();
@@ -92,18 +94,19 @@ impl Keys {
         Ok(key)
     }
 
-    /// Makes the key of the first administrator, unless a key was ever made before. However many ask at once, on however
-    /// many nodes, one is given a key.
+    /// Creates the key of the first administrator, unless a key was ever created before. Of concurrent
+    /// callers on any number of nodes, only one receives a key.
     pub async fn create_first_admin(&self) -> Result<Option<NewKey>, AuthError> {
         let key = self.new_key();
         let first = self.put_new(FIRST_ADMIN_USER, &key, Marker::Only).await?;
         Ok(first.then_some(key))
     }
 
-    /// Makes the first key of all for `user`: `given`, or a fresh one.
+    /// Creates the installation's first key, for `user`: `given`, or a random one.
     ///
     /// # Errors
-    /// [`AuthError::AlreadySetUp`] if a key was ever made before; [`AuthError::InvalidKey`] if the given one is no key.
+    /// [`AuthError::AlreadySetUp`] if a key was ever created before; [`AuthError::InvalidKey`] if the given
+    /// key is invalid.
     pub async fn set_up(&self, user: &str, given: Option<NewKey>) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = given.unwrap_or_else(|| self.new_key());
@@ -114,7 +117,7 @@ impl Keys {
         }
     }
 
-    /// Whether a key was ever made.
+    /// Returns whether a key was ever created.
     pub async fn is_set_up(&self) -> Result<bool, AuthError> {
         Ok(self.kv.snapshot().await?.get(record::FIRST_ADMIN).await?.is_some())
     }
@@ -125,7 +128,7 @@ impl Keys {
         carry_out(&self.kv, user, &change).await
     }
 
-    /// Says who has this key.
+    /// Verifies an access key and returns its principal.
     ///
     /// # Errors
     /// [`AuthError::Unauthenticated`] if there is no such key or the secret is wrong, without saying which.
@@ -137,12 +140,12 @@ impl Keys {
         Ok(Principal { user: key.user.clone(), key_id: id.to_owned() })
     }
 
-    /// Whose key this is, if there is one of this id.
+    /// Returns the owner of the key with this id, if it exists.
     pub(crate) async fn owner(&self, id: &str) -> Result<Option<String>, AuthError> {
         Ok(self.opened(id).await?.map(|key| key.user.clone()))
     }
 
-    /// The key that a caller claims to have signed with, to check that it did.
+    /// Returns the key that a caller claims to have signed with, to verify the signature.
     ///
     /// # Errors
     /// [`AuthError::Unauthenticated`] if there is no such key.
@@ -187,16 +190,16 @@ impl Keys {
     }
 }
 
-/// What a new key has to do with the marker that the first one leaves.
+/// Handling of the marker which records that a key was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Marker {
-    /// It leaves the marker if there is none.
+    /// Writes the marker if it is absent.
     Mine,
-    /// It is made only if there is none.
+    /// Creates the key only if the marker is absent.
     Only,
 }
 
-/// A new key, and its user if there is none.
+/// Writes a new key, and its user if that does not exist.
 struct PutNew<'a> {
     user: &'a str,
     key: &'a NewKey,
@@ -234,7 +237,7 @@ pub(crate) fn check_user(name: &str) -> Result<(), AuthError> {
     Ok(())
 }
 
-/// A key that somebody chose. Clients that sign take no shorter or longer ids.
+/// Validates a key supplied by the caller. Clients that sign requests reject shorter or longer ids.
 fn check_key(key: &NewKey) -> Result<(), AuthError> {
     let plain = |text: &str| text.bytes().all(|byte| byte.is_ascii_graphic());
     let id = (3..=20).contains(&key.id.len()) && key.id.bytes().all(|byte| byte.is_ascii_alphanumeric());

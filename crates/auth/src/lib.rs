@@ -1,4 +1,4 @@
-//! Users and their access keys: who calls, with secrets sealed under a master key; and sessions of those who logged in.
+//! Authentication: users, access keys with secrets sealed under a master key, and login sessions.
 
 mod basic;
 mod cache;

@@ -1,4 +1,4 @@
-//! The master key: what every stored secret is sealed under, and other keys are derived from.
+//! The master key, which seals all stored secrets and from which other keys are derived.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,7 +8,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-/// 32 random bytes that an installation keeps to itself. Whoever has them can read every stored secret.
+/// 32 random bytes, secret to an installation. They give access to every stored secret.
 ///
 /// During a rotation it holds several keys: the first one signs, and all are accepted.
 #[derive(Clone)]
@@ -19,12 +19,12 @@ pub struct MasterKey(Vec<Zeroizing<[u8; 32]>>);
 pub struct DerivedKeys(Vec<[u8; 32]>);
 
 impl DerivedKeys {
-    /// The key to sign with.
+    /// Returns the key to sign with.
     pub fn signing(&self) -> &[u8; 32] {
         &self.0[0]
     }
 
-    /// The keys whose signatures are accepted, the signing one first.
+    /// Returns the keys whose signatures are accepted, the signing key first.
     pub fn accepted(&self) -> &[[u8; 32]] {
         &self.0
     }
@@ -36,27 +36,27 @@ impl From<[u8; 32]> for DerivedKeys {
     }
 }
 
-/// The text is not a master key. It is not repeated here: it may be a mistyped one.
+/// The text is not a master key. The error omits the text, which may be a mistyped key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a master key has 64 hexadecimal digits; this text has {length} characters or holds others")]
 pub struct InvalidMasterKey {
-    /// How many characters the text has.
+    /// Length of the text, in characters.
     pub length: usize,
 }
 
 impl MasterKey {
-    /// A fresh master key.
+    /// Generates a random master key.
     pub fn generate(random: &dyn Random) -> Self {
         Self(vec![Zeroizing::new(random.bytes())])
     }
 
-    /// The first key as 64 hexadecimal digits, to be kept in a file that nobody else can read.
+    /// Returns the first key as 64 hexadecimal digits. Store them in a file that other users cannot read.
     pub fn to_hex(&self) -> Zeroizing<String> {
         Zeroizing::new(hex::encode(*self.0[0]))
     }
 
-    /// A key of its own for each `purpose`: HMAC-SHA256 under the first master key. It tells nothing of the master key or of
-    /// the keys for other purposes.
+    /// Derives a separate key for each `purpose`: HMAC-SHA256 under the first master key. It reveals nothing
+    /// about the master key or the keys for other purposes.
     pub fn derive(&self, purpose: &str) -> [u8; 32] {
         let mut mac = Hmac::<Sha256>::new_from_slice(&*self.0[0]).expect("HMAC takes a key of any length");
         mac.update(b"braid ");
@@ -69,7 +69,7 @@ impl MasterKey {
         DerivedKeys(self.each().map(|key| key.derive(purpose)).collect())
     }
 
-    /// Returns each key alone.
+    /// Returns each key as a master key of its own.
     pub(crate) fn each(&self) -> impl ExactSizeIterator<Item = Self> {
         self.0.iter().map(|key| Self(vec![key.clone()]))
     }

@@ -26,10 +26,10 @@ pub(crate) const CHECK: &[u8] = b"ac";
 /// The key of the installation's name.
 pub(crate) const INSTALLATION: &[u8] = b"an";
 
-/// The key of the marker that the first administrator's key was given out.
+/// The key of the marker which records that the first administrator's key was issued.
 pub(crate) const FIRST_ADMIN: &[u8] = b"af";
 
-/// The key of an access key's record.
+/// Returns the key of an access key's record.
 pub(crate) fn key(id: &str) -> Bytes {
     [b"ak", id.as_bytes()].concat().into()
 }
@@ -38,12 +38,12 @@ pub(crate) fn parse_key(key: &[u8]) -> Result<String, AuthError> {
     key.strip_prefix(b"ak").and_then(text).ok_or_else(|| malformed("access key"))
 }
 
-/// The key of a user's record.
+/// Returns the key of a user's record.
 pub(crate) fn user(name: &str) -> Bytes {
     [b"au", name.as_bytes()].concat().into()
 }
 
-/// All users whose names begin with `prefix`.
+/// Returns the range of users whose names begin with `prefix`.
 pub(crate) fn user_range(prefix: &str) -> KeyRange {
     KeyRange::prefix(&user(prefix))
 }
@@ -52,12 +52,13 @@ pub(crate) fn parse_user(key: &[u8]) -> Result<String, AuthError> {
     key.strip_prefix(b"au").and_then(text).ok_or_else(|| malformed("user"))
 }
 
-/// The key of the row that says whose a key is. Names of users hold no control characters, so none ends another's.
+/// Returns the key of the row that assigns an access key to its user. User names contain no control
+/// characters, so the end of the name is unambiguous.
 pub(crate) fn owned(user: &str, id: &str) -> Bytes {
     [b"ao", user.as_bytes(), b"\0", id.as_bytes()].concat().into()
 }
 
-/// The rows of a user's keys whose ids begin with `prefix`.
+/// Returns the range of a user's keys whose ids begin with `prefix`.
 pub(crate) fn owned_range(user: &str, prefix: &str) -> KeyRange {
     KeyRange::prefix(&owned(user, prefix))
 }
@@ -80,7 +81,7 @@ pub(crate) fn put_key(txn: &mut dyn Transaction, id: &str, stored: &StoredKey) {
     txn.put(owned(&stored.user, id), StoredUser::new(stored.created()).encode_value());
 }
 
-/// When a user or a user's key was made.
+/// Creation time of a user or of a user's key.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct StoredUser {
     #[prost(int64, tag = "1")]
@@ -102,7 +103,7 @@ impl StoredUser {
         encode(self)
     }
 
-    /// Reads the record of the user of this name.
+    /// Decodes the record of the user with this name.
     pub(crate) fn decode_value(name: &str, value: &[u8]) -> Result<Self, AuthError> {
         decode(&format!("user {name}"), value)
     }
@@ -135,7 +136,7 @@ impl StoredKey {
         encode(self)
     }
 
-    /// Reads the record of the key with this id.
+    /// Decodes the record of the key with this id.
     pub(crate) fn decode_value(id: &str, value: &[u8]) -> Result<Self, AuthError> {
         decode(&format!("access key {id}"), value)
     }

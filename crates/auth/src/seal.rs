@@ -1,7 +1,7 @@
 //! Sealing: ChaCha20-Poly1305 (RFC 8439) under a key derived from the master key, with a random nonce.
 //!
-//! A sealed value is `nonce (12 bytes) | ciphertext | tag (16 bytes)`. What it belongs to goes in as associated data, so
-//! a value that was moved to another record does not open.
+//! A sealed value is `nonce (12 bytes) | ciphertext | tag (16 bytes)`. Its owner is the associated data, so a
+//! value that was moved to another record cannot be opened.
 
 use braid_types::Random;
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
@@ -15,7 +15,7 @@ const NONCE_BYTES: usize = 12;
 /// Seals and opens values.
 pub(crate) struct Sealer(ChaCha20Poly1305);
 
-/// What was to be opened was not sealed under this key for this owner, or was changed since.
+/// The value was not sealed under this key for this owner, or has been modified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Unsealable;
 
@@ -34,7 +34,7 @@ impl Sealer {
         [&nonce[..], &sealed].concat()
     }
 
-    /// Opens what was sealed for `owner`.
+    /// Opens a value that was sealed for `owner`.
     pub(crate) fn open(&self, owner: &str, sealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, Unsealable> {
         let (nonce, rest) = sealed.split_first_chunk::<NONCE_BYTES>().ok_or(Unsealable)?;
         let payload = Payload { msg: rest, aad: owner.as_bytes() };

@@ -1,4 +1,4 @@
-//! Text that must not be shown by accident, and how ids and secrets are made.
+//! Secret text that must not be printed by accident, and generation of key ids and secrets.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use zeroize::Zeroizing;
 const BASE62: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 const BASE32: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
-/// What every access key id begins and ends with. lakeFS's ids have this form, and its tools look for it.
+/// Prefix and suffix of every access key id. lakeFS's ids have this form, and its tools look for it.
 const KEY_ID_PREFIX: &str = "AKIAJ";
 const KEY_ID_SUFFIX: &str = "Q";
 const KEY_ID_CHARS: usize = 14;
@@ -20,22 +20,23 @@ const SECRET_CHARS: usize = 40;
 pub struct Secret(Zeroizing<String>);
 
 impl Secret {
-    /// This text.
+    /// Wraps `text` as a secret.
     pub fn new(text: String) -> Self {
         Self(Zeroizing::new(text))
     }
 
-    /// A fresh secret.
+    /// Generates a random secret.
     pub(crate) fn random(random: &dyn Random) -> Self {
         Self::new(draw(random, BASE62, SECRET_CHARS))
     }
 
-    /// The secret itself: for the one caller that it was made for, and for checking signatures.
+    /// Returns the plain secret. Use it only to hand a new secret to its owner and to verify signatures.
     pub fn expose(&self) -> &str {
         &self.0
     }
 
-    /// Whether `given` is this secret, in a time that tells nothing but whether the lengths are equal.
+    /// Returns whether `given` equals this secret. The running time reveals only whether the lengths are
+    /// equal.
     pub(crate) fn is(&self, given: &str) -> bool {
         self.0.as_bytes().ct_eq(given.as_bytes()).into()
     }
@@ -47,12 +48,13 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// A fresh access key id: `AKIAJ`, 14 characters of base32, `Q`.
+/// Generates a random access key id: `AKIAJ`, 14 characters of base32, `Q`.
 pub(crate) fn random_key_id(random: &dyn Random) -> String {
     format!("{KEY_ID_PREFIX}{}{KEY_ID_SUFFIX}", draw(random, BASE32, KEY_ID_CHARS))
 }
 
-/// Draws characters, each as likely as any other: bytes beyond the last whole multiple of the alphabet are thrown away.
+/// Draws uniformly distributed characters: bytes beyond the last whole multiple of the alphabet's size are
+/// discarded.
 fn draw(random: &dyn Random, alphabet: &[u8], length: usize) -> String {
     let fair = 256 - 256 % alphabet.len();
     let mut text = String::with_capacity(length);

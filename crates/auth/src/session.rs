@@ -1,7 +1,7 @@
-//! Sessions: a signed token in place of an access key, for those who logged in with one.
+//! Sessions: signed tokens that stand in for an access key after a login.
 //!
-//! A token is a JSON Web Token signed with HS256, in the form of lakeFS's: the user as its subject, `login` as its audience.
-//! It names the key that it was given for, and is worth nothing once that key is taken away.
+//! A token is a JSON Web Token signed with HS256, in lakeFS's format: the user is the subject, `login` the
+//! audience. It names the access key that it was issued for, and becomes invalid when that key is deleted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,10 +15,10 @@ use crate::{AuthError, DerivedKeys, Keys, Principal};
 const AUDIENCE: &str = "login";
 const ISSUER: &str = "auth";
 
-/// How long a session lasts.
+/// Lifetime of a session.
 const LIFETIME: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// Gives out and checks tokens.
+/// Issues and verifies tokens.
 pub struct Sessions {
     keys: Arc<Keys>,
     clock: Arc<dyn Clock>,
@@ -26,12 +26,12 @@ pub struct Sessions {
     checking: Vec<DecodingKey>,
 }
 
-/// A token, and until when it is good.
+/// A token and its expiry time.
 #[derive(Clone)]
 pub struct Session {
-    /// The token. Whoever has it is taken for the user.
+    /// The token. Its bearer is authenticated as the user.
     pub token: String,
-    /// When it ends.
+    /// Expiry time.
     pub expires: Time,
 }
 
@@ -46,15 +46,15 @@ struct Claims {
 }
 
 impl Sessions {
-    /// Sessions of those who have `keys`, signed with `secret`: the same on every node, such as
-    /// [`MasterKey::derive_all("sessions")`](crate::MasterKey::derive_all).
+    /// Creates the session issuer for `keys`. Tokens are signed with `secret`, which must be the same on
+    /// every node, such as [`MasterKey::derive_all("sessions")`](crate::MasterKey::derive_all).
     pub fn new(keys: Arc<Keys>, secret: &DerivedKeys, clock: Arc<dyn Clock>) -> Self {
         let signing = EncodingKey::from_secret(secret.signing());
         let checking = secret.accepted().iter().map(|key| DecodingKey::from_secret(key)).collect();
         Self { keys, clock, signing, checking }
     }
 
-    /// A session for whoever has this key.
+    /// Starts a session for the owner of this key.
     ///
     /// # Errors
     /// [`AuthError::Unauthenticated`].
@@ -74,13 +74,13 @@ impl Sessions {
         Ok(Session { token: token.expect("HS256 signs what is JSON"), expires })
     }
 
-    /// Says whose session a token is.
+    /// Verifies a token and returns its principal.
     ///
     /// # Errors
-    /// [`AuthError::Unauthenticated`] if it is forged or expired, or its key is gone.
+    /// [`AuthError::Unauthenticated`] if the token is forged or expired, or its key was deleted.
     pub async fn principal(&self, token: &str) -> Result<Principal, AuthError> {
         let mut validation = Validation::new(Algorithm::HS256);
-        // By this process's clock, below.
+        // Expiry is checked below, against this process's clock.
         validation.validate_exp = false;
         validation.set_audience(&[AUDIENCE]);
         validation.set_issuer(&[ISSUER]);
@@ -150,7 +150,7 @@ mod tests {
         assert!(ours.begin(&key.id, "wrong").await.is_err());
         let session = forged.begin(&key.id, key.secret.expose()).await.unwrap();
         assert!(ours.principal(&session.token).await.is_err());
-        // Signed with nothing.
+        // An unsigned token.
         let unsigned = format!("eyJhbGciOiJub25lIn0.{}.", session.token.split('.').nth(1).unwrap());
         for wrong in ["", "a.b.c", &unsigned] {
             assert!(ours.principal(wrong).await.is_err(), "{wrong}");

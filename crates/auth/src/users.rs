@@ -1,4 +1,4 @@
-//! Users, and the keys that each has.
+//! Users and their keys.
 
 #[cfg(test)]
 mod tests;
@@ -13,18 +13,18 @@ use crate::keys::{Keys, check_user};
 use crate::record::{self, StoredKey, StoredUser};
 use crate::{AuthError, NewKey};
 
-/// Most users or keys on one page of a list.
+/// Maximum number of users or keys per page.
 pub const MOST_LISTED: usize = 1000;
 
-/// Most keys that a user has.
+/// Maximum number of keys per user.
 const MOST_KEYS: usize = 100;
 
-/// Somebody who may call.
+/// A user of the service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct User {
     /// 1 to 255 bytes without control characters.
     pub name: String,
-    /// When the user was made.
+    /// Creation time.
     pub created: Time,
 }
 
@@ -33,34 +33,34 @@ pub struct User {
 pub struct KeyInfo {
     /// Its id.
     pub id: String,
-    /// Whose it is.
+    /// Its owner.
     pub user: String,
-    /// When it was made.
+    /// Creation time.
     pub created: Time,
 }
 
-/// Which part of a list is wanted.
+/// Selects a page of a list.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Span<'a> {
     /// Only names that begin with it.
     pub prefix: &'a str,
     /// Only names after it.
     pub after: &'a str,
-    /// At most so many, and at most [`MOST_LISTED`].
+    /// Maximum number of items, capped at [`MOST_LISTED`].
     pub limit: usize,
 }
 
-/// A part of a list, by name.
+/// A page of a list, ordered by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Part<T> {
-    /// What was found.
+    /// The items.
     pub items: Vec<T>,
     /// Whether more follow.
     pub more: bool,
 }
 
 impl Keys {
-    /// Makes a user without a key.
+    /// Creates a user without a key.
     ///
     /// # Errors
     /// [`AuthError::UserExists`].
@@ -71,7 +71,7 @@ impl Keys {
         Ok(user)
     }
 
-    /// The user of this name.
+    /// Returns the user with this name.
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
@@ -79,7 +79,7 @@ impl Keys {
         load_user(&*self.kv.snapshot().await?, name).await
     }
 
-    /// Users by name.
+    /// Lists users, ordered by name.
     pub async fn users(&self, span: Span<'_>) -> Result<Part<User>, AuthError> {
         let all = record::user_range(span.prefix).after(&record::user(span.after));
         let rows = self.rows(&all, span.limit).await?;
@@ -90,7 +90,7 @@ impl Keys {
         })
     }
 
-    /// Deletes a user and all keys of theirs. Other nodes may take such a key for some seconds yet.
+    /// Deletes a user and all its keys. Other nodes may accept these keys for a few more seconds.
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
@@ -100,7 +100,7 @@ impl Keys {
         Ok(())
     }
 
-    /// Makes a key for a user who is there.
+    /// Creates a key for an existing user.
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`]; [`AuthError::TooManyKeys`].
@@ -110,7 +110,7 @@ impl Keys {
         Ok(key)
     }
 
-    /// One of a user's keys.
+    /// Returns one of a user's keys.
     ///
     /// # Errors
     /// [`AuthError::KeyNotFound`], [`AuthError::UserNotFound`].
@@ -127,7 +127,7 @@ impl Keys {
         }
     }
 
-    /// A user's keys by id.
+    /// Lists a user's keys, ordered by id.
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
@@ -142,7 +142,7 @@ impl Keys {
         })
     }
 
-    /// Deletes one of a user's keys. Other nodes may take it for some seconds yet.
+    /// Deletes one of a user's keys. Other nodes may accept it for a few more seconds.
     ///
     /// # Errors
     /// [`AuthError::KeyNotFound`].
@@ -164,7 +164,7 @@ async fn load_user(snapshot: &dyn Snapshot, name: &str) -> Result<User, AuthErro
     Ok(User { name: name.to_owned(), created: StoredUser::decode_value(name, &value)?.created() })
 }
 
-/// A part from rows, of which one more than `limit` was asked for.
+/// Builds a page from the rows of a scan for `limit + 1` rows.
 fn part<T>(
     mut rows: Vec<(Bytes, Bytes)>,
     limit: usize,
@@ -232,7 +232,7 @@ impl Change for CreateKey<'_> {
         if txn.get(&user).await?.is_none() {
             return Err(user_not_found(self.user));
         }
-        // The user must not be deleted meanwhile: the key would be left without one.
+        // A concurrent deletion of the user would leave the key without an owner.
         txn.lock(user);
         let owned = record::owned_range(self.user, "");
         if txn.scan(&owned, ScanOptions::first(MOST_KEYS)).await?.len() == MOST_KEYS {

@@ -1,7 +1,7 @@
 //! Addresses: `braid://repository/ref/path`.
 //!
-//! The path is everything after the second slash, byte for byte. Which parts an address must and may have is part of its
-//! type, so that a command is only called with addresses that it can use.
+//! The path is everything after the second slash, byte for byte. An address's type determines its required
+//! and optional parts, so a command receives only addresses that it can use.
 
 #[cfg(test)]
 mod tests;
@@ -15,7 +15,7 @@ use braid_types::{
 
 const SCHEME: &str = "braid://";
 
-/// A place in a repository: at what, and at which path.
+/// A location in a repository: a ref and a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Address<R, P> {
     pub(crate) repository: RepositoryName,
@@ -35,73 +35,73 @@ pub(crate) type PullAddress = Address<PullId, NoPath>;
 pub(crate) type ObjectAddress = Address<RefExpression, ObjectPath>;
 /// One object on a branch.
 pub(crate) type BranchObjectAddress = Address<BranchName, ObjectPath>;
-/// What is under a prefix at a ref; the prefix may be empty.
+/// A prefix at a ref; the prefix may be empty.
 pub(crate) type TreeAddress = Address<RefExpression, PathPrefix>;
-/// What is under a prefix on a branch; the prefix may be empty.
+/// A prefix on a branch; the prefix may be empty.
 pub(crate) type BranchTreeAddress = Address<BranchName, PathPrefix>;
 
 /// A whole repository: `braid://repository`, or its bare name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RepositoryAddress(pub(crate) RepositoryName);
 
-/// Stands where an address has no path.
+/// Placeholder for the path of an address that has none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NoPath;
 
-/// Why a text is not the address that is needed.
+/// An error from parsing an address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum AddressError {
-    /// It does not begin as addresses do.
+    /// The scheme is missing or wrong.
     #[error("an address looks like braid://repository/ref/path")]
     Scheme,
-    /// No repository is named.
+    /// The repository is missing.
     #[error("the repository is missing: braid://repository/ref/path")]
     NoRepository,
-    /// No ref is named.
+    /// The ref is missing.
     #[error("the {what} is missing: braid://{repository}/<{what}>")]
     NoReference {
-        /// The repository named.
+        /// The repository.
         repository: String,
-        /// What kind of ref is needed.
+        /// The required kind of ref.
         what: &'static str,
     },
-    /// No path is named.
+    /// The path is missing.
     #[error("the path is missing: braid://{repository}/{reference}/<path>")]
     NoPath {
-        /// The repository named.
+        /// The repository.
         repository: String,
-        /// The ref named.
+        /// The ref.
         reference: String,
     },
-    /// A path is named where there cannot be one.
+    /// A path is given where none is allowed.
     #[error("no path is allowed here, but '{path}' was given")]
     Path {
-        /// The path named.
+        /// The path.
         path: String,
     },
-    /// More than a repository is named.
+    /// The address has more than a repository.
     #[error("only a repository can be named here: braid://{repository}")]
     MoreThanRepository {
-        /// The repository named.
+        /// The repository.
         repository: String,
     },
     /// A branch is needed.
     #[error("a branch is needed here: {0}")]
     Branch(Error),
-    /// A part breaks the rule for such parts.
+    /// A part of the address is invalid.
     #[error(transparent)]
     Part(#[from] Error),
 }
 
-/// What an address can name between its first and second slash.
+/// The part of an address between its first and second slash.
 pub(crate) trait ReferencePart: Sized {
     const WHAT: &'static str;
     fn read(text: &str) -> Result<Self, AddressError>;
 }
 
-/// What an address can name after its second slash.
+/// The part of an address after its second slash.
 pub(crate) trait PathPart: Sized {
-    /// None if a path must be named, and is not.
+    /// Parses the path. Returns `None` if a required path is missing.
     fn read(text: &str) -> Result<Option<Self>, AddressError>;
 }
 
@@ -190,7 +190,7 @@ impl FromStr for RepositoryAddress {
     }
 }
 
-/// A directory ends in a slash, whether it was given or not. The empty path is everything.
+/// Returns `path` as a directory, adding the final slash if it is missing. The empty path is the root.
 pub(crate) fn directory(path: &PathPrefix) -> Result<PathPrefix, Error> {
     if path.is_empty() || path.as_str().ends_with('/') {
         return Ok(path.clone());
@@ -232,7 +232,7 @@ impl fmt::Display for NoPath {
     }
 }
 
-/// A path after its slash; nothing if there is none.
+/// Displays a path with its leading slash, or nothing if there is no path.
 struct OnPath<'a, P>(&'a P);
 
 impl<P: fmt::Display> fmt::Display for OnPath<'_, P> {

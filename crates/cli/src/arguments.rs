@@ -14,7 +14,7 @@ pub(crate) struct Pair {
     value: String,
 }
 
-/// Takes `key=value` apart at the first `=`.
+/// Splits `key=value` at the first `=`.
 pub(crate) fn pair(text: &str) -> Result<Pair, String> {
     match text.split_once('=') {
         Some((key, value)) if !key.is_empty() => Ok(Pair { key: key.to_owned(), value: value.to_owned() }),
@@ -22,12 +22,12 @@ pub(crate) fn pair(text: &str) -> Result<Pair, String> {
     }
 }
 
-/// The pairs as a map; a key that is given again takes the later value.
+/// Collects the pairs into a map; the last value of a repeated key wins.
 pub(crate) fn map(pairs: Vec<Pair>) -> BTreeMap<String, String> {
     pairs.into_iter().map(|pair| (pair.key, pair.value)).collect()
 }
 
-/// An etag, with or without its quotes.
+/// Parses an etag, with or without its quotes.
 pub(crate) fn etag(text: &str) -> Result<String, String> {
     match text.trim_matches('"') {
         "" => Err("it must not be empty".into()),
@@ -35,12 +35,12 @@ pub(crate) fn etag(text: &str) -> Result<String, String> {
     }
 }
 
-/// A time, such as `2026-01-31T12:00:00Z`.
+/// Parses a time, such as `2026-01-31T12:00:00Z`.
 pub(crate) fn time(text: &str) -> Result<Time, String> {
     Time::parse_rfc3339(text).ok_or_else(|| "it must be a time such as 2026-01-31T12:00:00Z".into())
 }
 
-/// A commit whose change is undone or done again, and the branch that gets the new commit.
+/// A commit to revert or cherry-pick, and the branch that receives the new commit.
 #[derive(Debug, Args)]
 pub(crate) struct Picked {
     /// Branch to commit to: braid://repository/branch
@@ -55,7 +55,7 @@ pub(crate) struct Picked {
     pub(crate) parent: Option<u32>,
 }
 
-/// A ref expression without repository, where an address before it names that.
+/// Parses a ref expression without a repository; an earlier address names the repository.
 pub(crate) fn reference(text: &str) -> Result<RefExpression, String> {
     if text.contains('/') {
         return Err(

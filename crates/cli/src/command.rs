@@ -24,12 +24,12 @@ pub struct Cli {
     /// Options that every command takes.
     #[command(flatten)]
     pub options: GlobalOptions,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// What to do. A binary with more commands flattens this among its own.
+/// A command. A binary with additional commands flattens this into its own.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Create, list, show, protect and delete repositories

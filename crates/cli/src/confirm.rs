@@ -1,4 +1,4 @@
-//! Asking before something is lost.
+//! Confirmation prompts for destructive commands.
 
 use std::fmt::Display;
 
@@ -8,10 +8,10 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Plain;
 
-/// Asks whether to do `what`, unless the user said `yes` beforehand.
+/// Asks the user to confirm `what`, unless `yes` is set.
 ///
 /// # Errors
-/// [`Failure::Declined`] if the answer is not yes; [`Failure::Usage`] if nobody is there to answer.
+/// [`Failure::Declined`] if the answer is not yes; [`Failure::Usage`] if the session is not interactive.
 pub(crate) async fn confirm(session: &mut Session<'_>, yes: bool, what: impl Display) -> Result<(), Failure> {
     if yes {
         return Ok(());

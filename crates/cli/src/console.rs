@@ -1,4 +1,4 @@
-//! Where commands print: results on standard output, everything else on standard error.
+//! Output of commands: results on standard output, everything else on standard error.
 
 use std::fmt::Display;
 use std::io::Write;
@@ -11,27 +11,27 @@ use crate::failure::Failure;
 use crate::options::OutputFormat;
 use crate::text::Plain;
 
-/// Results are collected up to here before they are written.
+/// Number of bytes of results that are buffered before a write.
 const PENDING_BYTES: usize = 32 << 10;
 
-/// Where a command prints. A result is shown as its text, or as its JSON on one line.
+/// Output of a command. A result is printed as text, or as JSON on one line.
 pub(crate) struct Console {
     pub(crate) format: OutputFormat,
     pub(crate) quiet: bool,
     /// Whether progress may be drawn on standard error.
     pub(crate) draws: bool,
-    /// Whether each line is to be seen at once.
+    /// Whether to flush after each line.
     pub(crate) by_line: bool,
     pub(crate) stdout: Box<dyn AsyncWrite + Send + Unpin>,
     pub(crate) stderr: Box<dyn Write + Send>,
-    /// Collected results that are still to be written.
+    /// Buffered results.
     pub(crate) pending: Vec<u8>,
     /// The bar that is drawn below notes; hidden when there is none.
     pub(crate) bar: ProgressBar,
 }
 
 impl Console {
-    /// Shows what was asked for.
+    /// Prints a requested result.
     ///
     /// # Errors
     /// [`Failure::Output`].
@@ -47,7 +47,7 @@ impl Console {
         Ok(())
     }
 
-    /// Shows what was done, unless the user wants to hear nothing of it.
+    /// Prints a report of an action. Quiet mode omits it from text output.
     pub(crate) async fn report<V: Display + Serialize>(&mut self, view: &V) -> Result<(), Failure> {
         if self.quiet && self.format == OutputFormat::Text {
             return Ok(());
@@ -67,7 +67,7 @@ impl Console {
         self.stdout.flush().await.map_err(Failure::Output)
     }
 
-    /// Writes what was collected.
+    /// Writes the buffered results.
     ///
     /// # Errors
     /// [`Failure::Output`].
@@ -78,14 +78,14 @@ impl Console {
         self.write_pending().await
     }
 
-    /// Says something beside the results to a person. Programs are not told.
+    /// Prints a note for a human reader. Omitted in quiet mode and in JSON output.
     pub(crate) fn note(&mut self, text: impl Display) {
         if !self.quiet && self.format == OutputFormat::Text {
             self.say(&Plain(&text.to_string()));
         }
     }
 
-    /// Says what must not be missed: one line on standard error. Nobody can be told if that fails.
+    /// Prints an important line on standard error. Write errors are ignored, as they cannot be reported.
     pub(crate) fn say(&mut self, text: &dyn Display) {
         let stderr = &mut self.stderr;
         self.bar.suspend(|| {
@@ -94,13 +94,13 @@ impl Console {
         });
     }
 
-    /// Asks for something on the same line.
+    /// Prints a prompt without a newline.
     pub(crate) fn ask(&mut self, text: &dyn Display) {
         let _ = write!(self.stderr, "{text}");
         let _ = self.stderr.flush();
     }
 
-    /// Says why the command failed, and what to try next.
+    /// Prints a failure and a hint on what to try next.
     pub(crate) fn fail(&mut self, failure: &Failure, hint: Option<&str>) {
         if self.format == OutputFormat::Json {
             return self.say(&failure.to_json());
@@ -111,7 +111,7 @@ impl Console {
         }
     }
 
-    /// Says what to try next, to a person.
+    /// Prints a hint on what to try next, for a human reader.
     pub(crate) fn hint(&mut self, hint: &str) {
         if self.format == OutputFormat::Text {
             self.say(&format_args!("hint: {hint}"));

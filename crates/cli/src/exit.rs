@@ -1,26 +1,26 @@
-//! How a command ends.
+//! Exit codes.
 
 use std::process::ExitCode;
 
 /// The exit codes of the command line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
-    /// 0: it was done.
+    /// 0: success.
     Done,
-    /// 1: the server refused it, it could not be reached, or something on this machine failed.
+    /// 1: the server refused the command or was unreachable, or a local operation failed.
     Refused,
-    /// 2: the command was not understood; nothing was asked of the server.
+    /// 2: invalid usage; no request was sent.
     Usage,
-    /// 3: a folder was transferred except for some files, which were named.
+    /// 3: some files of a folder were not transferred; they were listed.
     Partial,
-    /// 4: a check was made and found faults, which were named.
+    /// 4: a check found faults; they were listed.
     Faulty,
-    /// 130: the user interrupted it, as shells report it.
+    /// 130: interrupted by the user, as shells report it.
     Interrupted,
 }
 
 impl Exit {
-    /// The number that the process ends with.
+    /// Returns the process exit code.
     pub const fn code(self) -> u8 {
         match self {
             Self::Done => 0,

@@ -1,4 +1,4 @@
-//! Why a command ended without doing what it was asked.
+//! Errors of commands.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,35 +9,35 @@ use serde::Serialize;
 
 use crate::exit::Exit;
 
-/// Why a command ended without doing what it was asked.
+/// The error of a command.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Failure {
     /// The server or the object store refused, or could not be reached.
     #[error(transparent)]
     Service(#[from] Error),
-    /// Something on this machine failed.
+    /// A local I/O operation failed.
     #[error("cannot {what}: {source}")]
     Local {
-        /// What was to be done to what.
+        /// The operation and its target.
         what: String,
-        /// Why it cannot be done.
+        /// The cause.
         source: io::Error,
     },
-    /// A file or folder of this machine is not fit for what was asked.
+    /// A local file or folder is unsuitable for the operation.
     #[error("{0}")]
     Unfit(String),
-    /// A setting makes no sense.
+    /// A setting is invalid.
     #[error("{0}")]
     Setting(String),
-    /// The configuration file makes no sense.
+    /// The configuration file is invalid.
     #[error("configuration file '{}' cannot be used: {reason}", path.display())]
     ConfigFile {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// Why not.
+        /// The reason.
         reason: String,
     },
-    /// The arguments contradict each other, or need another.
+    /// The arguments conflict, or one is missing.
     #[error("{0}")]
     Usage(String),
     /// Results can no longer be written.
@@ -52,23 +52,23 @@ pub(crate) enum Failure {
 }
 
 impl Failure {
-    /// The failure of doing `what` on this machine.
+    /// Returns a function that wraps an I/O error of the local operation `what`.
     pub(crate) fn local(what: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         let what = what.into();
         move |source| Self::Local { what, source }
     }
 
-    /// The failure of a server that said nothing of how `what` ended.
+    /// Returns the failure for a response that ended without the result of `what`.
     pub(crate) fn cut_off(what: &str) -> Self {
         let message = format!("the connection ended before the {what} was finished");
         Self::Service(Error::new(Code::Internal, "server", message).that_may_have_happened())
     }
 
-    /// How a command ends that fails so.
+    /// Returns the exit code for this failure.
     pub(crate) fn exit(&self) -> Exit {
         match self {
             Self::Usage(_) | Self::Setting(_) | Self::ConfigFile { .. } => Exit::Usage,
-            // Whoever read the results has read enough of them.
+            // The reader closed the pipe because it has read enough.
             Self::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Done,
             Self::Service(_) | Self::Local { .. } | Self::Unfit(_) | Self::Output(_) | Self::Declined => {
                 Exit::Refused
@@ -77,7 +77,7 @@ impl Failure {
         }
     }
 
-    /// The name of what went wrong: the server's codes, and a few of this program's own.
+    /// Returns the error code: one of the server's, or one of a few local ones.
     fn code(&self) -> &'static str {
         match self {
             Self::Service(error) => error.code().name(),
@@ -88,7 +88,7 @@ impl Failure {
         }
     }
 
-    /// The failure for programs.
+    /// Returns the failure as JSON.
     pub(crate) fn to_json(&self) -> String {
         let service = if let Self::Service(error) = self { Some(error) } else { None };
         let facts = Facts {

@@ -1,17 +1,17 @@
-//! What to try next after a failure.
+//! Hints on what to try after a failure.
 
 use braid_types::{Code, Error};
 
 use crate::command::Command;
 use crate::failure::Failure;
 
-/// What was called, as far as hints refer to it.
+/// Facts about the invocation that hints refer to.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Called {
     endpoint: String,
-    /// How the command resolves conflicts.
+    /// The command's way to resolve conflicts.
     resolving: Option<&'static str>,
-    /// How the command makes a commit that changes nothing.
+    /// The command's way to create an empty commit.
     committing_nothing: Option<&'static str>,
 }
 
@@ -37,7 +37,7 @@ impl Called {
     }
 }
 
-/// What to try next after `failure` of what was `called`.
+/// Returns a hint for `failure` of the invocation `called`.
 pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
     let Failure::Service(error) = failure else { return None };
     if error.may_have_happened() {
@@ -49,12 +49,13 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
     by_code(error.code(), called).map(str::to_owned)
 }
 
-/// Whether the server itself did not answer: it names itself the subject of no error.
+/// Returns whether the server itself did not respond. Errors from the server never have the server as their
+/// subject.
 fn is_unreachable(error: &Error) -> bool {
     error.subject() == "server" && matches!(error.code(), Code::Unavailable | Code::DeadlineExceeded)
 }
 
-/// What to do about a connection that was not made or that broke.
+/// Returns a hint for a connection that failed or broke.
 fn unreachable(message: &str, endpoint: &str) -> Option<String> {
     let says = |text| message.contains(text);
     if says("authority that is not trusted") {

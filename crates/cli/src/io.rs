@@ -1,5 +1,5 @@
-//! What a command has of the process it runs in: streams, environment, time and chance. All of it is passed in, so that
-//! tests can run commands side by side.
+//! A command's process context: streams, environment, clock and randomness. All of it is injected, so that
+//! tests can run commands concurrently.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,34 +11,37 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// What a command has of the process it runs in.
+/// A command's process context.
 pub struct Io {
-    /// What `-` reads, and answers to questions.
+    /// Input for `-` and for prompts.
     pub stdin: Box<dyn AsyncRead + Send + Unpin>,
     /// Results.
     pub stdout: Box<dyn AsyncWrite + Send + Unpin>,
-    /// Errors, notes, questions. Progress bars go to the process's own, and only if it is a terminal.
+    /// Errors, notes and prompts. Progress bars go to the process's own standard error, and only if it is a
+    /// terminal.
     pub stderr: Box<dyn Write + Send>,
-    /// Which of them a person sits at.
+    /// The streams that are terminals.
     pub terminals: Terminals,
     /// Environment variables.
     pub environment: Environment,
     /// The words of the command line, the program's name first.
     pub words: Vec<String>,
-    /// Ends when the user wants the command to end.
+    /// Completes when the user interrupts the command.
     pub interrupted: BoxFuture<'static, ()>,
-    /// Tells when URLs expire.
+    /// Clock for the expiry of URLs.
     pub clock: Arc<dyn Clock>,
-    /// Gives request ids, names of temporary files, and waits between attempts.
+    /// Randomness for request ids, temporary file names and retry delays.
     pub random: Arc<dyn Random>,
     /// The whole command line, for shell completion: the binary may have more commands than this library.
     pub root: clap::Command,
 }
 
 impl Io {
-    /// Everything of this process, which completes as `root` says. Must be called within a Tokio runtime.
+    /// Returns the context of this process, with `root` for shell completion. Must be called within a Tokio
+    /// runtime.
     ///
-    /// A read of standard input cannot be taken back: after an interrupt, end the runtime with `shutdown_background`.
+    /// A read of standard input cannot be cancelled: after an interrupt, end the runtime with
+    /// `shutdown_background`.
     pub fn of_process(root: clap::Command) -> Self {
         Self {
             stdin: Box::new(tokio::io::stdin()),
@@ -61,14 +64,14 @@ impl fmt::Debug for Io {
     }
 }
 
-/// Where handlers of signals cannot be installed, the signal ends the process.
+/// Waits for an interrupt. If signal handlers cannot be installed, the signal ends the process.
 async fn interrupted() {
     if tokio::signal::ctrl_c().await.is_err() {
         std::future::pending::<()>().await;
     }
 }
 
-/// Which streams are terminals.
+/// Whether each standard stream is a terminal.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Terminals {
     /// Standard input.
@@ -80,7 +83,7 @@ pub struct Terminals {
 }
 
 impl Terminals {
-    /// Those of this process.
+    /// Detects the terminals of this process.
     pub fn of_process() -> Self {
         Self {
             stdin: std::io::stdin().is_terminal(),
@@ -90,12 +93,12 @@ impl Terminals {
     }
 }
 
-/// Environment variables. Their values are not shown: one is a secret.
+/// Environment variables. Their values are never printed, because one is a secret.
 #[derive(Clone, Default)]
 pub struct Environment(BTreeMap<String, String>);
 
 impl Environment {
-    /// Those of this process that are UTF-8.
+    /// Returns the variables of this process that are valid UTF-8.
     pub fn of_process() -> Self {
         let text = |(name, value): (std::ffi::OsString, std::ffi::OsString)| {
             Some((name.into_string().ok()?, value.into_string().ok()?))
@@ -103,7 +106,7 @@ impl Environment {
         std::env::vars_os().filter_map(text).collect()
     }
 
-    /// The value of the variable `name`; an empty one counts as none.
+    /// Returns the value of the variable `name`; an empty value counts as unset.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.0.get(name).map(String::as_str).filter(|value| !value.is_empty())
     }

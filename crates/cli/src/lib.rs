@@ -1,4 +1,4 @@
-//! The command line, over the client.
+//! The command line interface, built on the client.
 
 mod address;
 mod arguments;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 
-/// Longest time that this work may take: whoever interrupts a command wants it to end.
+/// Timeout of this work: a user who interrupts a command expects it to end soon.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Work to finish when a command is interrupted. Clones share the same work.
@@ -25,7 +25,7 @@ impl OnInterrupt {
         *self.slot() = Some(Work { finish: work.boxed(), advice: Box::new(|| None) });
     }
 
-    /// Sets the work, and what to tell the user after it.
+    /// Sets the work, and the advice to print after it.
     pub(crate) fn set_with_advice(
         &self,
         work: impl Future<Output = ()> + Send + 'static,
@@ -39,7 +39,7 @@ impl OnInterrupt {
         *self.slot() = None;
     }
 
-    /// Runs the work, at most once. Returns what the user can do next.
+    /// Runs the work, at most once. Returns the advice for the user.
     pub(crate) async fn run(&self) -> Option<String> {
         let Work { finish, advice } = self.slot().take()?;
         let _ = tokio::time::timeout(TIMEOUT, finish).await;

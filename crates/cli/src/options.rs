@@ -43,7 +43,7 @@ pub struct GlobalOptions {
     pub no_progress: bool,
 }
 
-/// How results and errors are printed.
+/// Format of results and errors.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum OutputFormat {
     /// For people

@@ -17,8 +17,8 @@ use crate::session::Session;
 use crate::settings::{cache_folder, client_config};
 use crate::similar::suggestion;
 
-/// Runs `command` and says how it ended. Failures are printed on `io`'s standard error. Nothing half done stays behind on
-/// this machine, also after an interrupt. Must be called within a Tokio runtime with time and I/O.
+/// Runs `command` and returns its exit code. Failures are printed on `io`'s standard error. Leaves no partial
+/// local state behind, even after an interrupt. Must be called within a Tokio runtime with time and I/O.
 pub async fn run(command: Command, options: GlobalOptions, io: Io) -> Exit {
     let Io { stdin, stdout, stderr, terminals, environment, words, interrupted, clock, random, root } = io;
     let mut console = Console {
@@ -84,7 +84,7 @@ pub async fn run(command: Command, options: GlobalOptions, io: Io) -> Exit {
     exit
 }
 
-/// What to try next after `failure`.
+/// Returns a hint on what to try after `failure`.
 async fn next_step(failure: &Failure, called: &Called, client: &Client) -> Option<String> {
     let similar = match failure {
         Failure::Service(error) => suggestion(client, error).await,
@@ -93,7 +93,8 @@ async fn next_step(failure: &Failure, called: &Called, client: &Client) -> Optio
     similar.or_else(|| hint(failure, called))
 }
 
-/// When the interrupt wins, `work` is dropped before this returns: what it was doing is cleared away then.
+/// Runs `work` until it ends or is interrupted. On an interrupt, `work` is dropped, and so cleaned up, before
+/// this returns.
 async fn unless_interrupted(
     interrupted: impl Future<Output = ()>,
     work: impl Future<Output = Result<Exit, Failure>>,
@@ -105,7 +106,7 @@ async fn unless_interrupted(
     }
 }
 
-/// Results that were found before a failure are shown all the same.
+/// Flushes the results, including those found before a failure, and returns the exit code.
 async fn finish(ended: Result<Exit, Failure>, console: &mut Console, hint: Option<String>) -> Exit {
     console.bar.finish_and_clear();
     let interrupted = matches!(ended, Err(Failure::Interrupted));

@@ -1,4 +1,4 @@
-//! What every command works with.
+//! Shared state of a command.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -10,18 +10,18 @@ use tokio::io::AsyncRead;
 use crate::console::Console;
 use crate::on_interrupt::OnInterrupt;
 
-/// What every command works with.
+/// Shared state of a command.
 pub(crate) struct Session<'a> {
     pub(crate) client: Client,
     pub(crate) console: &'a mut Console,
     pub(crate) stdin: Box<dyn AsyncRead + Send + Unpin>,
-    /// Whether somebody is there to answer questions.
+    /// Whether the user can be prompted.
     pub(crate) may_ask: bool,
-    /// The command line, to build one to go on with.
+    /// The command line, used to suggest a command that resumes the work.
     pub(crate) words: Vec<String>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) random: Arc<dyn Random>,
-    /// The user's folder for files that can be made again, if there is one.
+    /// The user's cache folder, if there is one.
     pub(crate) cache: Option<PathBuf>,
     pub(crate) on_interrupt: OnInterrupt,
 }

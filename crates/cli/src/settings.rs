@@ -1,4 +1,4 @@
-//! Which server to call and as whom: default, then configuration file, then environment, then flags.
+//! Endpoint and credentials. In rising precedence: defaults, configuration file, environment, flags.
 
 #[cfg(test)]
 mod tests;
@@ -14,7 +14,7 @@ use crate::io::Environment;
 use crate::options::GlobalOptions;
 use crate::text_file::{text_of, to_utf8};
 
-/// One layer of settings; also what the configuration file may hold.
+/// One layer of settings; also the schema of the configuration file.
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Layer {
@@ -25,11 +25,11 @@ struct Layer {
     ca_file: Option<PathBuf>,
 }
 
-/// How to call the service, as the options, the environment and the configuration file say: for commands beside those of
-/// this library.
+/// Returns the client configuration from the options, the environment and the configuration file. For
+/// commands defined outside this library.
 ///
 /// # Errors
-/// What is wrong with one of them.
+/// A description of the invalid setting.
 pub fn configured(
     options: &GlobalOptions,
     environment: &Environment,
@@ -37,7 +37,7 @@ pub fn configured(
     client_config(options, environment)
 }
 
-/// How to call the service, as the options, the environment and the configuration file say.
+/// Returns the client configuration from the options, the environment and the configuration file.
 ///
 /// # Errors
 /// [`Failure::ConfigFile`], [`Failure::Setting`], [`Failure::Local`] if a file that was named cannot be read.
@@ -75,7 +75,7 @@ fn from_environment(environment: &Environment) -> Layer {
     }
 }
 
-/// A file that was asked for must be there; the default one need not.
+/// Reads the configuration file. An explicitly named file must exist; the default one need not.
 fn from_file(named: Option<&Path>, environment: &Environment) -> Result<Layer, Failure> {
     let named = named.map(Path::to_owned).or_else(|| environment.get("BRAID_CONFIG").map(PathBuf::from));
     let required = named.is_some();
@@ -87,7 +87,7 @@ fn from_file(named: Option<&Path>, environment: &Environment) -> Result<Layer, F
     }
 }
 
-/// Where files go that can be made again.
+/// Returns the cache folder.
 pub(crate) fn cache_folder(environment: &Environment) -> Option<PathBuf> {
     let xdg = environment.get("XDG_CACHE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
     let folder = xdg.or_else(|| environment.get("HOME").map(|home| Path::new(home).join(".cache")))?;
@@ -100,7 +100,8 @@ fn default_file(environment: &Environment) -> Option<PathBuf> {
     Some(folder.join("braid/config.toml"))
 }
 
-/// The parser's own account of an error would show the line, and with it perhaps the secret.
+/// Parses a configuration file. The parser's full error is not used: it would quote the line, which may hold
+/// the secret.
 fn parse(path: &Path, content: Vec<u8>) -> Result<Layer, Failure> {
     let refuse = |reason| Failure::ConfigFile { path: path.to_owned(), reason };
     let text = text_of(content).map_err(|reason| refuse(format!("it {reason}")))?;
@@ -112,7 +113,7 @@ fn parse(path: &Path, content: Vec<u8>) -> Result<Layer, Failure> {
 }
 
 impl Layer {
-    /// This layer's settings, and those of `below` where it has none. Both ways to give the secret are one setting.
+    /// Overlays this layer on `below`. The two ways to give the secret count as one setting.
     fn over(self, below: Self) -> Self {
         let has_secret = self.secret_access_key.is_some() || self.secret_access_key_file.is_some();
         let secret = if has_secret { &self } else { &below };
@@ -153,7 +154,7 @@ impl Layer {
     }
 }
 
-/// The file's content without blanks around it.
+/// Returns the file's content without surrounding whitespace.
 fn secret_in(path: &Path) -> Result<String, Failure> {
     let shown = path.display();
     let text =

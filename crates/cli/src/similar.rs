@@ -6,11 +6,11 @@ use braid_client::Client;
 use braid_types::{Code, Error, RepositoryName};
 use futures::{StreamExt, TryStreamExt};
 
-/// At most this many names are compared, and for this long: the error itself must not wait.
+/// Limits on the number of names compared and on the time spent, so that the error is not delayed.
 const COMPARED: usize = 1000;
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// What to try instead of the repository, branch or tag that `error` did not find.
+/// Suggests an alternative to the repository, branch or tag that `error` reports as not found.
 pub(crate) async fn suggestion(client: &Client, error: &Error) -> Option<String> {
     let name = error.subject().split(['~', '^', '@', '$']).next().unwrap_or_default();
     let names = tokio::time::timeout(PATIENCE, candidates(client, error)).await.ok().flatten()?;
@@ -20,7 +20,7 @@ pub(crate) async fn suggestion(client: &Client, error: &Error) -> Option<String>
     nearest(name, &names).map(|near| format!("did you mean '{near}'?"))
 }
 
-/// Names of the kind that was looked for; none if nothing was.
+/// Lists names of the kind that was not found. Returns `None` for other errors.
 async fn candidates(client: &Client, error: &Error) -> Option<Vec<String>> {
     let branches = |repository: &RepositoryName| {
         client.branches(repository, "").map_ok(|branch| branch.name.to_string())
@@ -41,13 +41,13 @@ async fn candidates(client: &Client, error: &Error) -> Option<Vec<String>> {
     names.take(COMPARED).try_collect().await.ok()
 }
 
-/// The repository in which the server looked: its message begins with that.
+/// Returns the repository that the server searched, which starts the error message.
 fn repository(error: &Error) -> Option<RepositoryName> {
     let (name, _) = error.message().strip_prefix("repository '")?.split_once('\'')?;
     RepositoryName::new(name).ok()
 }
 
-/// The name with the fewest typing errors, if they are few.
+/// Returns the name with the smallest edit distance, if it is close enough.
 fn nearest<'a>(name: &str, names: &'a [String]) -> Option<&'a str> {
     let most = 1 + name.len() / 4;
     let distance = |other: &&String| strsim::damerau_levenshtein(&name.to_lowercase(), &other.to_lowercase());

@@ -1,8 +1,8 @@
-//! Text for people.
+//! Human-readable formatting.
 
 use std::fmt::{self, Write};
 
-/// Shows text on one line: characters that would steer a terminal, or turn text around on it, are escaped.
+/// Shows text on one line, escaping terminal control characters and bidirectional overrides.
 pub(crate) struct Plain<'a>(pub(crate) &'a str);
 
 impl fmt::Display for Plain<'_> {
@@ -56,7 +56,7 @@ impl fmt::Display for Count {
     }
 }
 
-/// Shows the first of so many names: `a, b and 3 more`.
+/// Shows the first few names and a count of the rest: `a, b and 3 more`.
 pub(crate) struct Few<'a, T>(pub(crate) &'a [T], pub(crate) u64);
 
 impl<T: fmt::Display> fmt::Display for Few<'_, T> {

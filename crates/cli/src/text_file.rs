@@ -1,9 +1,9 @@
-//! Text files as editors save them.
+//! Decoding of text files with byte-order marks.
 
 const UTF8_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// The content of a text file in UTF-8 without a byte-order mark. UTF-16, which Windows tools write, is converted if it has
-/// its mark; everything else is returned unchanged.
+/// Returns the content of a text file in UTF-8 without a byte-order mark. UTF-16, which Windows tools write,
+/// is converted if it has its mark; everything else is returned unchanged.
 pub fn to_utf8(content: Vec<u8>) -> Vec<u8> {
     let converted = match *content {
         [0xff, 0xfe, ref units @ ..] => from_utf16(units, u16::from_le_bytes),
@@ -18,10 +18,10 @@ pub fn to_utf8(content: Vec<u8>) -> Vec<u8> {
     text
 }
 
-/// The text of such a file.
+/// Decodes the content of a text file.
 ///
 /// # Errors
-/// What is wrong with the file, as the rest of a sentence about it.
+/// The problem with the file, worded to complete a sentence about it.
 pub(crate) fn text_of(content: Vec<u8>) -> Result<String, String> {
     let text = String::from_utf8(to_utf8(content)).map_err(|error| {
         let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];

@@ -28,7 +28,7 @@ impl Client {
         &self,
         request: ApplyWithAttributes,
     ) -> Result<Vec<ApplyResult>, Error> {
-        // What needs no attributes also works on older servers.
+        // Requests without attributes also work on older servers.
         let plain = |step: &ApplyStep| match step {
             ApplyStep::Object(operation) => Some(operation.clone()),
             ApplyStep::Attributes(_) => None,

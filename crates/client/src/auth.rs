@@ -10,7 +10,7 @@ use crate::call::{answer, done};
 use crate::client::Client;
 
 impl Client {
-    /// Makes a user without a key. It is asked for once: an error that may have happened is not tried again.
+    /// Creates a user without a key. The request is sent once: it is not retried after an unknown outcome.
     ///
     /// # Errors
     /// `user_exists`, `invalid_name`.
@@ -20,17 +20,17 @@ impl Client {
         done(self.once(proto::CreateUserRequest::from(request), call).await?)
     }
 
-    /// One user.
+    /// Returns a user.
     ///
     /// # Errors
-    /// `user_not_found`, as all calls that name a user.
+    /// `user_not_found`, like all calls that name a user.
     pub async fn get_user(&self, name: &str) -> Result<User, Error> {
         let request = GetUser { name: name.to_owned() };
         let call = |request| async { self.auth_service().get_user(request).await };
         answer(self.read(proto::GetUserRequest::from(request), call).await?)
     }
 
-    /// Some users, by name.
+    /// Lists a page of users, ordered by name.
     pub async fn list_users(&self, request: ListUsers) -> Result<Users, Error> {
         let call = |request| async { self.auth_service().list_users(request).await };
         answer(self.read(proto::ListUsersRequest::from(request), call).await?)
@@ -44,7 +44,7 @@ impl Client {
         Ok(())
     }
 
-    /// Makes a key for a user. It is asked for once.
+    /// Creates a key for a user. The request is sent once.
     ///
     /// # Errors
     /// `limit_exceeded`.
@@ -54,7 +54,7 @@ impl Client {
         done(self.once(proto::CreateAccessKeyRequest::from(request), call).await?)
     }
 
-    /// One of a user's keys.
+    /// Returns one of a user's keys.
     ///
     /// # Errors
     /// `key_not_found`.
@@ -64,7 +64,7 @@ impl Client {
         answer(self.read(proto::GetAccessKeyRequest::from(request), call).await?)
     }
 
-    /// Some of a user's keys, by id.
+    /// Lists a page of a user's keys, ordered by id.
     pub async fn list_access_keys(&self, request: ListAccessKeys) -> Result<AccessKeys, Error> {
         let call = |request| async { self.auth_service().list_access_keys(request).await };
         answer(self.read(proto::ListAccessKeysRequest::from(request), call).await?)

@@ -1,4 +1,4 @@
-//! How calls are made: credentials, deadlines, request ids, retries; and how streams are opened and read.
+//! Call handling: credentials, deadlines, request ids, retries and streams.
 
 use std::future::Future;
 use std::time::Duration;
@@ -11,14 +11,14 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::client::Client;
 
-/// A stream of answers, in the server's order. It ends after the first error.
+/// A stream of response items, in the server's order. It ends after the first error.
 pub type Entries<T> = BoxStream<'static, Result<T, Error>>;
 
 /// The items of one batch.
 type Items<T> = stream::Iter<std::vec::IntoIter<Result<T, Error>>>;
 
 impl Client {
-    /// Makes a call that changes nothing.
+    /// Sends a read-only call.
     pub(crate) async fn read<M, A, F>(&self, message: M, call: impl Fn(Request<M>) -> F) -> Result<A, Error>
     where
         M: Clone,
@@ -27,7 +27,7 @@ impl Client {
         self.unary(message, Call::Read, self.timeouts().call, call).await
     }
 
-    /// The same for a call whose work grows with the branch.
+    /// Like `read`, for a call whose work grows with the branch.
     pub(crate) async fn read_long<M, A, F>(
         &self,
         message: M,
@@ -40,7 +40,7 @@ impl Client {
         self.unary(message, Call::Read, self.timeouts().commit, call).await
     }
 
-    /// Makes a call that changes something, under a request id of its own.
+    /// Sends a mutating call under a new request id.
     pub(crate) async fn mutate<M, A, F>(&self, message: M, call: impl Fn(Request<M>) -> F) -> Result<A, Error>
     where
         M: Mutation + Clone,
@@ -49,7 +49,7 @@ impl Client {
         self.unary(self.named(message), Call::Write, self.timeouts().call, call).await
     }
 
-    /// Makes a call that changes something and has no request id, once.
+    /// Sends a mutating call that has no request id, without retries.
     pub(crate) async fn once<M, A, F>(&self, message: M, call: impl Fn(Request<M>) -> F) -> Result<A, Error>
     where
         F: Future<Output = Result<Response<A>, Status>>,
@@ -57,7 +57,7 @@ impl Client {
         self.attempt(message, Call::Write, self.timeouts().call, call).await
     }
 
-    /// The same for a call whose work grows with the branch.
+    /// Like `mutate`, for a call whose work grows with the branch.
     pub(crate) async fn mutate_long<M, A, F>(
         &self,
         message: M,
@@ -70,7 +70,7 @@ impl Client {
         self.unary(self.named(message), Call::Write, self.timeouts().commit, call).await
     }
 
-    /// The same for a call whose id the caller knows: however often it is made, it is done once.
+    /// Like `mutate_long`, under the caller's request id: repeated calls take effect once.
     pub(crate) async fn mutate_long_as<M, A, F>(
         &self,
         id: &RequestId,
@@ -110,7 +110,7 @@ impl Client {
         }
     }
 
-    /// Makes a call once.
+    /// Sends one attempt of a call.
     pub(crate) async fn attempt<M, A, F>(
         &self,
         message: M,
@@ -139,8 +139,8 @@ impl Client {
         request
     }
 
-    /// Opens a stream of batches and gives their items one by one. Opening is tried again until the first batch is there;
-    /// later the stream fails, since another one would show another snapshot.
+    /// Opens a stream of batches and yields their items. Retries until the first batch arrives; after that an
+    /// error ends the stream, since a new stream would read another snapshot.
     pub(crate) fn stream<M, A, T, F, C>(&self, message: M, open: C) -> Entries<T>
     where
         M: Clone + Send + Sync + 'static,
@@ -153,7 +153,7 @@ impl Client {
         self.stream_of(message, Call::Read, open)
     }
 
-    /// The same for a call that changes something, under a request id of its own, and tells how far it has come.
+    /// Like `stream`, for a mutating call that reports its progress. Uses a new request id.
     pub(crate) fn mutate_telling<M, A, T, F, C>(&self, message: M, open: C) -> Entries<T>
     where
         M: Mutation + Clone + Send + Sync + 'static,
@@ -210,7 +210,7 @@ impl Client {
         }
     }
 
-    /// All items of a list, page after page, all of one state.
+    /// Streams all items of a list, page by page, all from one state.
     pub(crate) fn pages<T, F, C>(&self, list: C) -> Entries<T>
     where
         T: Send + 'static,
@@ -229,17 +229,17 @@ impl Client {
     }
 }
 
-/// Takes an answer as what it must be.
+/// Converts a response to its typed form.
 pub(crate) fn answer<A, T: TryFrom<A, Error = Error>>(wire: A) -> Result<T, Error> {
     T::try_from(wire).map_err(|error| malformed(error.message()))
 }
 
-/// Takes the answer to a change: the change was made even if the answer makes no sense.
+/// Converts the response to a mutation. The mutation took effect even if the response is invalid.
 pub(crate) fn done<A, T: TryFrom<A, Error = Error>>(wire: A) -> Result<T, Error> {
     answer(wire).map_err(Error::that_may_have_happened)
 }
 
-/// The failure of a server that does not keep the contract.
+/// Returns the error for a response that violates the contract.
 pub(crate) fn malformed(reason: &str) -> Error {
     Error::new(Code::Internal, "server", format!("invalid response from the server: {reason}"))
 }
@@ -258,7 +258,8 @@ async fn within<T>(
     }
 }
 
-/// Takes the batch that opening has brought already, or the next one, and what is left after it. Nothing follows an error.
+/// Returns the batch received on opening, or else the next one, and the rest of the stream. Nothing follows
+/// an error.
 async fn batch<A, T>(
     (ready, mut batches): (Option<A>, Streaming<A>),
     kind: Call,
@@ -276,7 +277,7 @@ where
     Ok(Some((stream::iter(items), (None, batches))))
 }
 
-/// Refuses an answer with another number of items than was asked for.
+/// Rejects a response whose number of items differs from the request's.
 pub(crate) fn as_many<T>(asked: usize, answered: Vec<T>) -> Result<Vec<T>, Error> {
     if answered.len() == asked {
         return Ok(answered);

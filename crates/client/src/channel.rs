@@ -11,16 +11,17 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use crate::config::{ClientConfig, TlsOptions};
 use crate::nodes::Node;
 
-/// How often a connection is probed that is silent while calls are under way: they wait no longer than this and the next for a
-/// server that is gone.
+/// Probe interval of a silent connection with calls in flight. Calls wait for a dead server no longer than
+/// this plus the probe timeout.
 const PROBE_INTERVAL: Duration = Duration::from_millis(500);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// The nodes, each with a channel that connects when it is first used, and again whenever the connection was lost.
+/// Returns the nodes, each with a channel that connects on first use and reconnects when the connection is
+/// lost.
 ///
 /// # Errors
-/// `invalid_argument` if there is no endpoint or one is not a URL, the TLS options are of no use, or credentials would go
-/// over the network unencrypted.
+/// `invalid_argument` if there is no endpoint or one is not a URL, the TLS options are invalid, or
+/// credentials would go over the network unencrypted.
 pub(crate) fn nodes(config: &ClientConfig) -> Result<Vec<Node>, Error> {
     if config.endpoints.is_empty() {
         return Err(Error::new(Code::InvalidArgument, "endpoints", "no endpoint is given"));

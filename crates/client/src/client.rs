@@ -40,9 +40,9 @@ use crate::{channel, transfer};
 
 /// A client of one service, on one node or many. Cheap to clone; clones share their connections.
 ///
-/// Every call is tried again, a bounded number of times, when its error says that it may succeed. Calls that change
-/// something carry a request id that is the same on each attempt, so that they are done once, whichever nodes were asked. An error that
-/// [may have happened](Error::may_have_happened) means that no attempt could find out.
+/// Every call is retried a bounded number of times if its error is retryable. Mutating calls carry the same
+/// request id on each attempt, so they take effect once, whichever nodes receive them. An error that [may
+/// have happened](Error::may_have_happened) means that no attempt could determine the outcome.
 #[derive(Debug, Clone)]
 pub struct Client {
     shared: Arc<Shared>,
@@ -62,12 +62,13 @@ struct Shared {
     clock: Arc<dyn Clock>,
     gather: Gather,
     request_ids: RequestIds,
-    /// Whether an object store has demanded the MD5 of data in front of it.
+    /// Whether an object store has required the MD5 of the data in a request header.
     sends_md5: AtomicBool,
 }
 
 impl Client {
-    /// A client of the nodes that `config` names, with this machine's clock and randomness: see [`Client::connect`].
+    /// Creates a client of the nodes in `config`, with the system's clock and randomness: see
+    /// [`Client::connect`].
     ///
     /// # Errors
     /// Those of [`Client::connect`].
@@ -75,12 +76,13 @@ impl Client {
         Self::connect(config, Arc::new(SystemRandom), Arc::new(SystemClock))
     }
 
-    /// A client of the nodes that `config` names. Nothing is sent before the first call. Request ids, waits, and which node
-    /// comes first come from `random`; `clock` tells when a URL has expired. Must be called within a Tokio runtime.
+    /// Creates a client of the nodes in `config`. Nothing is sent before the first call. `random` provides
+    /// request ids, retry delays and the choice of the first node; `clock` is used to detect expired URLs.
+    /// Must be called within a Tokio runtime.
     ///
     /// # Errors
-    /// `invalid_argument` if an endpoint or the TLS options are of no use, or if credentials would go over the network
-    /// unencrypted.
+    /// `invalid_argument` if an endpoint or the TLS options are invalid, or if credentials would go over the
+    /// network unencrypted.
     pub fn connect(
         config: &ClientConfig,
         random: Arc<dyn Random>,
@@ -90,11 +92,12 @@ impl Client {
         Self::of(config, transport(nodes), random, clock)
     }
 
-    /// A client of services in this process: calls go straight to `service`, which takes what a gRPC server takes from its
-    /// connections. Otherwise as [`Client::connect`]; what `config` says of connections does not matter.
+    /// Creates a client of in-process services: calls go straight to `service`, which accepts the same
+    /// requests as a gRPC server. Otherwise like [`Client::connect`]; the connection settings in `config` are
+    /// ignored.
     ///
     /// # Errors
-    /// `invalid_argument` if the TLS options, which transfers go by, are of no use.
+    /// `invalid_argument` if the TLS options, which transfers use, are invalid.
     pub fn over<S>(
         service: S,
         config: &ClientConfig,
@@ -109,8 +112,9 @@ impl Client {
         Self::of(config, transport(service), random, clock)
     }
 
-    /// The same client, whose calls carry `extension` beside the request: for a service in this process, which may know by
-    /// it for whom the call is made. No connection can carry one, so it never reaches a server elsewhere.
+    /// Returns a client whose requests carry `extension`. An in-process service can use it to identify the
+    /// user that a call is made for. Extensions are not sent over connections, so it never reaches a remote
+    /// server.
     #[must_use]
     pub fn with_extension<T: Clone + Send + Sync + 'static>(&self, extension: T) -> Self {
         let mut extensions = Extensions::clone(&self.extensions);
@@ -118,15 +122,16 @@ impl Client {
         Self { extensions: Arc::new(extensions), ..self.clone() }
     }
 
-    /// The same client, whose most frequent reads are answered by `objects` itself. It must be the object service that
-    /// [`Client::over`] was given, or one that answers the same.
+    /// Returns a client that sends its most frequent reads directly to `objects`. It must be the object
+    /// service that [`Client::over`] was given, or an equivalent one.
     #[must_use]
     pub fn reading_from(self, objects: Arc<impl ObjectService>) -> Self {
         Self { direct: Some(objects), ..self }
     }
 
-    /// The same client, for a caller that moves data only by [`put`](Self::put) and [`get`](Self::get). Its uploads and downloads of
-    /// [inline objects](braid_types::inline) have no URL, and need no request to the object store.
+    /// Returns a client for a caller that transfers data only with [`put`](Self::put) and [`get`](Self::get).
+    /// Its uploads and downloads of [inline objects](braid_types::inline) have no URL, and need no request to
+    /// the object store.
     #[must_use]
     pub fn accepting_inline(&self) -> Self {
         Self { accepts_inline: true, ..self.clone() }
@@ -162,7 +167,8 @@ impl Client {
         &self.extensions
     }
 
-    /// Whether calls are made for somebody whom their extensions name: those of others must not go with them.
+    /// Returns whether calls are made on behalf of a user named in their extensions. Such calls must not be
+    /// batched with those of other users.
     pub(crate) fn for_somebody(&self) -> bool {
         !self.extensions.is_empty()
     }

@@ -10,14 +10,14 @@ use crate::call::answer;
 use crate::client::Client;
 
 impl Client {
-    /// All workers of the cluster.
+    /// Lists all workers of the cluster.
     pub async fn list_workers(&self) -> Result<ClusterWorkers, Error> {
         let call = |request| async { self.cluster_service().list_workers(request).await };
         answer(self.read(proto::ListWorkersRequest {}, call).await?)
     }
 
-    /// Takes a worker out of the ring (`is_draining`), or back into it. A drained worker goes on answering, and stays drained
-    /// when it is started again.
+    /// Takes a worker out of the ring (`is_draining`), or back into it. A drained worker still serves
+    /// requests, and stays drained after a restart.
     ///
     /// # Errors
     /// `invalid_argument` if there is no such worker, `precondition_failed` if the cluster has no coordinators.
@@ -28,16 +28,17 @@ impl Client {
         Ok(())
     }
 
-    /// All coordinators of the cluster.
+    /// Lists all coordinators of the cluster.
     ///
     /// # Errors
-    /// `precondition_failed` if the cluster has none, as all calls about them; `unavailable` if none of them leads.
+    /// `precondition_failed` if the cluster has none, like all calls about coordinators; `unavailable` if
+    /// there is no leader.
     pub async fn list_coordinators(&self) -> Result<ClusterCoordinators, Error> {
         let call = |request| async { self.cluster_service().list_coordinators(request).await };
         answer(self.read(proto::ListCoordinatorsRequest {}, call).await?)
     }
 
-    /// Takes a coordinator that runs at this address into the group, also one that was removed.
+    /// Adds the coordinator running at this address to the group, even if it was removed before.
     pub async fn add_coordinator(&self, address: &str) -> Result<(), Error> {
         let request = AddCoordinator { address: address.to_owned() };
         let call = |request| async { self.cluster_service().add_coordinator(request).await };
@@ -45,7 +46,7 @@ impl Client {
         Ok(())
     }
 
-    /// Takes a coordinator out of the group. It does not come back by itself.
+    /// Removes a coordinator from the group. It does not rejoin by itself.
     ///
     /// # Errors
     /// `invalid_argument` if there is no such coordinator.
@@ -56,7 +57,7 @@ impl Client {
         Ok(())
     }
 
-    /// Has another coordinator lead.
+    /// Transfers leadership to another coordinator.
     ///
     /// # Errors
     /// `invalid_argument` if there is no such coordinator.

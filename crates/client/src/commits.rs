@@ -20,7 +20,8 @@ impl Client {
         done(self.mutate_long(proto::CommitRequest::from(request), call).await?)
     }
 
-    /// Commits a tree that is in the repository's storage namespace as it is, onto a branch without uncommitted changes.
+    /// Commits an existing tree from the repository's storage namespace, unchanged, onto a branch without
+    /// uncommitted changes.
     ///
     /// # Errors
     /// `metarange_not_found`, `dirty_branch`, `protected_branch`.
@@ -29,7 +30,7 @@ impl Client {
         done(self.mutate_long(proto::CommitTreeRequest::from(request), call).await?)
     }
 
-    /// One commit.
+    /// Returns a commit.
     pub async fn get_commit(
         &self,
         repository: &RepositoryName,
@@ -40,7 +41,7 @@ impl Client {
         answer(self.read(proto::GetCommitRequest::from(request), call).await?)
     }
 
-    /// Whether the data of a commit and its ancestors is durable.
+    /// Returns whether the data of a commit and its ancestors is durable.
     pub async fn is_durable(
         &self,
         repository: &RepositoryName,
@@ -51,27 +52,27 @@ impl Client {
         Ok(self.read(proto::GetCommitRequest::from(request), call).await?.durable)
     }
 
-    /// History from a ref backwards, newest first.
+    /// Streams the history of a ref, newest first.
     pub fn log(&self, request: Log) -> Entries<CommitInfo> {
         self.stream(proto::LogRequest::from(request), |client, request| async move {
             client.commit_service().log(request).await
         })
     }
 
-    /// What differs between two refs, by path.
+    /// Streams the differences between two refs, ordered by path.
     pub fn diff(&self, request: Diff) -> Entries<DiffItem> {
         self.stream(proto::DiffRequest::from(request), |client, request| async move {
             client.commit_service().diff(request).await
         })
     }
 
-    /// A page of what differs between two refs, by path.
+    /// Lists a page of the differences between two refs, ordered by path.
     pub async fn list_diff(&self, request: ListDiff) -> Result<Page<DiffItem>, Error> {
         let call = |request| async { self.commit_service().list_diff(request).await };
         answer(self.read_long(proto::ListDiffRequest::from(request), call).await?)
     }
 
-    /// A branch's uncommitted changes, by path.
+    /// Streams a branch's uncommitted changes, ordered by path.
     pub fn diff_branch(&self, request: DiffBranch) -> Entries<DiffItem> {
         self.stream(proto::DiffBranchRequest::from(request), |client, request| async move {
             client.commit_service().diff_branch(request).await
@@ -96,21 +97,21 @@ impl Client {
         done(self.mutate_long(proto::MergeRequest::from(request), call).await?)
     }
 
-    /// All paths on which a merge would conflict.
+    /// Streams all paths on which a merge would conflict.
     pub fn list_merge_conflicts(&self, request: ListMergeConflicts) -> Entries<MergeConflict> {
         self.stream(proto::ListMergeConflictsRequest::from(request), |client, request| async move {
             client.commit_service().list_merge_conflicts(request).await
         })
     }
 
-    /// All paths on which a merge, a cherry-pick or a revert would conflict.
+    /// Streams all paths on which a merge, a cherry-pick or a revert would conflict.
     pub fn list_conflicts(&self, request: ListConflicts) -> Entries<MergeConflict> {
         self.stream(proto::ListConflictsRequest::from(request), |client, request| async move {
             client.commit_service().list_conflicts(request).await
         })
     }
 
-    /// Undoes a commit in a new one.
+    /// Creates a commit that undoes another one.
     ///
     /// # Errors
     /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`.
@@ -119,7 +120,7 @@ impl Client {
         done(self.mutate_long(proto::RevertRequest::from(request), call).await?)
     }
 
-    /// Undoes a commit in a new one, and says what to do about conflicts.
+    /// Creates a commit that undoes another one, with options for resolving conflicts.
     ///
     /// # Errors
     /// Those of [`revert`](Self::revert); `limit_exceeded`.
@@ -128,7 +129,7 @@ impl Client {
         done(self.mutate_long(proto::RevertRequest::from(request), call).await?)
     }
 
-    /// Does a commit again in a new one.
+    /// Applies the changes of a commit to a branch, as a new commit.
     ///
     /// # Errors
     /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`.
@@ -137,7 +138,7 @@ impl Client {
         done(self.mutate_long(proto::CherryPickRequest::from(request), call).await?)
     }
 
-    /// Does a commit again in a new one, and says what to do about conflicts, and if nothing changes.
+    /// Applies the changes of a commit to a branch, with options for conflicts and for an empty result.
     ///
     /// # Errors
     /// Those of [`cherry_pick`](Self::cherry_pick); `limit_exceeded`.
@@ -149,8 +150,8 @@ impl Client {
         done(self.mutate_long(proto::CherryPickRequest::from(request), call).await?)
     }
 
-    /// Commits, merges, hard resets and tags on any number of branches: all or none. Gives for each member the commit that it
-    /// made or named.
+    /// Applies commits, merges, hard resets and tags on any number of branches atomically. Returns, for each
+    /// member, the commit that it created or named.
     ///
     /// # Errors
     /// Those of the members; the message says which one failed. `limit_exceeded`.

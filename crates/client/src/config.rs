@@ -1,4 +1,4 @@
-//! What a client is made from.
+//! Client configuration.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,24 +11,25 @@ use crate::retry::RetryPolicy;
 /// The endpoint of a server on this machine with default settings.
 pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:8001";
 
-/// Where the service is and how to call it.
+/// Endpoints, credentials and call settings of a client.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClientConfig {
-    /// The nodes of the service, one or more: `http://host:port`, or `https://host:port` for TLS. Calls are spread over all
-    /// of them, and go to the others while one cannot be reached.
+    /// The nodes of the service, one or more: `http://host:port`, or `https://host:port` for TLS. Calls are
+    /// spread over all of them and avoid unreachable ones.
     pub endpoints: Vec<String>,
-    /// The access key to call with; none is anonymous. Over plain HTTP only to this machine.
+    /// The access key to call with; `None` is anonymous. Over plain HTTP it is sent only to this machine.
     pub credentials: Option<Credentials>,
-    /// How long to wait.
+    /// The timeouts.
     pub timeouts: Timeouts,
-    /// How often to try again.
+    /// The retry policy.
     pub retry: RetryPolicy,
-    /// Whom to trust.
+    /// The TLS options.
     pub tls: TlsOptions,
 }
 
 impl ClientConfig {
-    /// Anonymous calls to `endpoints`, which commas separate, with the defaults for everything else.
+    /// Creates a configuration for anonymous calls to the comma-separated `endpoints`, with defaults for
+    /// everything else.
     pub fn new(endpoints: impl AsRef<str>) -> Self {
         Self {
             endpoints: endpoints.as_ref().split(',').map(|endpoint| endpoint.trim().to_owned()).collect(),
@@ -39,8 +40,8 @@ impl ClientConfig {
         }
     }
 
-    /// The configuration in the environment variables of the command line: `BRAID_ENDPOINT`, [`DEFAULT_ENDPOINT`] without
-    /// it, `BRAID_ACCESS_KEY_ID`, `BRAID_SECRET_ACCESS_KEY` and `BRAID_CA_FILE`.
+    /// Reads the configuration from the command line's environment variables: `BRAID_ENDPOINT` (default:
+    /// [`DEFAULT_ENDPOINT`]), `BRAID_ACCESS_KEY_ID`, `BRAID_SECRET_ACCESS_KEY` and `BRAID_CA_FILE`.
     ///
     /// # Errors
     /// `invalid_argument` names the variable that is missing or invalid.
@@ -73,17 +74,17 @@ fn invalid(variable: &str, reason: &str) -> Error {
     Error::new(Code::InvalidArgument, variable, format!("{variable} {reason}"))
 }
 
-/// How long to wait for what.
+/// Timeouts of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
-    /// For a connection.
+    /// Timeout for connecting.
     pub connect: Duration,
-    /// For one attempt at a call.
+    /// Timeout for one attempt of a call.
     pub call: Duration,
-    /// For one attempt at a call whose work grows with the branch: commit, merge, revert, cherry-pick, a page of a diff, how
-    /// much there is under a prefix.
+    /// Timeout for one attempt of a call whose work grows with the branch: commit, merge, revert,
+    /// cherry-pick, a page of a diff, usage under a prefix.
     pub commit: Duration,
-    /// For the next message of a stream, and for the next bytes of a transfer.
+    /// Timeout for the next message of a stream, and for the next bytes of a transfer.
     pub idle: Duration,
 }
 
@@ -98,12 +99,12 @@ impl Default for Timeouts {
     }
 }
 
-/// Whom to trust, beside the machine's own certificate authorities.
+/// TLS trust settings, in addition to the system's certificate authorities.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TlsOptions {
-    /// More authorities, as PEM: for the server and for the object store.
+    /// Additional certificate authorities, as PEM, for the server and for the object store.
     pub ca_certificates: Option<Vec<u8>>,
-    /// The name the server's certificate is for, where it is not the endpoint's host.
+    /// The name in the server's certificate, if it is not the endpoint's host.
     pub domain_name: Option<String>,
 }
 

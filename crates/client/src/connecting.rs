@@ -1,4 +1,4 @@
-//! Why no connection to a node was made, in words.
+//! Error messages for failed connections to a node.
 
 use std::error::Error as StdError;
 use std::io;
@@ -8,7 +8,7 @@ use rustls::CertificateError::{Expired, ExpiredContext, NotValidYet, NotValidYet
 use tonic::ConnectError;
 use tonic::transport;
 
-/// The error of a call for which no connection to `endpoint` was made; none if there was one.
+/// Returns the error for a call that failed to connect to `endpoint`, or `None` if it did connect.
 pub(crate) fn connect_error(endpoint: &str, error: &transport::Error) -> Option<Error> {
     let causes: Vec<&(dyn StdError + 'static)> = causes(error).collect();
     causes.iter().find(|cause| cause.is::<ConnectError>())?;

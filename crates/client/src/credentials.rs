@@ -15,10 +15,10 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// The access key with this id and secret.
+    /// Creates an access key from its id and secret.
     ///
     /// # Errors
-    /// `invalid_argument` if the id is empty or holds a `:`, which ends it on the wire.
+    /// `invalid_argument` if the id is empty or contains a `:`, which is the separator on the wire.
     pub fn new(access_key_id: impl Into<String>, secret: impl Into<String>) -> Result<Self, Error> {
         let (access_key_id, secret) = (access_key_id.into(), secret.into());
         if access_key_id.is_empty() || access_key_id.contains(':') {
@@ -28,12 +28,12 @@ impl Credentials {
         Ok(Self { access_key_id, secret })
     }
 
-    /// The key's id.
+    /// Returns the key's id.
     pub fn access_key_id(&self) -> &str {
         &self.access_key_id
     }
 
-    /// The value of the `authorization` header: HTTP's basic scheme.
+    /// Returns the value of the `authorization` header, in HTTP's basic scheme.
     pub(crate) fn header(&self) -> MetadataValue<Ascii> {
         let encoded = STANDARD.encode(format!("{}:{}", self.access_key_id, self.secret));
         let mut value: MetadataValue<Ascii> =

@@ -1,4 +1,4 @@
-//! Reads of a service in this process that are handed over as they are: nothing is encoded, and no connection is in between.
+//! Direct reads from an in-process service, without encoding or a connection.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use braid_wire::proto;
 use braid_wire::proto::object_service_server::ObjectService;
 use tonic::{Request, Response, Status, async_trait};
 
-/// The calls that are made most, as a service of this process answers them.
+/// The most frequent calls, served by an in-process service.
 #[async_trait]
 pub(crate) trait DirectReads: Send + Sync {
     async fn stat_object(

@@ -71,8 +71,8 @@ impl Client {
         })
     }
 
-    /// Watches as [`watch`](Self::watch) does. Once begun, it outlasts failures of nodes and connections, however long: it goes on after the last
-    /// position, and begins an unfinished snapshot again.
+    /// Like [`watch`](Self::watch), but once started it survives node and connection failures of any length:
+    /// it resumes after the last position, and restarts an unfinished snapshot.
     pub fn watch_resuming(&self, request: Watch) -> Entries<Event> {
         let watching =
             Watching { client: self.clone(), events: self.watch(request.clone()), request, has_begun: false };

@@ -1,8 +1,8 @@
-//! Links of one program that are under way together go in one call, each for itself.
+//! Batching of a program's concurrent links into one call, in which each succeeds or fails independently.
 //!
-//! A link goes at once while few calls are under way. Whoever comes then waits until one of them is answered, and goes with all
-//! others that wait; nobody waits long for that. So a program with one link at a time pays nothing, and one with many pays for
-//! few calls.
+//! A link is sent at once while few calls are in flight. Otherwise it waits briefly for one of them to
+//! finish, and is then sent with all other waiting links. So a program that links one object at a time has no
+//! added latency, and one that links many makes few calls.
 
 #[cfg(test)]
 mod tests;
@@ -20,14 +20,14 @@ use tracing::{Instrument, Span};
 use crate::call::{as_many, done};
 use crate::client::Client;
 
-/// Calls under way at a time, unless one of them takes long.
+/// Maximum number of calls in flight, unless one of them is slow.
 const LANES: usize = 2;
-/// How long a link waits for one of the calls to be answered.
+/// Maximum time that a link waits for a call in flight to finish.
 const PATIENCE: Duration = Duration::from_millis(5);
-/// Most bytes of the links of one call, if they are several.
+/// Maximum size in bytes of a call with several links.
 const CALL_BYTES: usize = 1 << 20;
 
-/// Where links meet.
+/// The queue of links to batch.
 #[derive(Debug, Default)]
 pub(crate) struct Gather {
     state: Mutex<State>,
@@ -37,24 +37,24 @@ pub(crate) struct Gather {
 struct State {
     under_way: usize,
     waiting: VecDeque<Waiting>,
-    /// How many do not wait any more, of all that ever came.
+    /// Total number of links that have left the queue.
     gone: u64,
 }
 
-/// A link that waits, and what tells its caller how it ended.
+/// A queued link and the channel for its result.
 #[derive(Debug)]
 struct Waiting {
     call: proto::LinkUploadRequest,
     answer: oneshot::Sender<Result<Object, Error>>,
-    /// Of whoever waits.
+    /// The caller's span.
     span: Span,
 }
 
-/// The right to have a call under way.
+/// A permit for one call in flight.
 struct Lane(Client);
 
 impl Client {
-    /// Stages an uploaded object once, maybe together with others.
+    /// Stages an uploaded object in one attempt, possibly batched with others.
     pub(crate) async fn link_together(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
         let (number, mut answer) = self.line_up(call.clone());
         let ended = match tokio::time::timeout(PATIENCE, &mut answer).await {
@@ -70,7 +70,7 @@ impl Client {
         })
     }
 
-    /// The link's number among all that came, and its answer.
+    /// Enqueues a link. Returns its sequence number and the receiver of its result.
     fn line_up(&self, call: proto::LinkUploadRequest) -> (u64, oneshot::Receiver<Result<Object, Error>>) {
         let (answer, answered) = oneshot::channel();
         let mut state = self.gather().state.lock();
@@ -83,7 +83,7 @@ impl Client {
         (number, answered)
     }
 
-    /// Has what waits sent beside the calls that are under way, if the link of this number still does.
+    /// If the link with this number is still queued, sends the queue in an extra call.
     fn hurry(&self, number: u64) {
         let mut state = self.gather().state.lock();
         if number >= state.gone {
@@ -92,13 +92,13 @@ impl Client {
         }
     }
 
-    /// The same in a call of its own.
+    /// Stages an uploaded object in a call of its own.
     pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
         let link = |request| async { self.object_service().link_upload(request).await };
         done(self.attempt(call.clone(), Call::Write, self.timeouts().call, link).await?)
     }
 
-    /// Links in one call, each for itself; as many answers.
+    /// Sends independent links in one call. Returns one result per link.
     async fn link_all(&self, calls: Vec<proto::LinkUploadRequest>) -> Vec<Result<Object, Error>> {
         if let [only] = &calls[..] {
             return vec![self.link_alone(only).await];
@@ -118,7 +118,7 @@ impl Client {
 }
 
 impl State {
-    /// What goes in the next call; none if nobody waits. Those whose callers went away are not sent.
+    /// Takes the next batch, or `None` if the queue is empty. Links whose callers are gone are dropped.
     fn batch(&mut self) -> Option<Vec<Waiting>> {
         let (mut batch, mut bytes) = (Vec::new(), 0);
         while let Some(next) = self.waiting.front() {
@@ -140,7 +140,7 @@ impl Drop for Lane {
         if state.waiting.is_empty() || state.under_way >= LANES {
             return;
         }
-        // Where the runtime is gone nobody waits for an answer any more.
+        // Without a runtime, no caller is waiting for a response any more.
         if let Ok(runtime) = Handle::try_current() {
             state.under_way += 1;
             drop(state);
@@ -149,11 +149,11 @@ impl Drop for Lane {
     }
 }
 
-/// Sends what waits, call after call, until nobody does. A lane above the number ends with its call.
+/// Sends batches until the queue is empty. A lane beyond the limit ends after its call.
 async fn run(lane: Lane) {
     let client = &lane.0;
     loop {
-        // Those that were answered together come back together: all that are ready to run line up before the next call goes.
+        // Callers of one batch wake together: yield so that all of them can enqueue before the next call.
         tokio::task::yield_now().await;
         let next = client.gather().state.lock().batch();
         let Some(batch) = next else { return };
@@ -164,7 +164,7 @@ async fn run(lane: Lane) {
     }
 }
 
-/// Sends links in one call, and tells each caller how its own ended. A call that nobody waits for any more is cancelled.
+/// Sends links in one call, and passes each caller its result. The call is cancelled if all callers are gone.
 async fn send(client: &Client, batch: Vec<Waiting>) {
     let span = batch[0].span.clone();
     let (calls, mut callers): (Vec<_>, Vec<_>) =
@@ -180,7 +180,7 @@ async fn send(client: &Client, batch: Vec<Waiting>) {
         () = all_gone => return,
     };
     for (caller, ended) in callers.into_iter().zip(ended) {
-        // Nobody listens any more to one whose caller went away.
+        // The caller may be gone.
         let _ = caller.send(ended);
     }
 }

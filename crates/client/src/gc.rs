@@ -16,7 +16,7 @@ impl Client {
         })
     }
 
-    /// Starts a collection in the background. It goes on when the caller or the node goes away.
+    /// Starts a collection in the background. It continues if the caller disconnects or the node stops.
     pub async fn start_gc(&self, request: StartGc) -> Result<GcStatus, Error> {
         let call = |request| async { self.gc_service().start_gc(request).await };
         done(self.mutate(proto::StartGcRequest::from(request), call).await?)
@@ -28,7 +28,7 @@ impl Client {
         answer(self.read(proto::GetGcStatusRequest::from(request), call).await?)
     }
 
-    /// Asks a running collection to stop after its current step. The next one goes on from there.
+    /// Asks a running collection to stop after its current step. The next one resumes from there.
     pub async fn pause_gc(&self, request: PauseGc) -> Result<GcStatus, Error> {
         let call = |request| async { self.gc_service().pause_gc(request).await };
         done(self.mutate(proto::PauseGcRequest::from(request), call).await?)

@@ -14,7 +14,7 @@ impl Client {
         })
     }
 
-    /// Returns all commits that have an object of some size and checksum, newest first.
+    /// Returns all commits that contain an object with the given size and checksum, newest first.
     pub fn list_commits_containing(&self, request: ListCommitsContaining) -> Entries<CommitInfo> {
         self.stream(proto::ListCommitsContainingRequest::from(request), |client, request| async move {
             client.history_service().list_commits_containing(request).await

@@ -7,7 +7,8 @@ use crate::call::{Entries, answer, done};
 use crate::client::Client;
 
 impl Client {
-    /// Begins an import, which goes on in the background: a [`StartImport`](crate::StartImport), or what its methods make of it.
+    /// Starts an import in the background. Takes a [`StartImport`](crate::StartImport), or the result of one
+    /// of its methods.
     ///
     /// # Errors
     /// `invalid_argument` if a source cannot be imported, `limit_exceeded`, `protected_branch`.
@@ -16,7 +17,7 @@ impl Client {
         done(self.mutate(proto::StartImportRequest::from(request.into()), call).await?)
     }
 
-    /// An import as it is now.
+    /// Returns the current state of an import.
     ///
     /// # Errors
     /// `import_not_found`.
@@ -26,13 +27,13 @@ impl Client {
         answer(self.read(proto::GetImportRequest::from(request), call).await?)
     }
 
-    /// A page of a repository's imports.
+    /// Lists a page of a repository's imports.
     pub async fn list_imports(&self, request: ListImports) -> Result<Page<Import>, Error> {
         let call = |request| async { self.import_service().list_imports(request).await };
         answer(self.read(proto::ListImportsRequest::from(request), call).await?)
     }
 
-    /// All imports of a repository that are not long over, in the order of their ids.
+    /// Streams all running and recently ended imports of a repository, ordered by id.
     pub fn imports(&self, repository: &RepositoryName) -> Entries<Import> {
         let repository = repository.clone();
         self.pages(move |client, page_token| {
@@ -41,7 +42,7 @@ impl Client {
         })
     }
 
-    /// Ends an import before it changes anything.
+    /// Cancels an import before it changes anything.
     ///
     /// # Errors
     /// `import_over` if it has finished or failed, `import_not_found`.

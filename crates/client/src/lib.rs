@@ -1,4 +1,4 @@
-//! Braid's Rust client: typed calls over gRPC, and data straight to and from the object store.
+//! Braid's Rust client: typed calls over gRPC, and direct data transfer to and from the object store.
 
 mod attributes;
 mod auth;

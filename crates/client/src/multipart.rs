@@ -1,4 +1,4 @@
-//! Calls about uploads in parts. Their data moves in `transfer`.
+//! Calls about multipart uploads. Their data is transferred in `transfer`.
 
 use braid_types::{Error, RequestId};
 use braid_wire::{
@@ -12,7 +12,7 @@ use crate::call::{answer, done};
 use crate::client::Client;
 
 impl Client {
-    /// Begins an upload in parts. [`Client::put_parts`] does it and sends all parts.
+    /// Starts a multipart upload. [`Client::put_parts`] does this and also sends all parts.
     pub async fn create_multipart_upload(
         &self,
         request: CreateMultipartUpload,
@@ -21,7 +21,7 @@ impl Client {
         answer(self.read(proto::CreateMultipartUploadRequest::from(request), call).await?)
     }
 
-    /// What is known of an upload under way.
+    /// Returns a multipart upload in progress.
     ///
     /// # Errors
     /// `upload_not_found`.
@@ -31,7 +31,7 @@ impl Client {
         answer(self.read(proto::GetMultipartUploadRequest::from(request), call).await?)
     }
 
-    /// Uploads under way to a branch, by path and then by id.
+    /// Lists the multipart uploads in progress on a branch, ordered by path and then by id.
     pub async fn list_multipart_uploads(
         &self,
         request: ListMultipartUploads,
@@ -40,7 +40,7 @@ impl Client {
         answer(self.read(proto::ListMultipartUploadsRequest::from(request), call).await?)
     }
 
-    /// Places to put up to 1,000 parts to, in the order of `parts`.
+    /// Presigns upload URLs for up to 1,000 parts, in the order of `parts`.
     ///
     /// # Errors
     /// `upload_not_found`.
@@ -55,7 +55,7 @@ impl Client {
         as_many(asked, answer(self.read(proto::PresignPartsRequest::from(request), call).await?)?)
     }
 
-    /// The parts that were uploaded, by number.
+    /// Lists the uploaded parts, ordered by number.
     ///
     /// # Errors
     /// `upload_not_found`.
@@ -64,7 +64,7 @@ impl Client {
         answer(self.read(proto::ListPartsRequest::from(request), call).await?)
     }
 
-    /// Makes an object of parts and stages it.
+    /// Completes a multipart upload and stages the object.
     ///
     /// # Errors
     /// `upload_not_found`, `invalid_parts`, `precondition_failed`.
@@ -73,8 +73,8 @@ impl Client {
         done(self.mutate_long(proto::CompleteMultipartUploadRequest::from(request), call).await?)
     }
 
-    /// The same under a request id of the caller's: the same request with the same id is done once, and answers again as it
-    /// did.
+    /// Completes a multipart upload under the caller's request id. A repeated request with the same id takes
+    /// effect once and returns the same response.
     ///
     /// # Errors
     /// Also `request_id_reused`.
@@ -88,7 +88,7 @@ impl Client {
         done(self.mutate_long_as(id, request, call).await?)
     }
 
-    /// Gives an upload up and removes its parts.
+    /// Aborts an upload and removes its parts.
     ///
     /// # Errors
     /// `upload_not_found`.

@@ -1,6 +1,6 @@
-//! The nodes of a service as one: calls are spread over all of them, and go around those that cannot be reached.
+//! Load balancing over the nodes of a service: calls are spread over all nodes and avoid unreachable ones.
 //!
-//! A call that a node did not answer fails here, and whoever made it makes it again: only it knows whether it may.
+//! A call without a response fails here and is retried by the caller, which alone knows whether that is safe.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -21,14 +21,14 @@ use tower::{Service, ServiceExt};
 use crate::connecting::connect_error;
 use crate::rotation::Rotation;
 
-/// One of them.
+/// One node of a service.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) endpoint: String,
     pub(crate) channel: Channel,
 }
 
-/// The nodes of a service. Clones share what is known of them.
+/// The nodes of a service. Clones share their health state.
 #[derive(Debug, Clone)]
 pub(crate) struct Nodes {
     nodes: Arc<[Node]>,
@@ -36,7 +36,7 @@ pub(crate) struct Nodes {
 }
 
 impl Nodes {
-    /// At least one, from which `random` takes the first.
+    /// Takes at least one node. `random` picks the first to use.
     pub(crate) fn new(nodes: Vec<Node>, random: &dyn Random) -> Self {
         let first = u16::from_le_bytes(random.bytes()).into();
         let rotation = Rotation::new(nodes.len(), first);
@@ -68,8 +68,8 @@ impl Nodes {
     }
 }
 
-/// The answer, or an error in its place if something else than gRPC answered: a proxy whose server is away, so that the call
-/// is made again, or a port for something else, most often a server's HTTP port.
+/// Returns the response, or an error if it is not gRPC. It then comes from a proxy whose server is down, in
+/// which case the call is retried, or from the wrong port, most often a server's HTTP port.
 fn checked(answer: Response<Body>, endpoint: &str) -> Response<Body> {
     let content_type = answer.headers().get(CONTENT_TYPE).map(HeaderValue::as_bytes).unwrap_or_default();
     if content_type.starts_with(b"application/grpc") {
@@ -77,7 +77,7 @@ fn checked(answer: Response<Body>, endpoint: &str) -> Response<Body> {
     }
     let status = answer.status();
     if matches!(status.as_u16(), 408 | 429 | 500 | 502..=504) {
-        // Without details: only whoever made the call knows whether it may have been carried out.
+        // No error details: only the caller knows whether the call may have taken effect.
         return Status::unavailable(format!("{endpoint} answered HTTP {status}")).into_http();
     }
     let message = format!(

@@ -1,4 +1,4 @@
-//! Calls about objects. Their data moves in `transfer`.
+//! Calls about objects. Their data is transferred in `transfer`.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
 
 impl Client {
-    /// What a path maps to.
+    /// Returns the object at a path.
     ///
     /// # Errors
     /// `object_not_found`.
@@ -35,7 +35,7 @@ impl Client {
         answer(self.read(proto::StatObjectRequest::from(request), call).await?)
     }
 
-    /// A page of objects, by path.
+    /// Lists a page of objects, ordered by path.
     pub async fn list_objects(&self, request: ListObjects) -> Result<Page<ListItem>, Error> {
         let call = |request| async {
             match self.direct() {
@@ -46,33 +46,34 @@ impl Client {
         answer(self.read(proto::ListObjectsRequest::from(request), call).await?)
     }
 
-    /// All objects, by path, from one snapshot.
+    /// Streams all objects from one snapshot, ordered by path.
     pub fn stream_objects(&self, request: StreamObjects) -> Entries<ListItem> {
         self.stream(proto::StreamObjectsRequest::from(request), |client, request| async move {
             client.object_service().stream_objects(request).await
         })
     }
 
-    /// How much there is under a prefix.
+    /// Returns the storage usage under a prefix.
     pub async fn get_usage(&self, request: GetUsage) -> Result<Usage, Error> {
         let call = |request| async { self.object_service().get_usage(request).await };
         answer(self.read_long(proto::GetUsageRequest::from(request), call).await?)
     }
 
-    /// Brings what is committed under a prefix into the cache of the server's workers.
+    /// Loads the committed entries under a prefix into the cache of the server's workers.
     pub async fn warm(&self, request: Warm) -> Result<Warmed, Error> {
         let call = |request| async { self.object_service().warm(request).await };
         answer(self.read_long(proto::WarmRequest::from(request), call).await?)
     }
 
-    /// How much there is under each common prefix, by path, and last under the whole prefix; from one snapshot.
+    /// Streams the usage under each common prefix, ordered by path, and then under the whole prefix; all from
+    /// one snapshot.
     pub fn stream_usage(&self, request: StreamUsage) -> Entries<PrefixUsage> {
         self.stream(proto::StreamUsageRequest::from(request), |client, request| async move {
             client.object_service().stream_usage(request).await
         })
     }
 
-    /// A place to upload one object to. [`Client::upload`] does the whole of it.
+    /// Creates an upload address for one object. [`Client::upload`] performs the whole upload.
     pub async fn create_upload(
         &self,
         repository: &RepositoryName,
@@ -82,8 +83,8 @@ impl Client {
         self.create_upload_of(repository, branch, target, false).await
     }
 
-    /// The same with a URL that asks for no headers, for clients that cannot send any. Until it expires, whoever has it can
-    /// put other data in place of what was linked.
+    /// Creates an upload address whose URL requires no headers, for clients that cannot send any. Until it
+    /// expires, any holder of the URL can overwrite the linked data.
     pub async fn create_upload_without_headers(
         &self,
         repository: &RepositoryName,
@@ -106,7 +107,7 @@ impl Client {
         answer(self.read(proto::CreateUploadRequest::from(request), call).await?)
     }
 
-    /// Places to upload up to 1,000 objects to, in the order of `targets`.
+    /// Creates upload addresses for up to 1,000 objects, in the order of `targets`.
     pub async fn create_uploads(
         &self,
         repository: &RepositoryName,
@@ -120,7 +121,8 @@ impl Client {
         as_many(asked, uploads)
     }
 
-    /// Stages an uploaded object at its path. Links that are under way together may go in one call, each for itself.
+    /// Stages an uploaded object at its path. Concurrent links may be batched into one call; each succeeds or
+    /// fails independently.
     ///
     /// # Errors
     /// `invalid_intent`, `upload_mismatch`, `precondition_failed`.
@@ -145,7 +147,7 @@ impl Client {
         }
     }
 
-    /// Stages up to 10,000 uploaded objects, all or none; answers in the order of `links`.
+    /// Stages up to 10,000 uploaded objects atomically. Returns them in the order of `links`.
     ///
     /// # Errors
     /// `invalid_intent`, `upload_mismatch`, `precondition_failed`, `limit_exceeded`.
@@ -162,7 +164,7 @@ impl Client {
         as_many(asked, objects).map_err(Error::that_may_have_happened)
     }
 
-    /// Stages an object that is in a bucket already, where it is.
+    /// Stages an object that is already in a bucket, without copying it.
     ///
     /// # Errors
     /// `invalid_argument` if it cannot be linked, `upload_mismatch`, `precondition_failed`.
@@ -171,7 +173,7 @@ impl Client {
         done(self.mutate(proto::LinkObjectRequest::from(request), call).await?)
     }
 
-    /// Where to download an object from. [`Client::download`] does the whole of it.
+    /// Returns the download URL of an object. [`Client::download`] performs the whole download.
     ///
     /// # Errors
     /// `object_not_found`.
@@ -192,14 +194,14 @@ impl Client {
         answer(self.read(proto::GetDownloadUrlRequest::from(request), call).await?)
     }
 
-    /// Where to download all objects under a prefix from, by path, from one snapshot.
+    /// Streams the download URLs of all objects under a prefix from one snapshot, ordered by path.
     pub fn stream_downloads(&self, request: StreamDownloads) -> Entries<Download> {
         self.stream(proto::StreamDownloadsRequest::from(request), |client, request| async move {
             client.object_service().stream_downloads(request).await
         })
     }
 
-    /// Makes a path show what another one shows. The data is not copied.
+    /// Copies an object without copying its data.
     ///
     /// # Errors
     /// `object_not_found`, `precondition_failed`.
@@ -208,7 +210,7 @@ impl Client {
         done(self.mutate(proto::CopyObjectRequest::from(request), call).await?)
     }
 
-    /// Replaces the user's own keys and values of an object.
+    /// Replaces the user metadata of an object.
     ///
     /// # Errors
     /// `object_not_found`, `limit_exceeded`.
@@ -225,7 +227,7 @@ impl Client {
         done(self.mutate(proto::SetObjectMetadataRequest::from(request), call).await?)
     }
 
-    /// Deletes an object; says whether there was one.
+    /// Deletes an object. Returns whether it existed.
     pub async fn delete_object(
         &self,
         repository: &RepositoryName,
@@ -242,7 +244,7 @@ impl Client {
     /// Deletes an object if it has this checksum.
     ///
     /// # Errors
-    /// `precondition_failed` if it has another one, or is not there.
+    /// `precondition_failed` if it has another checksum or does not exist.
     pub async fn delete_object_if_etag(
         &self,
         repository: &RepositoryName,
@@ -260,7 +262,8 @@ impl Client {
     /// Deletes exactly this version of an object.
     ///
     /// # Errors
-    /// `precondition_failed` if there is another one, or none; for generation 0 if there is an object.
+    /// `precondition_failed` if the object has another generation or does not exist; for generation 0, if it
+    /// exists.
     pub async fn delete_object_if_generation(
         &self,
         repository: &RepositoryName,
@@ -275,8 +278,8 @@ impl Client {
         self.mutate(proto::DeleteObjectRequest::from(request), call).await.map(|_| ())
     }
 
-    /// Stages uploads, deletes and copies objects on several branches if all preconditions hold: all or none. Answers in the order
-    /// of the operations.
+    /// Atomically stages uploads, deletes and copies on several branches, if all preconditions hold. Returns
+    /// the results in the order of the operations.
     ///
     /// # Errors
     /// `precondition_failed`, `invalid_intent`, `upload_mismatch`, `object_not_found`, `limit_exceeded`.
@@ -287,7 +290,7 @@ impl Client {
         as_many(asked, results).map_err(Error::that_may_have_happened)
     }
 
-    /// Deletes everything under a prefix, at once; says whether there was anything.
+    /// Atomically deletes everything under a prefix. Returns whether there was anything.
     ///
     /// # Errors
     /// `busy`.
@@ -305,7 +308,7 @@ impl Client {
         self.mutate(proto::MoveObjectRequest::from(request), call).await.map(|_| ())
     }
 
-    /// Renames a directory, at once.
+    /// Atomically renames a directory.
     ///
     /// # Errors
     /// `object_not_found`, `destination_exists`, `into_itself`, `invalid_path`, `busy`.
@@ -314,7 +317,7 @@ impl Client {
         self.mutate(proto::MoveDirectoryRequest::from(request), call).await.map(|_| ())
     }
 
-    /// Deletes up to 10,000 objects, all or none; says for each whether there was one.
+    /// Atomically deletes up to 10,000 objects. Returns for each whether it existed.
     ///
     /// # Errors
     /// `limit_exceeded`.

@@ -10,7 +10,7 @@ use crate::call::{Entries, answer, done};
 use crate::client::Client;
 
 impl Client {
-    /// Makes a pull request.
+    /// Creates a pull request.
     ///
     /// # Errors
     /// `branch_not_found`, `same_branch`, `limit_exceeded`.
@@ -19,7 +19,7 @@ impl Client {
         done(self.mutate(proto::CreatePullRequestRequest::from(request), call).await?)
     }
 
-    /// A pull request.
+    /// Returns a pull request.
     ///
     /// # Errors
     /// `pull_request_not_found`.
@@ -33,13 +33,14 @@ impl Client {
         answer(self.read(proto::GetPullRequestRequest::from(request), call).await?)
     }
 
-    /// A page of a repository's pull requests, without their descriptions.
+    /// Lists a page of a repository's pull requests, without their descriptions.
     pub async fn list_pull_requests(&self, request: ListPullRequests) -> Result<Page<PullRequest>, Error> {
         let call = |request| async { self.pull_request_service().list_pull_requests(request).await };
         answer(self.read(proto::ListPullRequestsRequest::from(request), call).await?)
     }
 
-    /// All pull requests of a repository of which this became, the newest first, without their descriptions.
+    /// Streams all pull requests of a repository with the given status, newest first, without their
+    /// descriptions.
     pub fn pull_requests(
         &self,
         repository: &RepositoryName,
@@ -59,7 +60,7 @@ impl Client {
         })
     }
 
-    /// Changes what is said of a pull request, closes it or opens it again.
+    /// Edits, closes or reopens a pull request.
     ///
     /// # Errors
     /// `pull_request_not_open` if it was merged, `pull_request_not_found`, `limit_exceeded`.
@@ -68,7 +69,7 @@ impl Client {
         done(self.mutate(proto::UpdatePullRequestRequest::from(request), call).await?)
     }
 
-    /// Merges an open pull request; its commit is in the answer.
+    /// Merges an open pull request. The response includes the merge commit.
     ///
     /// # Errors
     /// Those of [`Client::merge`], and `pull_request_not_open`, `pull_request_not_found`, `branch_not_found`.

@@ -11,7 +11,7 @@ use crate::call::{Entries, answer, done};
 use crate::client::Client;
 
 impl Client {
-    /// Makes a branch at a commit.
+    /// Creates a branch at a commit.
     ///
     /// # Errors
     /// `branch_exists`, `ref_name_taken`, `ref_not_found`.
@@ -20,10 +20,10 @@ impl Client {
         done(self.mutate(proto::CreateBranchRequest::from(request), call).await?)
     }
 
-    /// One branch.
+    /// Returns a branch.
     ///
     /// # Errors
-    /// `branch_not_found`, as all calls that name a branch.
+    /// `branch_not_found`, like all calls that name a branch.
     pub async fn get_branch(
         &self,
         repository: &RepositoryName,
@@ -34,13 +34,13 @@ impl Client {
         answer(self.read(proto::GetBranchRequest::from(request), call).await?)
     }
 
-    /// A page of branches, by name.
+    /// Lists a page of branches, ordered by name.
     pub async fn list_branches(&self, request: ListBranches) -> Result<Page<Branch>, Error> {
         let call = |request| async { self.ref_service().list_branches(request).await };
         answer(self.read(proto::ListBranchesRequest::from(request), call).await?)
     }
 
-    /// All branches whose names begin with `prefix`, by name.
+    /// Streams all branches whose names begin with `prefix`, ordered by name.
     pub fn branches(&self, repository: &RepositoryName, prefix: &str) -> Entries<Branch> {
         let (repository, prefix) = (repository.clone(), prefix.to_owned());
         self.pages(move |client, page_token| {
@@ -96,7 +96,7 @@ impl Client {
         done(self.mutate_long(proto::HardResetBranchRequest::from(request), call).await?)
     }
 
-    /// Makes a tag at a commit.
+    /// Creates a tag at a commit.
     ///
     /// # Errors
     /// `tag_exists`, `ref_name_taken`, `ref_not_found`.
@@ -105,7 +105,7 @@ impl Client {
         done(self.mutate(proto::CreateTagRequest::from(request), call).await?)
     }
 
-    /// One tag.
+    /// Returns a tag.
     ///
     /// # Errors
     /// `tag_not_found`.
@@ -115,13 +115,13 @@ impl Client {
         answer(self.read(proto::GetTagRequest::from(request), call).await?)
     }
 
-    /// A page of tags, by name.
+    /// Lists a page of tags, ordered by name.
     pub async fn list_tags(&self, request: ListTags) -> Result<Page<Tag>, Error> {
         let call = |request| async { self.ref_service().list_tags(request).await };
         answer(self.read(proto::ListTagsRequest::from(request), call).await?)
     }
 
-    /// All tags whose names begin with `prefix`, by name.
+    /// Streams all tags whose names begin with `prefix`, ordered by name.
     pub fn tags(&self, repository: &RepositoryName, prefix: &str) -> Entries<Tag> {
         let (repository, prefix) = (repository.clone(), prefix.to_owned());
         self.pages(move |client, page_token| {
@@ -142,10 +142,10 @@ impl Client {
         Ok(())
     }
 
-    /// Which commit a ref expression names, and through what.
+    /// Resolves a ref expression. Returns the commit and the kind of ref that led to it.
     ///
     /// # Errors
-    /// `ref_not_found`, `ambiguous_ref`, as all calls that take an expression.
+    /// `ref_not_found`, `ambiguous_ref`, like all calls that take an expression.
     pub async fn resolve_ref(
         &self,
         repository: &RepositoryName,
@@ -156,7 +156,7 @@ impl Client {
         answer(self.read(proto::ResolveRefRequest::from(request), call).await?)
     }
 
-    /// A best common ancestor of two commits.
+    /// Returns a best common ancestor of two commits.
     ///
     /// # Errors
     /// `no_merge_base`.

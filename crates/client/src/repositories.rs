@@ -11,7 +11,7 @@ use crate::call::{Entries, answer, done};
 use crate::client::Client;
 
 impl Client {
-    /// Makes a repository with one branch at an empty first commit.
+    /// Creates a repository with one branch at an empty first commit.
     ///
     /// # Errors
     /// `repository_exists`, `namespace_in_use`.
@@ -20,23 +20,23 @@ impl Client {
         done(self.mutate(proto::CreateRepositoryRequest::from(request), call).await?)
     }
 
-    /// One repository.
+    /// Returns a repository.
     ///
     /// # Errors
-    /// `repository_not_found`, as all calls that name a repository.
+    /// `repository_not_found`, like all calls that name a repository.
     pub async fn get_repository(&self, repository: &RepositoryName) -> Result<Repository, Error> {
         let request = GetRepository { repository: repository.clone() };
         let call = |request| async { self.repository_service().get_repository(request).await };
         answer(self.read(proto::GetRepositoryRequest::from(request), call).await?)
     }
 
-    /// A page of repositories, by name.
+    /// Lists a page of repositories, ordered by name.
     pub async fn list_repositories(&self, request: ListRepositories) -> Result<Page<Repository>, Error> {
         let call = |request| async { self.repository_service().list_repositories(request).await };
         answer(self.read(proto::ListRepositoriesRequest::from(request), call).await?)
     }
 
-    /// All repositories whose names begin with `prefix`, by name.
+    /// Streams all repositories whose names begin with `prefix`, ordered by name.
     pub fn repositories(&self, prefix: &str) -> Entries<Repository> {
         let prefix = prefix.to_owned();
         self.pages(move |client, page_token| {
@@ -54,7 +54,8 @@ impl Client {
         Ok(())
     }
 
-    /// Counts the objects that a repository keeps in its storage namespace: progress as it comes, at last everything.
+    /// Counts a repository's objects in its storage namespace. Streams progress; the last item has the
+    /// totals.
     pub fn measure_repository_data(&self, repository: &RepositoryName) -> Entries<RepositoryDataProgress> {
         let request = MeasureRepositoryData { repository: repository.clone() };
         self.stream(proto::MeasureRepositoryDataRequest::from(request), |client, request| async move {
@@ -62,9 +63,10 @@ impl Client {
         })
     }
 
-    /// Deletes those objects, for good: progress as it comes, at last everything. [`delete_repository`](Self::delete_repository)
-    /// comes afterwards; until then the repository is there and can do nothing. Dropped or failed before the end, it goes on when it is
-    /// called again.
+    /// Permanently deletes a repository's objects in its storage namespace. Streams progress; the last item
+    /// has the totals. Call [`delete_repository`](Self::delete_repository) afterwards; until then the
+    /// repository exists but is unusable. If the stream is dropped or fails, another call resumes the
+    /// deletion.
     ///
     /// # Errors
     /// `precondition_failed` if another repository uses any of the data; nothing is deleted then.
@@ -75,14 +77,15 @@ impl Client {
         })
     }
 
-    /// Checks what is stored of a repository: faults and progress as they come, at last all of the progress.
+    /// Checks the stored data of a repository. Streams faults and progress; the last item has the totals.
     pub fn fsck(&self, request: Fsck) -> Entries<FsckEvent> {
         self.stream(proto::FsckRequest::from(request), |client, request| async move {
             client.repository_service().fsck(request).await
         })
     }
 
-    /// Dumps a repository's references beside its trees, in lakeFS's format: progress as it comes, at last what was dumped.
+    /// Dumps a repository's references next to its trees, in lakeFS's format. Streams progress; the last item
+    /// is the result.
     pub fn dump_refs(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
         let request = DumpRefs { repository: repository.clone() };
         self.stream(proto::DumpRefsRequest::from(request), |client, request| async move {
@@ -90,8 +93,8 @@ impl Client {
         })
     }
 
-    /// Restores references from a dump: progress as it comes, at last what was restored. Dropped before that, it is given up,
-    /// unless it is done at that moment.
+    /// Restores references from a dump. Streams progress; the last item is the result. Dropping the stream
+    /// earlier aborts the restore, unless it has just completed.
     ///
     /// # Errors
     /// `repository_not_empty`, `dump_not_found`, `invalid_dump`, and `corrupt` for a damaged one.

@@ -1,13 +1,13 @@
-//! Names for the requests of one client.
+//! Request ids of one client.
 
 use braid_types::{Random, RequestId};
 use parking_lot::Mutex;
 
-/// So many ids follow one another before the next beginning is drawn.
+/// Number of consecutive ids that share a random prefix.
 const ROW: u16 = 4096;
 
-/// Draws request ids of which many in a row have the same random beginning: what a store keeps of one client's requests then
-/// lies side by side, which is cheaper to write, and that of several clients does not.
+/// Generates request ids in runs that share a random prefix. A store's records of one client's requests are
+/// then adjacent, which is cheaper to write, while those of different clients are spread out.
 #[derive(Debug, Default)]
 pub(crate) struct RequestIds(Mutex<Option<Row>>);
 
@@ -18,7 +18,7 @@ struct Row {
 }
 
 impl RequestIds {
-    /// An id that nobody else has.
+    /// Returns a unique id.
     pub(crate) fn next(&self, random: &dyn Random) -> RequestId {
         let mut row = self.0.lock();
         let row = match &mut *row {

@@ -1,15 +1,16 @@
-//! Long streams that go on after they broke off.
+//! Long streams that resume after a failure.
 //!
-//! A stream shows one snapshot, which the server holds for some minutes only, and one connection may not last as long as it
-//! takes to transfer everything. What comes after the break is then of another snapshot, unless the ref names a commit.
+//! A stream reads one snapshot, which the server holds for only a few minutes, and a connection may break
+//! before everything is transferred. Items after a resume come from another snapshot, unless the ref names a
+//! commit.
 
 use braid_types::{Code, Error, PathPrefix};
 use futures::stream::{self, Stream, StreamExt};
 
 use crate::call::Entries;
 
-/// The items that `open` gives from the beginning. When it fails in a way that passes, it is opened again after the path
-/// of the last item, as long as each opening gives at least one item more.
+/// Streams the items of `open`. After a transient failure, reopens the stream after the path of the last
+/// item, as long as each attempt yields at least one new item.
 pub fn resumed<T, O>(mut open: O, path_of: fn(&T) -> &str) -> impl Stream<Item = Result<T, Error>>
 where
     O: FnMut(Option<PathPrefix>) -> Entries<T>,
@@ -56,7 +57,7 @@ mod tests {
         Err(Error::new(code, "", ""))
     }
 
-    /// What comes out of streams opened one after the other, and after which path each was opened.
+    /// Reads consecutive streams. Returns their items and the path after which each was opened.
     async fn read(openings: Vec<Items>) -> (Result<Vec<&'static str>, Error>, Vec<Option<String>>) {
         let mut after = Vec::new();
         let mut openings = openings.into_iter();

@@ -1,21 +1,21 @@
-//! When to try again, and how long to wait before.
+//! Retries and backoff.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use braid_types::{Error, Random};
 
-/// How often a URL is renewed for one transfer: a fresh one that is refused as well will not get better.
+/// Maximum number of URL renewals per transfer: if a fresh URL is rejected too, more will not help.
 const RENEWALS: u32 = 2;
 
-/// How often to try, and how long to wait between.
+/// Number of attempts and the delays between them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RetryPolicy {
-    /// Attempts in all; 1 never tries again.
+    /// Total number of attempts; 1 disables retries.
     pub attempts: u32,
-    /// Longest wait before the second attempt; it doubles with each one after.
+    /// Maximum delay before the second attempt; it doubles with each later attempt.
     pub first_delay: Duration,
-    /// Longest wait at all.
+    /// Upper bound on any delay.
     pub longest_delay: Duration,
 }
 
@@ -26,8 +26,8 @@ impl Default for RetryPolicy {
 }
 
 impl RetryPolicy {
-    /// How long to wait after the `attempt`-th attempt, counted from 1: between half of the longest wait and all of it, as
-    /// `chance` says. None if that was the last attempt.
+    /// Returns the delay after attempt number `attempt`, counted from 1: between half of the maximum delay
+    /// and all of it, chosen by `chance`. Returns `None` after the last attempt.
     fn delay(&self, attempt: u32, chance: u32) -> Option<Duration> {
         if attempt >= self.attempts {
             return None;
@@ -39,7 +39,7 @@ impl RetryPolicy {
     }
 }
 
-/// The attempts at one operation.
+/// Retry state of one operation.
 #[derive(Debug)]
 pub(crate) struct Retries {
     policy: RetryPolicy,
@@ -54,14 +54,14 @@ impl Retries {
         Self { policy, random, made: 0, renewed: 0, unsure: false }
     }
 
-    /// Waits until the next attempt is due, or gives back the error that the operation ends with.
+    /// Waits until the next attempt is due, or returns the operation's final error.
     pub(crate) async fn after(&mut self, error: Error) -> Result<(), Error> {
         let delay = self.next_delay(&error).ok_or_else(|| self.last_word(error))?;
         tokio::time::sleep(delay).await;
         Ok(())
     }
 
-    /// Allows another renewal, or gives back the error that the operation ends with.
+    /// Allows another renewal, or returns the operation's final error.
     pub(crate) fn renewal(&mut self, error: Error) -> Result<(), Error> {
         self.renewed += 1;
         if self.renewed > RENEWALS { Err(error) } else { Ok(()) }
@@ -78,8 +78,9 @@ impl Retries {
         delay
     }
 
-    /// A server that answers a known request id with a final refusal knows its fate. Without such an answer an earlier attempt
-    /// whose reply was lost leaves the whole operation in doubt, whatever the last attempt ran into.
+    /// Returns the operation's final error. A final rejection of a known request id settles the outcome.
+    /// Otherwise, an earlier attempt whose response was lost leaves the outcome unknown, whatever the last
+    /// attempt returned.
     fn last_word(&self, error: Error) -> Error {
         if self.unsure && error.is_retryable() { error.that_may_have_happened() } else { error }
     }

@@ -1,22 +1,23 @@
-//! Which node the next call goes to.
+//! Selection of the node for the next call.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How long a node is passed over after it could not be reached; it doubles with each further attempt.
+/// Time for which an unreachable node is skipped; it doubles with each further attempt.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
-/// Nodes by number. Calls go round; a node that could not be reached is passed over for a pause, after which a single call
-/// tries it: others follow once it has answered. When all are passed over, calls go round as if none were.
+/// Round-robin selection of nodes by index. An unreachable node is skipped for a pause, after which a single
+/// call probes it; other calls follow once it has responded. If all nodes are being skipped, the rotation
+/// uses all of them.
 #[derive(Debug)]
 pub(crate) struct Rotation {
     nodes: Vec<Standing>,
     next: usize,
 }
 
-/// `None`: the node answered, or was never asked.
+/// `None` if the node responded or was never called.
 type Standing = Option<Lost>;
 
 /// A node that could not be reached.
@@ -24,18 +25,18 @@ type Standing = Option<Lost>;
 struct Lost {
     until: Instant,
     pause: Duration,
-    /// Whether a call is trying it.
+    /// Whether a call is probing it.
     tried: bool,
 }
 
 impl Rotation {
-    /// `count` nodes, at least one, of which the one at `first`, counted round, comes first.
+    /// Creates a rotation of `count` nodes, at least one, that starts at `first` modulo `count`.
     pub(crate) fn new(count: usize, first: usize) -> Self {
         assert!(count > 0, "there is a node");
         Self { nodes: vec![None; count], next: first % count }
     }
 
-    /// The node for a call made `now`.
+    /// Returns the node for a call made `now`.
     pub(crate) fn pick(&mut self, now: Instant) -> usize {
         let count = self.nodes.len();
         let mut in_turn = (0..count).map(|offset| (self.next + offset) % count);
@@ -48,12 +49,12 @@ impl Rotation {
         picked
     }
 
-    /// A call to `node` had an answer.
+    /// Records a response from `node`.
     pub(crate) fn answered(&mut self, node: usize) {
         self.nodes[node] = None;
     }
 
-    /// A call to `node` found `now` that it cannot be reached. Calls that find so together count once.
+    /// Records that `node` was unreachable at `now`. Concurrent failures count once.
     pub(crate) fn lost(&mut self, node: usize, now: Instant) {
         let pause = match self.nodes[node] {
             None => FIRST_PAUSE,

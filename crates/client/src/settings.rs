@@ -1,4 +1,4 @@
-//! Calls about what can be set of a repository.
+//! Calls about repository settings.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::Client;
 use crate::call::{answer, done};
 
 impl Client {
-    /// Says whether anything in a repository can be changed.
+    /// Sets whether a repository is read-only.
     pub async fn set_read_only(
         &self,
         repository: &RepositoryName,
@@ -38,7 +38,7 @@ impl Client {
         done(self.mutate(proto::SetDefaultBranchRequest::from(request), call).await?)
     }
 
-    /// A repository's metadata.
+    /// Returns a repository's metadata.
     pub async fn get_repository_metadata(
         &self,
         repository: &RepositoryName,
@@ -49,7 +49,7 @@ impl Client {
         answer(found).map(|RepositoryMetadata { metadata }| metadata)
     }
 
-    /// Sets some keys of a repository's metadata and removes others; all of it as it is then.
+    /// Sets some keys of a repository's metadata and removes others. Returns the resulting metadata.
     ///
     /// # Errors
     /// `limit_exceeded`.
@@ -62,7 +62,7 @@ impl Client {
         done(made).map(|RepositoryMetadata { metadata }| metadata)
     }
 
-    /// Which branches take no direct changes.
+    /// Returns the rules that protect branches from direct changes.
     pub async fn get_branch_protection(
         &self,
         repository: &RepositoryName,
@@ -84,7 +84,7 @@ impl Client {
         done(self.mutate(proto::SetBranchProtectionRequest::from(request), call).await?)
     }
 
-    /// For how long commits are kept that no branch needs.
+    /// Returns the retention rules for commits that no branch needs.
     ///
     /// # Errors
     /// `setting_not_found` if that was never set.
@@ -94,7 +94,7 @@ impl Client {
         answer(self.read(proto::GetRetentionRequest::from(request), call).await?)
     }
 
-    /// Sets for how long commits are kept.
+    /// Sets the retention rules for commits.
     ///
     /// # Errors
     /// `limit_exceeded`.
@@ -108,7 +108,7 @@ impl Client {
         done(self.mutate(proto::SetRetentionRequest::from(request), call).await?)
     }
 
-    /// Forgets for how long commits are kept.
+    /// Deletes the retention rules for commits.
     pub async fn delete_retention(&self, repository: &RepositoryName) -> Result<(), Error> {
         let request = DeleteRetention { repository: repository.clone() };
         let call = |request| async { self.settings_service().delete_retention(request).await };

@@ -7,7 +7,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::call::{answer, as_many};
 use crate::client::Client;
 
-/// Calls under way at a time to a server that takes one path in each.
+/// Number of concurrent calls to a server that takes only one path per call.
 const PARALLEL: usize = 32;
 
 impl Client {
@@ -30,7 +30,7 @@ impl Client {
         Ok(found.map(|object| Some(object).filter(|object| object.generation != 0)).collect())
     }
 
-    /// The same from a server that is older than this call.
+    /// Fallback for servers that predate this call: one call per path.
     async fn stat_each(&self, request: &StatObjects) -> Result<Vec<Option<ObjectSummary>>, Error> {
         let mut lookups = Vec::with_capacity(request.paths.len());
         for path in &request.paths {

@@ -1,4 +1,4 @@
-//! How calls reach the services: over a connection, or straight into a service in this process.
+//! Transport of calls: over a connection, or directly to an in-process service.
 
 use http::{Request, Response};
 use tonic::body::Body;
@@ -6,15 +6,15 @@ use tonic::codegen::StdError;
 use tower::util::BoxCloneSyncService;
 use tower::{Service, ServiceExt};
 
-/// Anything that takes gRPC requests and answers them.
+/// Any service that handles gRPC requests.
 pub(crate) type Transport = BoxCloneSyncService<Request<Body>, Response<Body>, TransportError>;
 
-/// Why a call did not get its answer, as whatever carried it says.
+/// The transport's error for a call that got no response.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub(crate) struct TransportError(StdError);
 
-/// Hides which service it is.
+/// Erases the type of `service`.
 pub(crate) fn transport<S>(service: S) -> Transport
 where
     S: Service<Request<Body>, Response = Response<Body>> + Clone + Send + Sync + 'static,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{Code, Error, Time, limits};
 
-/// The prefix of the keys that came as S3 user metadata. It is no part of an attribute's name.
+/// Prefix of the keys that came from S3 user metadata. It is not part of an attribute's name.
 pub const S3_METADATA_PREFIX: &str = "X-Amz-Meta-";
 
 /// The type of an attribute.
@@ -22,7 +22,7 @@ pub enum AttributeType {
 }
 
 impl AttributeType {
-    /// The type's name.
+    /// Returns the type's name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Text => "text",
@@ -60,7 +60,7 @@ pub struct Attribute<'a> {
 }
 
 impl<'a> Attribute<'a> {
-    /// Reads a pair. A value that does not fit its type is text.
+    /// Parses a pair. A value that does not fit its type is treated as text.
     pub fn of(key: &'a str, value: &'a str) -> Self {
         let (name, kind) = name_and_type(key);
         Self { name, kind: if kind.accepts(value) { kind } else { AttributeType::Text }, value }
@@ -77,7 +77,7 @@ fn name_and_type(key: &str) -> (Cow<'_, str>, AttributeType) {
     }
 }
 
-/// A change of some attributes, which leaves the others.
+/// A change of some attributes that leaves the others unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AttributeEdit {
     /// Values by key: a name, followed by `.number`, `.time` or `.json` unless it is text.
@@ -110,7 +110,8 @@ impl AttributeEdit {
         Ok(())
     }
 
-    /// Changes metadata. An attribute that keeps its type keeps its key, so S3 clients go on seeing what they wrote.
+    /// Applies the edit to metadata. An attribute that keeps its type keeps its key, so S3 clients still see
+    /// the key they wrote.
     pub fn apply(&self, metadata: &mut BTreeMap<String, String>) {
         let mut set: BTreeMap<_, _> = self
             .set

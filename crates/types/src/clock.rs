@@ -1,4 +1,4 @@
-//! Where the time comes from: passed in, so that a run can be reproduced.
+//! Clocks. They are injected, so that a run can be reproduced.
 
 use std::fmt::Debug;
 use std::sync::Mutex;
@@ -8,7 +8,7 @@ use crate::Time;
 
 /// A source of the current wall-clock time.
 pub trait Clock: Send + Sync + Debug + 'static {
-    /// The time now.
+    /// Returns the current time.
     fn now(&self) -> Time;
 }
 
@@ -32,14 +32,14 @@ impl Clock for SystemClock {
     }
 }
 
-/// A clock that moves only when told to: for tests and simulations.
+/// A manually advanced clock, for tests and simulations.
 #[derive(Debug)]
 pub struct ManualClock {
     now: Mutex<Time>,
 }
 
 impl ManualClock {
-    /// A clock that stands at `now`.
+    /// Creates a clock set to `now`.
     pub fn at(now: Time) -> Self {
         Self { now: Mutex::new(now) }
     }

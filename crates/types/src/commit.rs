@@ -14,29 +14,29 @@ pub struct Commit {
     pub parents: Vec<CommitId>,
     /// The whole tree; `None` is the empty tree.
     pub metarange: Option<MetarangeId>,
-    /// Who committed.
+    /// The committer.
     pub committer: String,
-    /// What the committer says of it.
+    /// The commit message.
     pub message: String,
-    /// Keys and values of the committer's.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
-    /// When, in whole seconds.
+    /// Commit time, in whole seconds.
     pub time: Time,
-    /// One more than the largest of the parents'; 1 without parents.
+    /// One more than the largest generation of the parents; 1 without parents.
     pub generation: u32,
     /// Version of the commit's format. Neither it nor the generation is hashed.
     pub version: i32,
 }
 
 impl Commit {
-    /// The commit's id: SHA-256 in lakeFS's encoding (`commit:v1`).
+    /// Returns the commit's id: SHA-256 in lakeFS's encoding (`commit:v1`).
     pub fn id(&self) -> CommitId {
         let metarange = self.metarange.map(|id| id.to_hex()).unwrap_or_default();
         let parents: Vec<String> = self.parents.iter().map(CommitId::to_hex).collect();
         CommitId::from_bytes(hash(self, &metarange, &parents))
     }
 
-    /// Checks every limit of a commit that is about to be made.
+    /// Checks all limits of a new commit.
     pub fn check_limits(
         committer: &str,
         message: &str,

@@ -3,7 +3,8 @@
 //! An object's content type is part of its entry, and so of the ids of trees. The table is therefore ours and fixed: the same name gives
 //! the same type on every machine. Lines may be added; a line that is changed makes objects that are imported again look changed.
 
-/// The content type of a file with this name or path, such as `text/csv` for `raw/2024/a.csv`; `None` if its extension says nothing.
+/// Returns the content type for a file name or path, such as `text/csv` for `raw/2024/a.csv`; `None` if the
+/// extension is unknown.
 pub fn by_path(path: &str) -> Option<&'static str> {
     let name = path.rsplit('/').next()?;
     let (stem, extension) = name.rsplit_once('.')?;
@@ -14,7 +15,8 @@ pub fn by_path(path: &str) -> Option<&'static str> {
     by_extension(&extension.to_ascii_lowercase())
 }
 
-/// Types are those that IANA has registered, or else those that most tools use. Extensions without either are left out.
+/// Returns the type registered with IANA, or else the one that most tools use. Extensions with neither are
+/// omitted.
 fn by_extension(extension: &str) -> Option<&'static str> {
     Some(match extension {
         // Tables and records
@@ -33,7 +35,7 @@ fn by_extension(extension: &str) -> Option<&'static str> {
         "xls" => "application/vnd.ms-excel",
         "xlsx" => "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
         "ods" => "application/vnd.oasis.opendocument.spreadsheet",
-        // Texts
+        // Text
         "txt" | "log" => "text/plain",
         "md" | "markdown" => "text/markdown",
         "html" | "htm" => "text/html",
@@ -52,7 +54,7 @@ fn by_extension(extension: &str) -> Option<&'static str> {
         "odt" => "application/vnd.oasis.opendocument.text",
         "ppt" => "application/vnd.ms-powerpoint",
         "pptx" => "application/vnd.openxmlformats-officedocument.presentationml.presentation",
-        // Pictures
+        // Images
         "png" => "image/png",
         "jpg" | "jpeg" => "image/jpeg",
         "gif" => "image/gif",
@@ -65,7 +67,7 @@ fn by_extension(extension: &str) -> Option<&'static str> {
         "jxl" => "image/jxl",
         "jp2" => "image/jp2",
         "ico" => "image/vnd.microsoft.icon",
-        // Sound and film
+        // Audio and video
         "mp3" => "audio/mpeg",
         "m4a" => "audio/mp4",
         "wav" => "audio/wav",

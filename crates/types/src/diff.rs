@@ -1,28 +1,28 @@
-//! Differences of two refs.
+//! Differences between two refs.
 
 use crate::PathPrefix;
 
-/// Which differences of two refs are meant.
+/// The kind of diff between two refs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum DiffMode {
-    /// All.
+    /// All differences.
     TwoDot,
-    /// What a merge of the right ref into the left one would change, and where it would conflict.
+    /// The changes and conflicts of a merge of the right ref into the left one.
     #[default]
     ThreeDot,
 }
 
-/// How many paths with a common prefix differ.
+/// Counts of differing paths with a common prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PrefixChanges {
-    /// What the paths begin with, up to and with the delimiter.
+    /// The common prefix, including the delimiter.
     pub prefix: PathPrefix,
     /// Paths that only the right side has.
     pub added: u64,
     /// Paths that only the left side has.
     pub removed: u64,
-    /// Paths that both sides have, with other content.
+    /// Paths that both sides have, with different content.
     pub changed: u64,
-    /// How many of all these conflict, in a three-dot diff.
+    /// Number of these paths that conflict, in a three-dot diff.
     pub conflicts: u64,
 }

@@ -1,22 +1,22 @@
-//! What a path maps to.
+//! Entries: the metadata that a path maps to.
 
 use std::collections::BTreeMap;
 
 use crate::{Code, Error, IdentityHasher, Time, limits};
 
-/// How an entry's physical address is to be read. The numbers are those of lakeFS's committed format.
+/// Interpretation of an entry's physical address. The numbers are those of lakeFS's committed format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum AddressType {
     /// Decided by the address' prefix; only in old trees.
     ByPrefix = 0,
     /// Relative to the repository's storage namespace.
     Relative = 1,
-    /// A whole URI.
+    /// A full URI.
     Full = 2,
 }
 
 impl AddressType {
-    /// Whether an address of this type is a whole URI.
+    /// Returns whether an address of this type is a full URI.
     pub fn is_whole(self, address: &str) -> bool {
         match self {
             Self::Full => true,
@@ -26,12 +26,12 @@ impl AddressType {
     }
 }
 
-/// An object's metadata: where its data is and what is known of it.
+/// An object's metadata: the address and the properties of its data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// Where the data is.
+    /// Physical address of the data.
     pub address: String,
-    /// How `address` is to be read.
+    /// Interpretation of `address`.
     pub address_type: AddressType,
     /// Size of the data in bytes.
     pub size: u64,
@@ -39,15 +39,15 @@ pub struct Entry {
     pub checksum: String,
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
-    /// When the data was written.
+    /// Time at which the data was written.
     pub mtime: Time,
 }
 
 impl Entry {
-    /// What makes two entries the same content: size, checksum, metadata and content type.
-    /// Address and time are not in it, so writing the same content again is no change.
+    /// Returns the hash that identifies the content: size, checksum, metadata and content type. Address and
+    /// time are excluded, so rewriting the same content is not a change.
     pub fn identity(&self) -> [u8; 32] {
         let size = i64::try_from(self.size).unwrap_or(i64::MAX);
         let hasher = IdentityHasher::new().int64(size).string(&self.checksum).map(&self.metadata);
@@ -62,9 +62,10 @@ impl Entry {
         (self.size, &self.checksum, &self.content_type) == (other.size, &other.checksum, &other.content_type)
     }
 
-    /// Names exactly this version of an object: the first 8 bytes, big endian, of a hash of all that an entry holds. An
-    /// upload has an address of its own, so the same content written again is another version. It needs no storage, and is
-    /// the same wherever the entry is found: staged or committed, on any branch. Never 0, which stands for no object.
+    /// Returns the number that identifies this version of an object: the first 8 bytes, big endian, of a hash
+    /// of the whole entry. Each upload has its own address, so rewriting the same content yields a new
+    /// version. The number is not stored, and is the same wherever the entry appears: staged or committed, on
+    /// any branch. It is never 0, which means no object.
     pub fn generation(&self) -> u64 {
         let hash = IdentityHasher::new()
             .string("generation")
@@ -108,7 +109,7 @@ impl Entry {
     }
 }
 
-/// Checks the limit of the user's own keys and values that an entry is about to be staged with under `path`.
+/// Checks the size limit of user metadata that is about to be staged under `path`.
 pub fn check_metadata(path: &str, metadata: &BTreeMap<String, String>) -> Result<(), Error> {
     let bytes = metadata.iter().map(|(key, value)| key.len() + value.len()).sum();
     check_limit(path, "metadata", bytes, limits::ENTRY_METADATA_BYTES)
@@ -169,7 +170,7 @@ mod tests {
         ] {
             assert_ne!(changed.generation(), original, "{changed:?}");
         }
-        // Clients keep it: it is the same in every version of the server.
+        // Clients store generations, so the value must be the same in every server version.
         assert_eq!(original, 5_863_364_081_470_240_555);
     }
 

@@ -1,7 +1,7 @@
 //! One set of error codes for gRPC, REST and S3.
 //!
-//! A code says what the caller can do; the message names the thing refused and the limit or rule. Whether a refused
-//! write may have happened all the same is part of the error, never guessed from its text.
+//! The code determines what the caller can do; the message names the rejected item and the limit or rule.
+//! Whether a failed write may still have happened is a field of the error, never guessed from its text.
 
 use std::fmt;
 
@@ -21,40 +21,40 @@ struct Facts {
 }
 
 impl Error {
-    /// A failure with `code` about `subject` (the name, path or id that was refused).
-    /// Unless the code itself says otherwise, nothing has happened.
+    /// Creates an error with `code` about `subject` (the rejected name, path or id). Unless the code implies
+    /// otherwise, the operation had no effect.
     pub fn new(code: Code, subject: impl Into<String>, message: impl Into<String>) -> Self {
         let may_have_happened = code == Code::OutcomeUnknown;
         Self(Box::new(Facts { code, subject: subject.into(), message: message.into(), may_have_happened }))
     }
 
-    /// The same failure, of a write whose fate is not known.
+    /// Marks the error as that of a write whose outcome is unknown.
     pub fn that_may_have_happened(mut self) -> Self {
         self.0.may_have_happened = true;
         self
     }
 
-    /// What kind of failure it is.
+    /// Returns the error code.
     pub fn code(&self) -> Code {
         self.0.code
     }
 
-    /// The thing that was refused.
+    /// Returns the rejected name, path or id.
     pub fn subject(&self) -> &str {
         &self.0.subject
     }
 
-    /// What went wrong, for people.
+    /// Returns the human-readable message.
     pub fn message(&self) -> &str {
         &self.0.message
     }
 
-    /// Whether the write may have been carried out in spite of the failure.
+    /// Returns whether the write may have taken effect despite the error.
     pub fn may_have_happened(&self) -> bool {
         self.0.may_have_happened
     }
 
-    /// Whether the same request may succeed when it is sent again, with the same request id.
+    /// Returns whether a retry with the same request id may succeed.
     pub fn is_retryable(&self) -> bool {
         self.code().facts().retryable
     }
@@ -102,7 +102,7 @@ pub enum GrpcStatus {
     Unauthenticated = 16,
 }
 
-/// What a code means on each protocol.
+/// The representation of a code in each protocol.
 #[derive(Debug, Clone, Copy)]
 struct CodeFacts {
     name: &'static str,
@@ -114,7 +114,7 @@ struct CodeFacts {
 
 macro_rules! codes {
     ($($(#[$doc:meta])* $code:ident = $name:literal, $retry:ident, $grpc:ident, $http:literal, $s3:literal;)*) => {
-        /// What kind of failure it is.
+        /// The kind of a failure.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         pub enum Code { $($(#[$doc])* $code,)* }
 
@@ -158,7 +158,7 @@ codes! {
     PermissionDenied = "permission_denied", final_, PermissionDenied, 403, "AccessDenied";
     /// The repository is read-only.
     ReadOnly = "read_only", final_, PermissionDenied, 403, "AccessDenied";
-    /// The branch takes no direct changes.
+    /// The branch is protected from direct changes.
     ProtectedBranch = "protected_branch", final_, PermissionDenied, 403, "AccessDenied";
     /// There is no such user.
     UserNotFound = "user_not_found", final_, NotFound, 404, "NoSuchKey";
@@ -166,7 +166,7 @@ codes! {
     UserExists = "user_exists", final_, AlreadyExists, 409, "OperationAborted";
     /// There is no such access key.
     KeyNotFound = "key_not_found", final_, NotFound, 404, "NoSuchKey";
-    /// It was never set.
+    /// The setting was never set.
     SettingNotFound = "setting_not_found", final_, NotFound, 404, "NoSuchKey";
     /// There is no such repository.
     RepositoryNotFound = "repository_not_found", final_, NotFound, 404, "NoSuchBucket";
@@ -180,9 +180,9 @@ codes! {
     RefNotFound = "ref_not_found", final_, NotFound, 404, "NoSuchKey";
     /// There is no object at the path.
     ObjectNotFound = "object_not_found", final_, NotFound, 404, "NoSuchKey";
-    /// The object's data is not where its entry says.
+    /// The object's data is missing from the address in its entry.
     DataNotFound = "data_not_found", final_, NotFound, 410, "NoSuchKey";
-    /// A prefix of a commit id fits several commits.
+    /// A commit id prefix matches several commits.
     AmbiguousRef = "ambiguous_ref", final_, InvalidArgument, 400, "InvalidArgument";
     /// A repository of that name exists.
     RepositoryExists = "repository_exists", final_, AlreadyExists, 409, "BucketAlreadyExists";
@@ -192,13 +192,13 @@ codes! {
     RepositoryNotEmpty = "repository_not_empty", final_, FailedPrecondition, 409, "BucketNotEmpty";
     /// There is no dump of references in the storage namespace.
     DumpNotFound = "dump_not_found", final_, NotFound, 404, "NoSuchKey";
-    /// A dump of references has what cannot be restored.
+    /// A dump of references contains data that cannot be restored.
     InvalidDump = "invalid_dump", final_, FailedPrecondition, 400, "InvalidArgument";
     /// A branch of that name exists.
     BranchExists = "branch_exists", final_, AlreadyExists, 409, "OperationAborted";
-    /// There are objects where something is to be moved to.
+    /// The destination of a move already has objects.
     DestinationExists = "destination_exists", final_, AlreadyExists, 409, "OperationAborted";
-    /// A directory is to be moved into itself, or over one that it is in.
+    /// A directory would be moved into itself, or over one of its parents.
     IntoItself = "into_itself", final_, InvalidArgument, 400, "InvalidArgument";
     /// A tag of that name exists.
     TagExists = "tag_exists", final_, AlreadyExists, 409, "OperationAborted";
@@ -218,21 +218,21 @@ codes! {
     MergeConflict = "merge_conflict", final_, Aborted, 409, "OperationAborted";
     /// The commits have no common ancestor.
     NoMergeBase = "no_merge_base", final_, FailedPrecondition, 400, "OperationAborted";
-    /// A merge commit needs to be told which parent to compare with.
+    /// The parent to compare a merge commit with must be specified.
     ParentRequired = "parent_required", final_, InvalidArgument, 400, "InvalidArgument";
     /// A precondition of the request does not hold.
     PreconditionFailed = "precondition_failed", final_, FailedPrecondition, 412, "PreconditionFailed";
-    /// A request id came again with another request.
+    /// A request id was reused for a different request.
     RequestIdReused = "request_id_reused", final_, FailedPrecondition, 409, "OperationAborted";
-    /// The uploaded data is not what the link says of it.
+    /// The uploaded data does not match the link.
     UploadMismatch = "upload_mismatch", final_, FailedPrecondition, 400, "BadDigest";
     /// An upload intent is forged, expired or belongs to another path.
     InvalidIntent = "invalid_intent", final_, InvalidArgument, 400, "InvalidArgument";
-    /// There is no such upload in parts: it was completed or given up, or never begun.
+    /// There is no such multipart upload: it was completed, aborted or never started.
     UploadNotFound = "upload_not_found", final_, NotFound, 404, "NoSuchUpload";
-    /// There is no such import, or it is long over.
+    /// There is no such import, or it ended long ago.
     ImportNotFound = "import_not_found", final_, NotFound, 404, "NoSuchKey";
-    /// The import is over: it cannot be cancelled any more.
+    /// The import has ended and can no longer be cancelled.
     ImportOver = "import_over", final_, FailedPrecondition, 409, "OperationAborted";
     /// The source of an import has no objects.
     NothingToImport = "nothing_to_import", final_, FailedPrecondition, 400, "OperationAborted";
@@ -242,52 +242,52 @@ codes! {
     PullRequestNotFound = "pull_request_not_found", final_, NotFound, 404, "NoSuchKey";
     /// The pull request is closed or merged.
     PullRequestNotOpen = "pull_request_not_open", final_, FailedPrecondition, 400, "OperationAborted";
-    /// The parts named do not make an object.
+    /// The listed parts do not form an object.
     InvalidParts = "invalid_parts", final_, FailedPrecondition, 400, "InvalidPart";
-    /// Another writer came first; nothing happened.
+    /// The write conflicted with another one; nothing happened.
     Conflict = "conflict", retry, Aborted, 409, "OperationAborted";
-    /// Too much is waiting; nothing happened.
+    /// Too many requests are waiting; nothing happened.
     Busy = "busy", retry, ResourceExhausted, 503, "SlowDown";
     /// A part of the system cannot be reached.
     Unavailable = "unavailable", retry, Unavailable, 503, "ServiceUnavailable";
-    /// The store has no room; nothing happened.
+    /// The store is full; nothing happened.
     StorageFull = "storage_full", retry, ResourceExhausted, 507, "InternalError";
-    /// It took longer than allowed.
+    /// The operation timed out.
     DeadlineExceeded = "deadline_exceeded", retry, DeadlineExceeded, 504, "RequestTimeout";
-    /// The reply to a write was lost: send it again with the same request id.
+    /// The response to a write was lost: retry with the same request id.
     OutcomeUnknown = "outcome_unknown", retry, Unavailable, 503, "InternalError";
-    /// Stored bytes are not what they should be; they were not served.
+    /// Stored bytes are corrupt; they were not served.
     Corrupt = "corrupt", final_, DataLoss, 500, "InternalError";
     /// The data was written by a newer version.
     UnsupportedFormat = "unsupported_format", final_, FailedPrecondition, 500, "InternalError";
-    /// Not built.
+    /// Not implemented.
     Unimplemented = "unimplemented", final_, Unimplemented, 501, "NotImplemented";
     /// A fault in Braid itself.
     Internal = "internal", final_, Internal, 500, "InternalError";
 }
 
 impl Code {
-    /// The code's name on the wire.
+    /// Returns the code's name on the wire.
     pub fn name(self) -> &'static str {
         self.facts().name
     }
 
-    /// The code with this name.
+    /// Returns the code with this name.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|code| code.name() == name)
     }
 
-    /// The gRPC status.
+    /// Returns the gRPC status.
     pub fn grpc(self) -> GrpcStatus {
         self.facts().grpc
     }
 
-    /// The HTTP status.
+    /// Returns the HTTP status.
     pub fn http(self) -> u16 {
         self.facts().http
     }
 
-    /// The S3 error code.
+    /// Returns the S3 error code.
     pub fn s3(self) -> &'static str {
         self.facts().s3
     }

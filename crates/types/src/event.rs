@@ -6,7 +6,7 @@ use crate::{CommitId, Entry, MetarangeId, Position, Time};
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $kind:ident = $name:literal,)*) => {
-        /// What happened.
+        /// The kind of an event.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         #[non_exhaustive]
         pub enum EventKind {
@@ -14,14 +14,14 @@ macro_rules! kinds {
         }
 
         impl EventKind {
-            /// The name in APIs and files.
+            /// Returns the name used in APIs and files.
             pub fn name(self) -> &'static str {
                 match self {
                     $(Self::$kind => $name,)*
                 }
             }
 
-            /// The kind with this name.
+            /// Returns the kind with this name.
             pub fn from_name(name: &str) -> Self {
                 match name {
                     $($name => Self::$kind,)*
@@ -33,7 +33,7 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// An object is at a path that had none.
+    /// An object was created at a path that had none.
     ObjectCreated = "object.created",
     /// An object was replaced.
     ObjectChanged = "object.changed",
@@ -43,17 +43,17 @@ kinds! {
     ObjectDeleted = "object.deleted",
     /// An object of a listing.
     ObjectListed = "object.listed",
-    /// What was under `source` has replaced what was under `path`.
+    /// The contents of `source` replaced the contents of `path`.
     DirectoryMoved = "directory.moved",
-    /// All that begins with `path` was deleted.
+    /// Everything under the prefix `path` was deleted.
     DirectoryDeleted = "directory.deleted",
-    /// All that begins with `path` was replaced. Its listing follows.
+    /// Everything under the prefix `path` was replaced. Its listing follows.
     DirectoryReplaced = "directory.replaced",
     /// A branch was created at `commit`.
     BranchCreated = "branch.created",
     /// Staged changes were committed.
     BranchCommitted = "branch.committed",
-    /// A merge commit was made. Its changes follow.
+    /// A merge commit was created. Its changes follow.
     BranchMerged = "branch.merged",
     /// The head moved otherwise: by a revert, cherry-pick, squash, import or hard reset. Its changes follow.
     BranchMoved = "branch.moved",
@@ -75,7 +75,7 @@ kinds! {
     RepositoryCreated = "repository.created",
     /// A setting of the repository changed.
     RepositoryChanged = "repository.changed",
-    /// A snapshot begins: forget what came before.
+    /// A snapshot begins: discard all earlier state.
     SnapshotStarted = "snapshot.started",
     /// The snapshot is complete.
     SnapshotFinished = "snapshot.finished",
@@ -83,22 +83,22 @@ kinds! {
     FeedIncomplete = "feed.incomplete",
     /// No change: only a position to resume from.
     FeedCheckpoint = "feed.checkpoint",
-    /// A kind of a later version.
+    /// A kind added in a later version.
     Unknown = "unknown",
 }
 
 /// One change. Fields that do not apply to its kind are empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event<O = Entry> {
-    /// Where to resume after this event; none inside a snapshot.
+    /// The position to resume from after this event; `None` inside a snapshot.
     pub position: Option<Position>,
-    /// What happened.
+    /// The kind of event.
     pub kind: EventKind,
-    /// When, by the clock of the node that did it.
+    /// Time of the change, by the clock of the node that made it.
     pub time: Time,
-    /// Who did it.
+    /// The user who made the change.
     pub user: String,
-    /// The request that did it.
+    /// The request that made the change.
     pub request_id: String,
     /// The branch or tag.
     pub reference: String,
@@ -112,11 +112,12 @@ pub struct Event<O = Entry> {
     pub new: Option<O>,
     /// The ref's commit before.
     pub old_commit: Option<CommitId>,
-    /// The ref's commit after. For a staged change: the commit that took it in, if there was one when the event was read.
+    /// The ref's commit after. For a staged change: the commit that includes it, if there was one when the
+    /// event was read.
     pub commit: Option<CommitId>,
     /// The message of a new head.
     pub message: String,
-    /// The layer of a staged change. A commit takes in its branch's changes up to its own `layer`.
+    /// The layer of a staged change. A commit includes its branch's changes up to its own `layer`.
     pub layer: Option<u64>,
     /// The tree that replaced a directory.
     pub tree: Option<MetarangeId>,
@@ -125,7 +126,7 @@ pub struct Event<O = Entry> {
 }
 
 impl<O> Event<O> {
-    /// An event without details.
+    /// Creates an event without details.
     pub fn new(kind: EventKind, time: Time) -> Self {
         Self {
             position: None,
@@ -171,7 +172,7 @@ impl<O> Event<O> {
 }
 
 impl EventKind {
-    /// The kind of a change of one path.
+    /// Returns the kind of a change of one path.
     pub fn of_change(old: Option<&Entry>, new: Option<&Entry>) -> Self {
         match (old, new) {
             (_, None) => Self::ObjectDeleted,

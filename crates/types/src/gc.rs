@@ -5,9 +5,9 @@ use crate::Time;
 /// The options of a collection.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GcOptions {
-    /// How long garbage stays before it is deleted; a day if not given.
+    /// Time that garbage stays in quarantine before it is deleted; a day by default.
     pub quarantine_seconds: Option<u64>,
-    /// The most deletions in a second; no limit if not given.
+    /// Maximum number of deletions per second; unlimited by default.
     pub deletes_per_second: Option<u32>,
     /// List the whole storage namespace. The first collection always does.
     pub full: bool,
@@ -48,19 +48,19 @@ pub struct Garbage {
 pub struct GcStatus {
     /// Its state.
     pub state: GcState,
-    /// Why it failed, waits, or left something for later.
+    /// The reason it failed, is waiting, or deferred some work.
     pub note: Option<String>,
-    /// When it started.
+    /// Start time.
     pub started_at: Option<Time>,
     /// Ranges and metaranges that it has read.
     pub files_read: u64,
-    /// What it has deleted.
+    /// Garbage deleted so far.
     pub deleted: Garbage,
-    /// What is left for a later collection.
+    /// Garbage left for a later collection.
     pub quarantined: Garbage,
 }
 
-/// The data that goes with one commit, or from under one prefix.
+/// The garbage attributed to one commit or one prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GcShare {
     /// The commit's id, or the prefix.
@@ -71,14 +71,14 @@ pub struct GcShare {
     pub bytes: u64,
 }
 
-/// What collections will delete, including what is in quarantine already.
+/// The garbage that collections will delete, including that already in quarantine.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GcPlan {
     /// Ranges and metaranges that were read.
     pub files_read: u64,
-    /// All of it.
+    /// All garbage.
     pub total: Garbage,
-    /// The part that no commit had.
+    /// Garbage that was never committed.
     pub uncommitted: Garbage,
     /// The 100 largest shares, by the last commit that had the data.
     pub by_commit: Vec<GcShare>,

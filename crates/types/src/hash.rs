@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest, Sha256};
 
-/// Collects typed values and gives the SHA-256 of their encoding.
+/// Collects typed values and computes the SHA-256 of their encoding.
 #[derive(Debug, Clone, Default)]
 pub struct IdentityHasher(Sha256);
 
 impl IdentityHasher {
-    /// An empty sequence.
+    /// Creates an empty hasher.
     pub fn new() -> Self {
         Self::default()
     }
@@ -56,7 +56,7 @@ impl IdentityHasher {
         self.bytes(hash)
     }
 
-    /// The hash of everything added.
+    /// Returns the hash of everything added.
     pub fn finish(self) -> [u8; 32] {
         self.0.finalize().into()
     }

@@ -12,22 +12,22 @@ macro_rules! bytes_id {
         pub struct $name([u8; $bytes]);
 
         impl $name {
-            /// The id with these raw bytes.
+            /// Creates an id from raw bytes.
             pub const fn from_bytes(bytes: [u8; $bytes]) -> Self {
                 Self(bytes)
             }
 
-            /// The id with these raw bytes, if there are as many as an id has.
+            /// Creates an id from raw bytes, if the length is right.
             pub fn from_slice(bytes: &[u8]) -> Option<Self> {
                 bytes.try_into().ok().map(Self)
             }
 
-            /// The raw bytes.
+            /// Returns the raw bytes.
             pub const fn as_bytes(&self) -> &[u8; $bytes] {
                 &self.0
             }
 
-            /// Lower-case hexadecimal.
+            /// Returns the id in lower-case hexadecimal.
             pub fn to_hex(&self) -> String {
                 hex::encode(self.0)
             }
@@ -70,7 +70,7 @@ macro_rules! random_id {
         bytes_id!($(#[$doc])* $name, 16, $what);
 
         impl $name {
-            /// A fresh id.
+            /// Generates a random id.
             pub fn random(random: &dyn Random) -> Self {
                 Self(random.bytes())
             }
@@ -91,7 +91,7 @@ bytes_id!(
     MetarangeId, 32, "metarange id"
 );
 random_id!(
-    /// A repository's own id: unlike its name it is never used again.
+    /// A repository's id. Unlike its name, it is never reused.
     RepositoryId, "repository id"
 );
 random_id!(
@@ -107,16 +107,16 @@ random_id!(
     ImportId, "import id"
 );
 random_id!(
-    /// Tells one creation of a branch from the next one of the same name.
+    /// Distinguishes a branch from a later one of the same name.
     Incarnation, "incarnation"
 );
 
-/// Names one mutating request of a client, so that a retry can be told from a new request.
+/// Identifies one mutating request of a client, to distinguish a retry from a new request.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(String);
 
 impl RequestId {
-    /// Takes `text` as a request id: 1 to 128 printable ASCII characters without a blank.
+    /// Validates `text` as a request id: 1 to 128 printable ASCII characters without spaces.
     pub fn new(text: impl Into<String>) -> Result<Self, Error> {
         let text = text.into();
         let printable = text.bytes().all(|byte| byte.is_ascii_graphic());
@@ -131,12 +131,12 @@ impl RequestId {
         Ok(Self(text))
     }
 
-    /// A fresh id, for a client that has none.
+    /// Generates a random id, for a client that has none.
     pub fn random(random: &dyn Random) -> Self {
         Self(hex::encode(random.bytes::<16>()))
     }
 
-    /// The id as text.
+    /// Returns the id as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }

@@ -3,7 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-/// The beginning of each inline address. Alone, it is the place of an upload that is to be inline.
+/// Prefix of every inline address. On its own, it is the upload address of an inline object.
 pub const PREFIX: &str = "data:;base64,";
 
 /// Returns the address that holds `data`.

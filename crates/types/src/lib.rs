@@ -1,4 +1,4 @@
-//! The words of Braid as types: names, ids, paths, entries, commits, ref expressions and errors. No I/O.
+//! Braid's core types: names, ids, paths, entries, commits, ref expressions and errors. No I/O.
 
 mod attribute;
 mod clock;

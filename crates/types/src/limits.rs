@@ -2,9 +2,9 @@
 
 /// Longest path a put, a link or a delete may name, in bytes of UTF-8 (as S3).
 pub const PATH_BYTES: usize = 1024;
-/// Most layers of uncommitted change that a branch may have before more are folded.
+/// Maximum number of uncommitted layers that a branch may have before they must be folded.
 pub const LAYERS: usize = 64;
-/// Longest path that may come to exist by a directory move, in bytes.
+/// Longest path that a directory move may produce, in bytes.
 pub const MOVED_PATH_BYTES: usize = 4096;
 /// Shortest and longest repository name, in characters (all ASCII).
 pub const REPOSITORY_NAME_CHARS: (usize, usize) = (3, 63);
@@ -18,9 +18,9 @@ pub const ENTRY_METADATA_BYTES: usize = 64 * 1024;
 pub const COMMIT_METADATA_BYTES: usize = 64 * 1024;
 /// Metadata of a repository: keys and values together, in bytes.
 pub const REPOSITORY_METADATA_BYTES: usize = 64 * 1024;
-/// Most patterns of protected branches in a repository.
+/// Maximum number of branch protection patterns in a repository.
 pub const PROTECTION_PATTERNS: usize = 1000;
-/// Most branches with a retention of their own in a repository.
+/// Maximum number of branches with their own retention in a repository.
 pub const RETENTION_BRANCHES: usize = 1000;
 /// Longest commit message, in bytes.
 pub const COMMIT_MESSAGE_BYTES: usize = 64 * 1024;
@@ -34,17 +34,18 @@ pub const CHECKSUM_BYTES: usize = 256;
 pub const CONTENT_TYPE_BYTES: usize = 1024;
 /// Longest request id, in bytes.
 pub const REQUEST_ID_BYTES: usize = 128;
-/// Most operations in one transaction.
+/// Maximum number of operations in one transaction.
 pub const TRANSACTION_OPERATIONS: usize = 10_000;
-/// Most links of one call that are each for itself.
+/// Maximum number of independent links in one call.
 pub const LINK_EACH_CALLS: usize = 256;
-/// What the entries weigh together that one transaction copies from path to path, in bytes: its stored answer holds them.
+/// Maximum total size of the entries that one transaction copies, in bytes: its stored response contains
+/// them.
 pub const COPIED_ENTRY_BYTES: usize = 4 << 20;
-/// Branches that one transaction of staged operations is on.
+/// Maximum number of branches in one transaction of staged operations.
 pub const TRANSACTION_BRANCHES: usize = 1000;
-/// Patterns by which the conflicts of one merge are resolved.
+/// Maximum number of patterns that resolve the conflicts of one merge.
 pub const CONFLICT_CHOICES: usize = 1000;
-/// Most members of a commit set.
+/// Maximum number of members of a commit set.
 pub const SET_MEMBERS: usize = 1000;
 /// Largest object that an entry may describe, in bytes: sizes are signed 64-bit numbers in the committed format.
 pub const OBJECT_BYTES: u64 = i64::MAX as u64;
@@ -52,15 +53,15 @@ pub const OBJECT_BYTES: u64 = i64::MAX as u64;
 pub const STORAGE_NAMESPACE_BYTES: usize = 1024;
 /// Shortest prefix by which a commit may be named.
 pub const COMMIT_PREFIX_CHARS: usize = 4;
-/// Most items on one page of a unary list; also the default.
+/// Maximum and default number of items per page of a unary list.
 pub const PAGE_ITEMS: usize = 1000;
-/// Parts of one upload: also the highest number of a part.
+/// Maximum number of parts of one upload; also the highest part number.
 pub const UPLOAD_PARTS: usize = 10_000;
-/// Longest id of an upload in parts, in bytes.
+/// Longest multipart upload id, in bytes.
 pub const UPLOAD_ID_BYTES: usize = 1024;
-/// Sources of one import.
+/// Maximum number of sources of one import.
 pub const IMPORT_SOURCES: usize = 1000;
-/// Those of them that are prefixes: as many are listed at once.
+/// Maximum number of an import's sources that are prefixes; they are listed concurrently.
 pub const IMPORT_PREFIXES: usize = 64;
 /// Longest title of a pull request, in bytes.
 pub const PULL_TITLE_BYTES: usize = 1024;
@@ -74,9 +75,9 @@ pub const QUERY_BYTES: usize = 16 * 1024;
 pub const QUERY_DEPTH: usize = 32;
 /// Largest object that a repository can keep in its entry, in bytes.
 pub const INLINE_BYTES: usize = 16 * 1024;
-/// Most refs that one watch or webhook names.
+/// Maximum number of refs that one watch or webhook names.
 pub const WATCHED_REFS: usize = 1000;
-/// Most webhooks of a repository.
+/// Maximum number of webhooks of a repository.
 pub const WEBHOOKS: usize = 100;
-/// Most dead letters of a webhook; then it waits for its endpoint.
+/// Maximum number of dead letters of a webhook; at the limit, the webhook waits for its endpoint.
 pub const DEAD_LETTERS: usize = 10_000;

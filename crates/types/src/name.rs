@@ -12,7 +12,7 @@ macro_rules! name {
         pub struct $name(String);
 
         impl $name {
-            /// Takes `name` if it keeps the rule.
+            /// Validates `name`.
             pub fn new(name: impl Into<String>) -> Result<Self, Error> {
                 let name = name.into();
                 if $valid(&name) {
@@ -23,7 +23,7 @@ macro_rules! name {
                 Err(Error::new(Code::InvalidName, name, message))
             }
 
-            /// The name as text.
+            /// Returns the name as text.
             pub fn as_str(&self) -> &str {
                 &self.0
             }

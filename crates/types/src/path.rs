@@ -6,26 +6,27 @@ use crate::{Code, Error, limits};
 
 /// A path inside a repository: 1 to 1,024 bytes of any UTF-8 (4,096 where a directory move made it longer).
 ///
-/// Braid gives no character a meaning of its own; `/` is the delimiter by convention only.
+/// No character has a special meaning; `/` is the delimiter by convention only.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ObjectPath(String);
 
 impl ObjectPath {
-    /// Takes `path` as a path that a caller may write.
+    /// Validates `path` as a path that a caller may write.
     pub fn new(path: impl Into<String>) -> Result<Self, Error> {
         let path = path.into();
         check_length(&path, limits::PATH_BYTES)?;
         Ok(Self(path))
     }
 
-    /// Takes `path` as a path that may exist already: longer ones come about by directory moves.
+    /// Validates `path` as a path that may already exist. The limit is higher, because directory moves can
+    /// lengthen paths.
     pub fn existing(path: impl Into<String>) -> Result<Self, Error> {
         let path = path.into();
         check_length(&path, limits::MOVED_PATH_BYTES)?;
         Ok(Self(path))
     }
 
-    /// Takes the raw bytes of a stored key.
+    /// Creates a path from the raw bytes of a stored key.
     pub fn from_key(key: &[u8]) -> Result<Self, Error> {
         let path = std::str::from_utf8(key).map_err(|_| {
             let shown = String::from_utf8_lossy(key).into_owned();
@@ -35,12 +36,12 @@ impl ObjectPath {
         Ok(Self(path.to_owned()))
     }
 
-    /// The path as text.
+    /// Returns the path as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The path as a key of a tree or a staging area.
+    /// Returns the path as a key of a tree or a staging area.
     pub fn as_bytes(&self) -> &[u8] {
         self.0.as_bytes()
     }
@@ -71,12 +72,12 @@ fn check_length(path: &str, most: usize) -> Result<(), Error> {
     Ok(())
 }
 
-/// The beginning of paths: any UTF-8, also empty.
+/// A prefix of paths: any UTF-8, possibly empty.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct PathPrefix(String);
 
 impl PathPrefix {
-    /// Takes `prefix` as a prefix: no longer than a path that may exist.
+    /// Validates `prefix`: it must be no longer than a path that may exist.
     pub fn new(prefix: impl Into<String>) -> Result<Self, Error> {
         let prefix = prefix.into();
         if !prefix.is_empty() {
@@ -85,17 +86,17 @@ impl PathPrefix {
         Ok(Self(prefix))
     }
 
-    /// The prefix as text.
+    /// Returns the prefix as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The prefix as the beginning of a key.
+    /// Returns the prefix as a key prefix.
     pub fn as_bytes(&self) -> &[u8] {
         self.0.as_bytes()
     }
 
-    /// Whether every path begins with it.
+    /// Returns whether the prefix is empty, and so matches every path.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

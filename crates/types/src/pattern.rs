@@ -12,7 +12,7 @@ use crate::{Code, Error, limits};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathPattern {
     text: String,
-    /// What every path that matches begins with.
+    /// The literal prefix of every matching path.
     start: String,
     rest: Vec<Token>,
 }
@@ -32,7 +32,7 @@ enum Token {
 }
 
 impl PathPattern {
-    /// Reads a pattern.
+    /// Parses a pattern.
     ///
     /// # Errors
     /// [`Code::InvalidArgument`] if it is empty, longer than a path can be, or ends in a single `\`.
@@ -60,12 +60,13 @@ impl PathPattern {
         Ok(Self { text, start, rest })
     }
 
-    /// The pattern as it was given.
+    /// Returns the pattern as it was given.
     pub fn as_str(&self) -> &str {
         &self.text
     }
 
-    /// Whether a path fits the pattern. This takes no more steps than the product of their lengths.
+    /// Returns whether a path matches the pattern. This takes no more steps than the product of their
+    /// lengths.
     pub fn matches(&self, path: &str) -> bool {
         match path.strip_prefix(&self.start) {
             None => false,
@@ -81,7 +82,7 @@ impl fmt::Display for PathPattern {
     }
 }
 
-/// Takes a pattern apart; `None` if it ends in the middle of an escape.
+/// Splits a pattern into tokens. Returns `None` if it ends in the middle of an escape.
 fn tokens(text: &str) -> Option<Vec<Token>> {
     let mut tokens = Vec::new();
     let mut rest = text;
@@ -115,7 +116,7 @@ fn tokens(text: &str) -> Option<Vec<Token>> {
     Some(tokens)
 }
 
-/// Follows all ways through the tokens at once.
+/// Matches `path` by tracking all reachable positions in the tokens at once.
 fn matches(tokens: &[Token], path: &str) -> bool {
     let mut reached = vec![false; tokens.len() + 1];
     reached[0] = true;
@@ -137,7 +138,7 @@ fn matches(tokens: &[Token], path: &str) -> bool {
     reached[tokens.len()]
 }
 
-/// Goes on behind tokens that may stand for nothing.
+/// Advances past tokens that can match the empty string.
 fn pass_optional(tokens: &[Token], reached: &mut [bool]) {
     for (at, token) in tokens.iter().enumerate() {
         if reached[at] {
@@ -184,7 +185,7 @@ mod tests {
         }
     }
 
-    /// The definition, one token after the other, in exponential time.
+    /// Reference implementation: matches token by token, in exponential time.
     fn fits(tokens: &[Token], path: &str) -> bool {
         let (Some(token), next) = (tokens.first(), path.chars().next()) else { return path.is_empty() };
         let rest = &path[next.map_or(0, char::len_utf8)..];

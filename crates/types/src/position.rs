@@ -1,23 +1,24 @@
-//! Places in a change feed.
+//! Positions in a change feed.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crate::{Code, Error, RepositoryId};
 
-/// A place between two events of a feed. Places of one feed are ordered.
+/// A position between two events of a feed. Positions of one feed are ordered.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
-    /// Tells the repository from others of the same name.
+    /// Distinguishes the repository from others of the same name.
     pub feed: u32,
     /// The number of stored events that are wholly before it.
     pub offset: u64,
-    /// Among the changes that follow the stored event at `offset`: the last path, or none of them if empty.
+    /// Position within the changes that follow the stored event at `offset`: the last path read, or empty if
+    /// none was.
     pub after: Option<String>,
 }
 
 impl Position {
-    /// The place before a stored event.
+    /// Returns the position before a stored event.
     pub fn before(repository: &RepositoryId, offset: u64) -> Self {
         let [a, b, c, d, ..] = *repository.as_bytes();
         Self { feed: u32::from_be_bytes([a, b, c, d]), offset, after: None }
@@ -50,13 +51,13 @@ impl FromStr for Position {
     }
 }
 
-/// Where a watch begins.
+/// The starting point of a watch.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum WatchFrom {
     /// With the next change.
     #[default]
     Latest,
-    /// With the oldest event that is kept.
+    /// With the oldest retained event.
     Earliest,
     /// With a listing of the current state.
     Snapshot,

@@ -1,6 +1,6 @@
 //! Progress of long operations.
 
-/// How far a check has come.
+/// Progress of a check.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct FsckProgress {
     /// Commits whose records were checked.
@@ -9,22 +9,22 @@ pub struct FsckProgress {
     pub trees: u64,
     /// Files that were checked.
     pub files: u64,
-    /// Files that there are to check, as far as it is known.
+    /// Total files to check, as far as known.
     pub files_total: u64,
     /// Stored bytes of the files that were checked.
     pub bytes: u64,
     /// Entries that were read in them.
     pub entries: u64,
-    /// Faults that were told.
+    /// Faults that were reported.
     pub faults: u64,
 }
 
-/// How far a dump or a restore has come.
+/// Progress of a dump or a restore.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RefsProgress {
     /// Commits that were written.
     pub commits: u64,
-    /// Commits that there are to write; 0 while it is not known.
+    /// Total commits to write; 0 while unknown.
     pub commits_total: u64,
     /// Branches that were written.
     pub branches: u64,
@@ -34,7 +34,7 @@ pub struct RefsProgress {
     pub checked: u64,
 }
 
-/// How much of a repository's history is packed.
+/// Progress of packing a repository's history.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct PackProgress {
     /// Commits that are packed, those of earlier runs included.

@@ -1,17 +1,17 @@
-//! Names of pull requests.
+//! Ids of pull requests.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crate::{Code, Error, Random, Time, xid};
 
-/// Names one pull request of a repository. Like lakeFS's these are `xid`s whose time is counted back, so that the newest comes first
-/// in order of their texts and bytes.
+/// Identifies one pull request of a repository. As in lakeFS, it is an `xid` with an inverted timestamp, so
+/// that the newest sorts first, both as text and as bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PullId([u8; 12]);
 
 impl PullId {
-    /// A fresh id. Ids of one clock are in order, to a fraction of a second that three bytes hold.
+    /// Generates an id. Ids from one clock are ordered, with a sub-second resolution of three bytes.
     pub fn new(now: Time, random: &dyn Random) -> Self {
         let seconds = u32::try_from(now.seconds.clamp(0, i64::from(u32::MAX))).expect("it was clamped");
         let part = u64::from(now.nanos).min(999_999_999) << 24;
@@ -23,12 +23,12 @@ impl PullId {
         Self(bytes)
     }
 
-    /// The id with these raw bytes.
+    /// Creates an id from raw bytes.
     pub const fn from_bytes(bytes: [u8; 12]) -> Self {
         Self(bytes)
     }
 
-    /// The raw bytes.
+    /// Returns the raw bytes.
     pub const fn as_bytes(&self) -> &[u8; 12] {
         &self.0
     }

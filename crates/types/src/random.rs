@@ -1,4 +1,4 @@
-//! Where randomness comes from: passed in, so that a seed reproduces a run.
+//! Sources of randomness. They are injected, so that a seed reproduces a run.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,7 +12,7 @@ pub trait Random: Send + Sync + Debug + 'static {
 }
 
 impl dyn Random {
-    /// A fresh array of random bytes.
+    /// Returns an array of random bytes.
     pub fn bytes<const N: usize>(&self) -> [u8; N] {
         let mut bytes = [0; N];
         self.fill(&mut bytes);
@@ -43,7 +43,7 @@ pub struct SeededRandom {
 }
 
 impl SeededRandom {
-    /// The stream of `seed`.
+    /// Creates the stream for `seed`.
     pub fn new(seed: u64) -> Self {
         Self { seed, counter: AtomicU64::new(0) }
     }

@@ -14,14 +14,14 @@ pub enum Modifier {
     Parent(u32),
 }
 
-/// Which state of a branch an expression names.
+/// The state of a branch that an expression names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum View {
     /// No `@` or `$`: the operation decides.
     Unspecified,
-    /// `@`: the head commit, without what is staged.
+    /// `@`: the head commit, without staged changes.
     Committed,
-    /// `$`: the branch with what is staged.
+    /// `$`: the branch with its staged changes.
     Staged,
 }
 
@@ -52,27 +52,27 @@ impl RefExpression {
         Ok(Self { text: text.to_owned(), base: base.to_owned(), modifiers, view })
     }
 
-    /// The expression as it was written.
+    /// Returns the expression as it was written.
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// What the modifiers start from.
+    /// Returns the base that the modifiers apply to.
     pub fn base(&self) -> &str {
         &self.base
     }
 
-    /// The steps to take from the base, in order.
+    /// Returns the steps to take from the base, in order.
     pub fn modifiers(&self) -> &[Modifier] {
         &self.modifiers
     }
 
-    /// Whether `@` or `$` was given.
+    /// Returns the view selected by `@` or `$`, if either was given.
     pub fn view(&self) -> View {
         self.view
     }
 
-    /// Whether the expression is a bare name or id.
+    /// Returns whether the expression is a bare name or id.
     pub fn is_plain(&self) -> bool {
         self.modifiers.is_empty() && self.view == View::Unspecified
     }
@@ -147,7 +147,7 @@ fn invalid(text: &str, reason: &str) -> Error {
     Error::new(Code::InvalidArgument, text, message)
 }
 
-/// What the base of a ref expression is.
+/// The kind of a ref expression's base.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum RefKind {
     /// A branch's name.

@@ -3,9 +3,9 @@
 /// Options of a repository; `None` for one that is not set.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RepositoryOptions {
-    /// Objects of up to so many bytes are kept in their entries; none with 0, the default.
+    /// Maximum size in bytes of objects stored in their entries; 0, the default, disables inline objects.
     pub inline_limit: Option<u64>,
-    /// Days for which events are kept; for ever with 0.
+    /// Number of days that events are retained; 0 means forever.
     pub event_retention_days: Option<u64>,
 }
 
@@ -15,7 +15,7 @@ impl RepositoryOptions {
         self.inline_limit.is_some_and(|limit| limit >= size.max(1))
     }
 
-    /// The retention of events in force.
+    /// Returns the effective event retention, in days.
     pub fn event_days(self) -> u64 {
         self.event_retention_days.unwrap_or(90)
     }

@@ -2,7 +2,7 @@
 
 use crate::{ObjectPath, PathPrefix};
 
-/// Which uncommitted changes to drop.
+/// The uncommitted changes to drop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ResetScope {
     /// All of them.

@@ -1,4 +1,4 @@
-//! Sizes as people write them.
+//! Human-readable sizes.
 
 /// Parses a size such as `512`, `1.5MB` (powers of 1000) or `4KiB` (powers of 1024), in any case.
 pub fn parse_size(text: &str) -> Option<u64> {

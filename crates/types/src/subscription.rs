@@ -5,12 +5,12 @@ use std::str::FromStr;
 
 use crate::{Code, Error, Event, EventKind, PathPrefix, Position, Time, limits};
 
-/// The events that a reader wants.
+/// Selects the events that a reader receives.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct EventFilter {
     /// Only those of these branches and tags; all if empty.
     pub refs: Vec<String>,
-    /// Of objects and directories, only those that concern paths with this prefix.
+    /// Limits events of objects and directories to paths with this prefix.
     pub prefix: PathPrefix,
     /// Whether a branch is listed after it was created or reset.
     pub list_branches: bool,
@@ -53,7 +53,7 @@ impl EventFilter {
 pub struct ConsumerName(String);
 
 impl ConsumerName {
-    /// The name as text.
+    /// Returns the name as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -82,27 +82,27 @@ impl fmt::Display for ConsumerName {
     }
 }
 
-/// A reader whose position the server keeps.
+/// A reader whose position the server stores.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Consumer {
     /// Its name.
     pub name: ConsumerName,
-    /// Where it resumes.
+    /// The position that it resumes from.
     pub position: Position,
-    /// Stored events after that.
+    /// Number of stored events after that position.
     pub lag: u64,
 }
 
-/// An HTTP endpoint that is sent events.
+/// An HTTP endpoint that receives events.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Webhook {
     /// Its name.
     pub name: ConsumerName,
-    /// Where events are posted.
+    /// The URL that events are posted to.
     pub url: String,
-    /// Which events.
+    /// The events to send.
     pub filter: EventFilter,
-    /// How often an event is tried before it becomes a dead letter; 12 if not given.
+    /// Number of delivery attempts before an event becomes a dead letter; 12 by default.
     pub attempts: Option<u32>,
 }
 
@@ -111,22 +111,22 @@ pub struct Webhook {
 pub struct WebhookStatus {
     /// The webhook.
     pub webhook: Webhook,
-    /// Stored events that it has not been through.
+    /// Number of stored events that it has not processed.
     pub lag: u64,
-    /// Events that it gave up on.
+    /// Number of events that it could not deliver.
     pub dead_letters: u64,
-    /// Why the last attempt failed, if it did.
+    /// The error of the last attempt, if it failed.
     pub error: Option<String>,
 }
 
-/// An event that a webhook gave up on.
+/// An event that a webhook could not deliver.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeadLetter {
     /// The event's id.
     pub id: String,
-    /// When it was given up.
+    /// Time at which it became a dead letter.
     pub time: Time,
-    /// Why its last attempt failed; none if it has just been delivered.
+    /// The error of its last attempt; `None` if it has just been delivered.
     pub error: Option<String>,
     /// The event as CloudEvents JSON.
     pub body: String,

@@ -13,17 +13,17 @@ pub struct Time {
 }
 
 impl Time {
-    /// The point `seconds` after the Unix epoch.
+    /// Returns the time `seconds` after the Unix epoch.
     pub const fn from_seconds(seconds: i64) -> Self {
         Self { seconds, nanos: 0 }
     }
 
-    /// The same second with the fraction dropped: commit times are whole seconds.
+    /// Truncates to whole seconds, the resolution of commit times.
     pub const fn whole_seconds(self) -> Self {
         Self::from_seconds(self.seconds)
     }
 
-    /// This point moved forward by `duration`, held at the largest representable second.
+    /// Adds `duration`, saturating at the largest representable second.
     pub fn plus(self, duration: Duration) -> Self {
         let nanos = self.nanos + duration.subsec_nanos();
         let carry = i64::from(nanos / 1_000_000_000);
@@ -34,7 +34,7 @@ impl Time {
         }
     }
 
-    /// How long after `earlier` this is; zero if it is not after it.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is not earlier.
     pub fn since(self, earlier: Self) -> Duration {
         if self <= earlier {
             return Duration::ZERO;
@@ -65,7 +65,7 @@ impl Time {
 }
 
 impl fmt::Display for Time {
-    /// RFC 3339 in UTC; the bare number of seconds where the calendar does not reach.
+    /// Formats as RFC 3339 in UTC, or as the number of seconds if outside the calendar's range.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match jiff::Timestamp::new(self.seconds, i32::try_from(self.nanos).unwrap_or(0)) {
             Ok(timestamp) => write!(f, "{timestamp}"),

@@ -1,12 +1,12 @@
-//! Twelve bytes as 20 characters, the way `xid` writes them: base32 with the extended hexadecimal digits (RFC 4648, section 7) in lower
-//! case, without padding. The texts are in the order of the bytes.
+//! The `xid` encoding of twelve bytes as 20 characters: base32 with the extended hexadecimal digits (RFC
+//! 4648, section 7) in lower case, without padding. The text sorts in the same order as the bytes.
 
 const DIGITS: &[u8; 32] = b"0123456789abcdefghijklmnopqrstuv";
 
-/// How many characters there are.
+/// Length of the text, in characters.
 const CHARS: u32 = 20;
 
-/// The bytes as text.
+/// Encodes the bytes as text.
 pub fn encode(bytes: [u8; 12]) -> String {
     let mut value = [0; 16];
     value[..12].copy_from_slice(&bytes);
@@ -15,7 +15,7 @@ pub fn encode(bytes: [u8; 12]) -> String {
     (0..CHARS).map(|index| char::from(DIGITS[digit(index)])).collect()
 }
 
-/// The bytes that are written as `text`; nothing if none are.
+/// Decodes `text`. Returns `None` if it is invalid.
 pub fn decode(text: &str) -> Option<[u8; 12]> {
     let digit = |byte: u8| match byte {
         b'0'..=b'9' => Some(u128::from(byte - b'0')),
@@ -26,7 +26,7 @@ pub fn decode(text: &str) -> Option<[u8; 12]> {
         return None;
     }
     let bits = text.bytes().try_fold(0, |bits, byte| Some((bits << 5) | digit(byte)?))?;
-    // Of the 100 bits the last four are none of the bytes'.
+    // The last four of the 100 bits are padding.
     let bytes = (bits << 28).to_be_bytes().first_chunk().copied();
     bytes.filter(|_| bits & 15 == 0)
 }

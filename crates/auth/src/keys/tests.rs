@@ -166,7 +166,7 @@ async fn a_key_read_a_moment_ago_is_not_read_again() {
     assert_eq!(gone, AuthError::Unauthenticated);
 }
 
-/// A store whose commits happen, but the answers to the first few are lost.
+/// A store whose commits succeed, but whose first few commit responses are lost.
 struct Forgetful {
     inner: Arc<dyn Kv>,
     answers_lost: Arc<Mutex<u32>>,

@@ -36,7 +36,7 @@ struct Workers {
 
 #[derive(Debug, Subcommand)]
 enum WorkersAction {
-    /// Give a worker no files any more, also when it is started again. It still answers who asks
+    /// Stop assigning files to a worker, even after it restarts; it still serves requests
     #[command(after_help = "Example:
   braid admin workers drain worker1:8002")]
     Drain {
@@ -60,29 +60,29 @@ struct Coordinator {
 
 #[derive(Debug, Subcommand)]
 enum CoordinatorAction {
-    /// List the coordinators with their roles and how far their logs are
+    /// List the coordinators with their roles and log positions
     #[command(after_help = "Example:
   braid admin coordinator members")]
     Members,
-    /// Take a running coordinator into the group, also one that was removed
+    /// Add a running coordinator to the group, even one that was removed
     #[command(after_help = "Example:
   braid admin coordinator add c4:8003")]
     Add {
         /// HOST:PORT of the coordinator
         address: String,
     },
-    /// Take a coordinator out of the group; it does not come back by itself
+    /// Remove a coordinator from the group; it does not rejoin by itself
     #[command(after_help = "Example:
   braid admin coordinator remove c3:8003")]
     Remove {
         /// HOST:PORT of the coordinator
         address: String,
     },
-    /// Have another coordinator lead, such as before the leader's machine is stopped
+    /// Transfer leadership to another coordinator, such as before stopping the leader's machine
     #[command(after_help = "Example:
   braid admin coordinator transfer c2:8003")]
     Transfer {
-        /// HOST:PORT of the coordinator that is to lead
+        /// HOST:PORT of the new leader
         address: String,
     },
 }

@@ -1,4 +1,4 @@
-//! `apply`: uploads, deletes, copies and checks on several branches, all or none.
+//! `apply`: atomic uploads, deletes, copies and checks on several branches.
 
 use std::fmt;
 use std::num::NonZeroUsize;
@@ -60,7 +60,7 @@ impl Apply {
         Ok(Exit::Done)
     }
 
-    /// Uploads what is to be put. Gives what is done where, and the request.
+    /// Uploads the files to put. Returns each operation's name and address, and the request.
     async fn prepare(
         &self,
         lines: Vec<Line>,
@@ -102,7 +102,7 @@ async fn operation(
     Ok(((op, address), ApplyStep::Object(ApplyOperation { repository, branch, operation })))
 }
 
-/// Sends the file of a put; nothing is seen of it yet.
+/// Uploads the file of a put without linking it.
 async fn upload(put: Put, client: &Client) -> Result<(BranchObjectAddress, Operation), Failure> {
     let what = format!("upload '{}'", put.file.display());
     let size = tokio::fs::metadata(&put.file).await.map_err(Failure::local(what.clone()))?.len();
@@ -125,15 +125,15 @@ async fn upload(put: Put, client: &Client) -> Result<(BranchObjectAddress, Opera
     Ok((put.address, Operation::Put(link)))
 }
 
-/// What was done to one object.
+/// Result of the operation on one object.
 #[derive(Serialize)]
 struct AppliedView {
     op: &'static str,
     address: String,
-    /// Whether there was something to delete.
+    /// Whether the object to delete existed.
     #[serde(skip_serializing_if = "Option::is_none")]
     existed: Option<bool>,
-    /// The checksum of what was put or copied.
+    /// Checksum of the object that was put or copied.
     #[serde(skip_serializing_if = "Option::is_none")]
     etag: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! What `apply` reads: one JSON object a line.
+//! Input of `apply`: one JSON object per line.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -13,16 +13,16 @@ use crate::address::{AddressError, BranchObjectAddress, ObjectAddress};
 use crate::commands::source::parse_objects;
 use crate::failure::Failure;
 
-/// What one line asks for.
+/// The operation of one line.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Line {
-    /// A file is to become an object.
+    /// Uploads a file as an object.
     Put(Put),
-    /// An object is to go.
+    /// Deletes an object.
     Delete(BranchObjectAddress, Removal),
-    /// A path is to show what another one shows.
+    /// Copies an object.
     Copy(BranchObjectAddress, Copy),
-    /// This must hold.
+    /// A condition that must hold.
     Check(BranchObjectAddress, Rule),
     /// A query that must match.
     Match(QueryCondition),
@@ -30,7 +30,7 @@ pub(super) enum Line {
     Attr(BranchObjectAddress, EditAttributes),
 }
 
-/// A file that is to become an object.
+/// A file to upload.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Put {
     pub(super) address: BranchObjectAddress,
@@ -43,7 +43,7 @@ pub(super) struct Put {
 }
 
 impl Line {
-    /// What the line calls it.
+    /// Returns the operation's name in the input.
     pub(super) fn op(&self) -> &'static str {
         match self {
             Self::Put(_) => "put",
@@ -55,7 +55,7 @@ impl Line {
     }
 }
 
-/// A line as it is written.
+/// JSON form of a line.
 #[derive(Deserialize)]
 #[serde(tag = "op", rename_all = "lowercase", deny_unknown_fields)]
 enum Written {
@@ -103,7 +103,7 @@ enum Written {
     },
 }
 
-/// A generation as `stat` writes it, or as a number.
+/// A generation as `stat` prints it, or as a number.
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "a generation is a number, or its digits")]
 enum Generation {
@@ -124,7 +124,7 @@ impl Generation {
     }
 }
 
-/// What the objects in `text` ask for.
+/// Parses the JSON objects in `text` into operations.
 ///
 /// # Errors
 /// Names the first invalid line by its number.
@@ -223,7 +223,7 @@ fn one_at_most(
     }
 }
 
-/// An address that is written to, so the shorter limit of paths holds.
+/// Parses an address to write to, for which the lower limit on path length applies.
 fn written(address: &str) -> Result<BranchObjectAddress, String> {
     let address: BranchObjectAddress = parsed(address)?;
     ObjectPath::new(address.path.as_str()).map_err(|error| error.to_string())?;

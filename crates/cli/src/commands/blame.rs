@@ -1,4 +1,4 @@
-//! `blame`: which commit put each object where it is.
+//! `blame`: the commit that last changed each object.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! `checkout`: a working copy follows another ref.
+//! `checkout`: switching a working copy to another ref.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;

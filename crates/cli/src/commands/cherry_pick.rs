@@ -1,4 +1,4 @@
-//! `cherry-pick`: applying a commit again in a new one.
+//! `cherry-pick`: applying the changes of a commit to a branch.
 
 use braid_client::{CherryPick as CherryPickRequest, CherryPickWithOptions, ListConflicts, PickOptions};
 use clap::Args;

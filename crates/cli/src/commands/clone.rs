@@ -1,4 +1,4 @@
-//! `clone`: a directory becomes a folder that follows it.
+//! `clone`: creating a working copy of a directory.
 
 use std::fs;
 use std::io;
@@ -66,7 +66,7 @@ impl Clone {
         bring(&mut copy, &goal, self.parallel, &mut session).await
     }
 
-    /// What the folder is to follow. An object is no directory.
+    /// Returns the source that the folder will follow. Fails if the path names an object.
     async fn source(&self, session: &Session<'_>) -> Result<Source, Failure> {
         let TreeAddress { repository, reference, path } = self.source.clone();
         if reference.view() == View::Staged {
@@ -91,7 +91,7 @@ impl Clone {
     }
 }
 
-/// The name of the directory; that of the repository if it is the whole of it.
+/// Returns the name of the directory, or of the repository when cloning its root.
 fn default_folder(source: &Source) -> PathBuf {
     let name = source.prefix.as_str().trim_end_matches('/').rsplit('/').next().unwrap_or_default();
     match name {
@@ -100,7 +100,7 @@ fn default_folder(source: &Source) -> PathBuf {
     }
 }
 
-/// The link of a clone into `folder` that did not end. Nothing else may be there.
+/// Returns the link of an unfinished clone into `folder`. Fails if the folder holds anything else.
 fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
     let shown = folder.display();
     let is_empty = match fs::read_dir(folder) {
@@ -121,7 +121,8 @@ fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
     }
 }
 
-/// A working copy in another one would be part of that one's data.
+/// Creates the folder. It must not be inside another working copy, or it would become part of that one's
+/// data.
 fn make_folder(folder: &Path) -> Result<(), Failure> {
     let shown = folder.display();
     let absolute = std::path::absolute(folder).map_err(Failure::local(format!("make folder '{shown}'")))?;
@@ -139,7 +140,7 @@ async fn note_uncommitted(source: &Source, session: &mut Session<'_>) {
     let Ok(branch) = BranchName::new(source.reference.text()) else { return };
     let (repository, prefix) = (source.repository.clone(), source.prefix.clone());
     let request = DiffBranch { repository, branch, prefix, delimiter: None, after: None };
-    // A tag or a commit has none, and is an error here.
+    // Tags and commits have no uncommitted changes; the call fails for them.
     if let Some(Ok(_)) = session.client.diff_branch(request).next().await {
         session.console.note("the branch has uncommitted changes there, which are left out");
     }

@@ -1,4 +1,4 @@
-//! `commit`: a branch's changes, or those of a working copy, become a commit.
+//! `commit`: committing the changes of a branch or a working copy.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -61,7 +61,7 @@ pub struct Commit {
     parallel: NonZeroUsize,
 }
 
-/// Where the changes are.
+/// Location of the changes to commit.
 #[derive(Debug, Clone)]
 enum Place {
     Branch(BranchAddress),

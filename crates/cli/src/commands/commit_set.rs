@@ -1,4 +1,4 @@
-//! `commit-set`: commits, merges, hard resets and tags on several branches, all or none.
+//! `commit-set`: atomic commits, merges, hard resets and tags on several branches.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -47,7 +47,7 @@ impl CommitSet {
     }
 }
 
-/// What a member did.
+/// Result of one member.
 #[derive(Serialize)]
 struct MemberView {
     op: &'static str,

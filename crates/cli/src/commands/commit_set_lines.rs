@@ -1,4 +1,4 @@
-//! What `commit-set` reads: one JSON object a line.
+//! Input of `commit-set`: one JSON object per line.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::arguments::reference;
 use crate::commands::source::parse_objects;
 use crate::failure::Failure;
 
-/// A line as it is written.
+/// JSON form of a line.
 #[derive(Deserialize)]
 #[serde(tag = "op", rename_all = "lowercase", deny_unknown_fields)]
 enum Written {
@@ -68,7 +68,7 @@ impl From<Strategy> for MergeStrategy {
     }
 }
 
-/// The members that the objects in `text` ask for.
+/// Parses the JSON objects in `text` into members.
 ///
 /// # Errors
 /// Names the first invalid line by its number.

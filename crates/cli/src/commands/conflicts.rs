@@ -1,4 +1,4 @@
-//! What commands that merge do about conflicts.
+//! Conflict handling of the commands that merge.
 
 use braid_client::{ConflictChoice, ListConflicts, MergeSide, MergeStrategy};
 use braid_types::{Code, Error, PathPattern};
@@ -37,13 +37,13 @@ pub(crate) struct ConflictOptions {
 }
 
 impl ConflictOptions {
-    /// What to do with all conflicts, and with those of single paths.
+    /// Returns the strategy for all conflicts and the choices for single paths.
     pub(super) fn into_parts(self) -> (MergeStrategy, Vec<ConflictChoice>) {
         (self.strategy.map(Into::into).unwrap_or_default(), self.take)
     }
 }
 
-/// What `--strategy` takes.
+/// Values of `--strategy`.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Strategy {
     /// Take the incoming version ("theirs")
@@ -63,7 +63,7 @@ impl From<Strategy> for MergeStrategy {
     }
 }
 
-/// Reads `SIDE:PATTERN`. The names of the strategies are names of the sides, too.
+/// Parses `SIDE:PATTERN`. Strategy names are accepted as sides too.
 pub(super) fn choice(text: &str) -> Result<ConflictChoice, String> {
     let (side, pattern) = match text.split_once(':') {
         Some(("ours" | "dest" | "dest-wins", pattern)) => (MergeSide::Destination, pattern),
@@ -74,13 +74,13 @@ pub(super) fn choice(text: &str) -> Result<ConflictChoice, String> {
     Ok(ConflictChoice { pattern, side })
 }
 
-/// The failure of a request. If that is a conflict, all conflicts are listed first.
+/// Converts a request's error into a failure. For a conflict, lists all conflicts first.
 pub(super) async fn failed(error: Error, request: ListConflicts, mut session: Session<'_>) -> Failure {
     if error.code() != Code::MergeConflict {
         return error.into();
     }
     match show_conflicts(request, &mut session).await {
-        // Servers of earlier versions cannot list them. That there are conflicts is still what matters.
+        // Older servers cannot list conflicts. The conflict error is still the one to report.
         Err(Failure::Service(unlisted)) => {
             session.console.note(format_args!("the conflicts cannot be listed: {unlisted}"));
             error.into()

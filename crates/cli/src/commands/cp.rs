@@ -1,4 +1,4 @@
-//! `cp`: showing an object at another path.
+//! `cp`: copying an object without copying its data.
 
 use std::fmt;
 
@@ -74,7 +74,7 @@ impl Cp {
     }
 }
 
-/// What was copied.
+/// Result of a copy.
 #[derive(Serialize)]
 struct CopiedView {
     copied: String,

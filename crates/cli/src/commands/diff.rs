@@ -1,4 +1,4 @@
-//! `diff`: what a merge would change, what differs between two refs, or what is not committed.
+//! `diff`: the changes of a merge, the differences between two refs, or uncommitted changes.
 
 use braid_client::{Diff as DiffRequest, DiffBranch, DiffItem, DiffMode, Entries};
 use braid_types::{BranchName, PathPrefix, RefExpression};

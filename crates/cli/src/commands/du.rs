@@ -1,4 +1,4 @@
-//! `du`: how much is stored under a prefix.
+//! `du`: storage usage under a prefix.
 
 use braid_client::{GetUsage, PrefixUsage, StreamUsage};
 use clap::Args;

@@ -1,4 +1,4 @@
-//! `dump`: references as files beside the trees.
+//! `dump`: writing references to files next to the trees.
 
 use braid_client::DumpEvent;
 use clap::Args;

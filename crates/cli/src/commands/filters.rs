@@ -11,7 +11,8 @@ const OPTIONS: [(&str, Action, &str); 2] = [
     ("include", Action::Include, "Take in again files that an --exclude before it leaves out (repeatable)"),
 ];
 
-/// The options `--exclude` and `--include`, whose order matters: clap's derive keeps it for each of them only.
+/// The options `--exclude` and `--include`. Their relative order matters, but clap's derive preserves order
+/// only within one option.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Filters(Filter);
 
@@ -21,7 +22,7 @@ impl Filters {
         self.0.is_empty()
     }
 
-    /// What they mean together.
+    /// Returns the combined filter.
     pub(crate) fn filter(&self) -> &Filter {
         &self.0
     }

@@ -27,15 +27,15 @@ A word is looked for in paths. NAME:VALUE, NAME:PREFIX*, NAME!=VALUE and <, <=, 
 attribute, or `path` (by prefix), `size`, `time` or `type`. All conditions must hold; there are also
 OR, parentheses, and - or NOT. A branch is searched with its uncommitted changes.")]
 pub struct Find {
-    /// Where to search: braid://repository/ref/prefix
+    /// Prefix to search: braid://repository/ref/prefix
     tree: TreeAddress,
-    /// What to search for; '' for everything
+    /// Search query; '' matches everything
     #[arg(allow_hyphen_values = true)]
     query: String,
     /// Order: path, smallest, largest, oldest or newest
     #[arg(long, value_name = "ORDER", default_value = "path")]
     sort: SearchOrder,
-    /// Print at most so many objects
+    /// Maximum number of objects to print
     #[arg(long, value_name = "N")]
     limit: Option<NonZeroU32>,
     /// Print only the number of objects

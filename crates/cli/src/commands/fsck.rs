@@ -1,4 +1,4 @@
-//! `fsck`: checking what is stored.
+//! `fsck`: checking stored data.
 
 use braid_client::{Fsck as FsckRequest, FsckEvent, FsckProgress};
 use braid_types::RefExpression;

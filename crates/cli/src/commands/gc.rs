@@ -59,7 +59,7 @@ Run it regularly, such as once a day. The collection runs on the server, and goe
         /// braid://repository, or just its name
         repository: RepositoryAddress,
     },
-    /// Stop the running collection; the next one goes on from there
+    /// Stop the running collection; the next one resumes from there
     #[command(after_help = "Example:
   braid gc pause lake")]
     Pause {
@@ -81,7 +81,7 @@ Then tag the commits or change the rules: otherwise the next collection expires 
 struct Rules {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
-    /// Replace the rules: keep the commits of so many days
+    /// Replace the rules: keep commits for this many days
     #[arg(long)]
     days: Option<u32>,
     /// Another number of days for one branch; may be repeated
@@ -96,16 +96,16 @@ struct Rules {
 struct Run {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
-    /// How long garbage stays before it is deleted, such as 12h or 7d; 0 deletes at once [default: 1d]
+    /// Time that garbage stays before it is deleted, such as 12h or 7d; 0 deletes at once [default: 1d]
     #[arg(long, value_name = "TIME", value_parser = seconds)]
     quarantine: Option<u64>,
-    /// The most deletions in a second
+    /// Maximum number of deletions per second
     #[arg(long, value_name = "N")]
     rate: Option<NonZeroU32>,
     /// List the whole storage namespace, to find trees that were never committed
     #[arg(long)]
     full: bool,
-    /// Return at once
+    /// Return without waiting for the collection
     #[arg(long)]
     no_wait: bool,
     /// Skip the confirmation prompt of --quarantine 0

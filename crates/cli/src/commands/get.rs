@@ -1,4 +1,4 @@
-//! `get`: objects become files.
+//! `get`: downloading objects as files.
 
 use std::future::ready;
 use std::num::NonZeroUsize;
@@ -113,7 +113,7 @@ impl Get {
     /// Downloads everything in the directory.
     ///
     /// # Errors
-    /// If there is nothing: `missing`, if an object was looked for before.
+    /// If the directory is empty: `missing`, the error of an earlier object lookup, if there was one.
     async fn fetch_directory(
         self,
         session: &mut Session<'_>,
@@ -153,7 +153,8 @@ fn nothing(source: &TreeAddress) -> Error {
     Error::new(Code::ObjectNotFound, source.path.as_str(), message)
 }
 
-/// The folder and file name for a single object at `path`. In a folder it keeps the last part of its path.
+/// Returns the folder and file name for the single object at `path`. If `target` is a folder, the file is
+/// named after the last component of `path`.
 fn place(target: &Path, path: &str) -> Result<(Target, LocalName), Failure> {
     if target.is_dir() || target.as_os_str().as_bytes().ends_with(b"/") {
         let last = path.rsplit('/').next().unwrap_or(path);

@@ -1,4 +1,4 @@
-//! `import`: objects that are already in a bucket get paths on a branch.
+//! `import`: adding objects that are already in a bucket to a branch.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::spinner::Spinner;
 use crate::text::Count;
 use crate::view::ImportView;
 
-/// The server is asked how far it is after the first pause, and then after longer ones, up to the last.
+/// Pause before the first progress poll. Later pauses grow up to the last pause.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 const LAST_PAUSE: Duration = Duration::from_millis(300);
 
@@ -111,7 +111,7 @@ impl Import {
     }
 }
 
-/// Asks until the import is over. What delays it is said once.
+/// Polls until the import ends. Prints the reason for a delay once.
 async fn wait(
     client: &Client,
     repository: &RepositoryName,
@@ -134,12 +134,12 @@ async fn wait(
     Ok(found)
 }
 
-/// After an interrupt: what is over by then stays.
+/// Cancels the import after an interrupt. An import that has already finished is not undone.
 async fn cancel(client: Client, repository: RepositoryName, id: ImportId) {
     let _ = client.cancel_import(&repository, id).await;
 }
 
-/// Shows an import that has not failed; one that is left alone may have failed already.
+/// Prints an import unless it has failed. A detached import may have failed already.
 async fn report(found: Found, console: &mut Console) -> Result<Exit, Failure> {
     if let Some(error) = failure(&found) {
         return Err(error.into());

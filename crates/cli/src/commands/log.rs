@@ -63,7 +63,7 @@ fn prefix(text: &str) -> Result<PathPrefix, braid_types::Error> {
 impl Log {
     pub(crate) async fn run(mut self, session: Session<'_>) -> Result<Exit, Failure> {
         for path in self.changed {
-            // A path of the greatest length is no directory.
+            // A path of the maximum length cannot be a directory.
             self.prefix.extend(PathPrefix::new(format!("{}/", path.as_str().trim_end_matches('/'))));
             self.path.push(path);
         }

@@ -1,4 +1,4 @@
-//! `merge`: a ref's changes come into a branch.
+//! `merge`: merging a ref into a branch.
 
 use braid_client::{ListConflicts, Merge as MergeRequest, MergeWithChoices};
 use braid_types::BranchName;

@@ -1,4 +1,4 @@
-//! The commands, one file each: their arguments, and what they do.
+//! The commands, one per file, each with its arguments and implementation.
 
 pub(crate) mod admin;
 pub(crate) mod apply;

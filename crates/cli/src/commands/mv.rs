@@ -103,7 +103,7 @@ impl Mv {
         MovedView { moved: address(source), to: address(destination) }
     }
 
-    /// What is said when neither an object nor a directory was found.
+    /// Returns the failure to report when neither an object nor a directory was found.
     fn neither(&self, failure: Failure) -> Failure {
         match failure {
             Failure::Service(error) if error.code() == Code::ObjectNotFound => {
@@ -115,7 +115,8 @@ impl Mv {
     }
 }
 
-/// Into a directory an object takes the last part of its name along.
+/// Returns an object's destination path. An object moved into a directory keeps the last component of its
+/// path.
 pub(super) fn object_destination(source: &str, destination: &str) -> String {
     if !destination.is_empty() && !destination.ends_with('/') {
         return destination.to_owned();
@@ -124,7 +125,7 @@ pub(super) fn object_destination(source: &str, destination: &str) -> String {
     format!("{destination}{name}")
 }
 
-/// What was moved.
+/// Result of a move.
 #[derive(Serialize)]
 struct MovedView {
     moved: String,

@@ -25,7 +25,7 @@ pub struct Pack {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
 
-    /// Drop the existing packs and make them again
+    /// Drop the existing packs and rebuild them
     #[arg(long)]
     rebuild: bool,
 }

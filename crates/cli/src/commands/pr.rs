@@ -181,7 +181,7 @@ async fn show(at: &PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
     Ok(Exit::Done)
 }
 
-/// The update of a pull request that changes nothing.
+/// Returns an empty update of a pull request.
 fn nothing(at: PullAddress) -> UpdatePullRequest {
     let (repository, id) = (at.repository, at.reference);
     UpdatePullRequest { repository, id, title: None, description: None, status: None }

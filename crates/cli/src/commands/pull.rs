@@ -1,4 +1,4 @@
-//! `pull`: a working copy gets what changed on its branch.
+//! `pull`: updating a working copy from its branch.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;

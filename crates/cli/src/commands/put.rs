@@ -1,4 +1,4 @@
-//! `put`: files become objects.
+//! `put`: uploading files as objects.
 
 mod single;
 
@@ -122,7 +122,7 @@ impl Put {
         tally.finish(session.console).await
     }
 
-    /// After an interrupt, files that were sent are linked, and the user is told how to send the others.
+    /// Sets the work for an interrupt: link the uploaded files, and tell the user how to upload the rest.
     fn prepare_for_interrupt(&self, session: &Session<'_>, log: &UploadLog) {
         let (client, words) = (session.client.clone(), session.words.clone());
         let (repository, branch) = (self.target.repository.clone(), self.target.reference.clone());
@@ -176,7 +176,7 @@ impl Put {
     }
 }
 
-/// Tells a user who uploads a folder with its Git repository, before any of it is sent.
+/// Warns, before the upload starts, if the folder's Git repository is included.
 async fn note_git(folder: &Path, selection: &Selection, console: &mut Console) {
     let (path, selection) = (folder.to_owned(), selection.clone());
     if let Ok(Some(bytes)) = spawn_blocking(move || git_bytes(&path, &selection)).await {

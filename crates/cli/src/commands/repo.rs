@@ -28,7 +28,7 @@ enum Action {
     Create {
         /// The new repository: braid://name, or just its name
         repository: RepositoryAddress,
-        /// Where to keep its objects, such as s3://bucket/lake [default: chosen by the server]
+        /// Location of its objects, such as s3://bucket/lake [default: chosen by the server]
         #[arg(long, value_name = "URI")]
         storage_namespace: Option<String>,
         /// Name of its first branch [default: main]

@@ -1,4 +1,4 @@
-//! `repo delete`: a repository, and with `--data` what it keeps in its storage namespace.
+//! `repo delete`: deleting a repository and, with `--data`, its data in the storage namespace.
 
 use braid_client::{Entries, RepositoryDataProgress};
 use futures::StreamExt;
@@ -31,7 +31,7 @@ pub(super) async fn delete_with_data(
     mut session: Session<'_>,
 ) -> Result<Exit, Failure> {
     if !yes && !session.may_ask {
-        // Counting takes a while, and nobody could answer.
+        // Skip the slow count: there is no terminal to confirm on.
         confirm(&mut session, yes, format_args!("delete {repository} with its data")).await?;
     }
     let counting = session.client.measure_repository_data(&repository.0);
@@ -48,7 +48,7 @@ pub(super) async fn delete_with_data(
     Ok(Exit::Done)
 }
 
-/// Draws the progress, and gives the last of it.
+/// Draws the progress and returns the last report.
 async fn last(
     session: &mut Session<'_>,
     mut events: Entries<RepositoryDataProgress>,

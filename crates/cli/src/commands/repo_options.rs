@@ -21,7 +21,7 @@ pub(super) struct Options {
     /// physical addresses from the bucket themselves cannot read such objects
     #[arg(long, value_name = "SIZE", num_args = 0..=1, default_missing_value = "4KiB", value_parser = size)]
     inline_limit: Option<u64>,
-    /// Keep events of the change feed for so many days; 0 for ever
+    /// Keep events of the change feed for this many days; 0 keeps them forever
     #[arg(long, value_name = "DAYS")]
     event_retention: Option<u64>,
 }

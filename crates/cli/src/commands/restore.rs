@@ -17,10 +17,11 @@ use crate::spinner::Spinner;
 use crate::text_file::to_utf8;
 use crate::view::{RefsProgressView, RestoreView};
 
-/// A manifest longer than this is none, in bytes.
+/// Maximum size of a manifest, in bytes.
 const MANIFEST_BYTES: u64 = 64 << 10;
 
-/// Said where the manifest of a place that another installation held was found in it: there may be a newer dump.
+/// Note printed when the manifest was found in a storage namespace of another installation: there may be a
+/// newer dump.
 const FOUND_MANIFEST: &str = "this is the dump that the manifest in the storage namespace names; `lakectl refs-dump` does not write it \
                               but prints its own, for --manifest";
 
@@ -95,7 +96,7 @@ impl Restore {
     }
 }
 
-/// A manifest as `dump`, `lakectl refs-dump` and storage namespaces have it.
+/// A manifest in the format of `dump`, `lakectl refs-dump` and storage namespaces.
 #[derive(Deserialize)]
 struct ManifestFile {
     commits_meta_range_id: String,

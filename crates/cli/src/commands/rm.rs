@@ -95,7 +95,7 @@ fn nothing_at(address: &BranchTreeAddress, message: fmt::Arguments<'_>) -> Failu
     Error::new(Code::ObjectNotFound, address.path.as_str(), message.to_string()).into()
 }
 
-/// What everything was deleted under.
+/// Result of a recursive delete: the deleted prefix.
 #[derive(Serialize)]
 struct RemovedView {
     deleted: String,

@@ -1,4 +1,4 @@
-//! `show`: a commit and what it changed.
+//! `show`: a commit and its changes.
 
 use braid_client::{
     CommitInfo, Diff as DiffRequest, DiffEntry, DiffItem, DiffKind, DiffMode, Entries, ListItem,
@@ -34,7 +34,7 @@ impl Show {
         let changes = changes(&repository, &commit, &session)?;
         let id = expression(&commit.id)?;
         let is_durable = match session.client.is_durable(&repository, &id).await {
-            // An older server answers only for what is durable.
+            // An older server returns only durable commits.
             Err(error) if error.code() == Code::Unimplemented => true,
             other => other?,
         };
@@ -43,7 +43,7 @@ impl Show {
     }
 }
 
-/// What `commit` changed, compared with its first parent. A first commit adds all that it has.
+/// Returns the changes of `commit` against its first parent. A root commit adds all its objects.
 fn changes(
     repository: &RepositoryName,
     commit: &CommitInfo,

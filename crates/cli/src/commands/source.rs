@@ -1,4 +1,4 @@
-//! Commands that read a file, or standard input, of JSON objects.
+//! Reading JSON objects from a file or standard input.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text_file::text_of;
 
-/// The text of a file; `-` is standard input.
+/// Reads the text of a file; `-` is standard input.
 pub(super) async fn read_source(source: &Path, session: &mut Session<'_>) -> Result<String, Failure> {
     let (name, content) = if source.as_os_str() == "-" {
         let mut content = Vec::new();
@@ -25,10 +25,10 @@ pub(super) async fn read_source(source: &Path, session: &mut Session<'_>) -> Res
     text_of(content).map_err(|reason| Failure::Usage(format!("{name} {reason}")))
 }
 
-/// What the JSON objects of `text` say, one per line or the items of one array. Blank lines are skipped.
+/// Parses the JSON objects of `text`: one per line, or the items of one array. Blank lines are skipped.
 ///
 /// # Errors
-/// Names the first object that `read` or the parser refuses, by its line or its number in the array.
+/// Names the first object that `read` or the parser rejects, by its line or its position in the array.
 pub(super) fn parse_objects<W: DeserializeOwned, T>(
     text: &str,
     read: impl Fn(W) -> Result<T, String>,
@@ -49,7 +49,8 @@ pub(super) fn parse_objects<W: DeserializeOwned, T>(
     lines.map(|(number, line)| read(line).map_err(|error| refuse("line", number, error))).collect()
 }
 
-/// What the parser says, without the line: it knows only the one that it was given.
+/// Returns the parser's message without its line number, which is wrong because the parser sees only one
+/// line.
 fn reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let place = format!(" at line {} column {}", error.line(), error.column());

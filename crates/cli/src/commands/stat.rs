@@ -1,4 +1,4 @@
-//! `stat`: what is known of an object.
+//! `stat`: the metadata of an object.
 
 use clap::Args;
 

@@ -1,4 +1,4 @@
-//! `status`: what was changed in a working copy.
+//! `status`: the changes in a working copy.
 
 use std::path::PathBuf;
 

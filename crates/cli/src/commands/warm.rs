@@ -1,4 +1,4 @@
-//! `warm`: bringing what is committed under a prefix into the cache.
+//! `warm`: loading the committed entries under a prefix into the cache.
 
 use std::fmt;
 
@@ -25,7 +25,7 @@ pub struct Warm {
     tree: TreeAddress,
 }
 
-/// What is in the cache.
+/// Summary of the cached data.
 #[derive(Serialize)]
 struct Warmed {
     ranges: u64,

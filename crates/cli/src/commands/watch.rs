@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Plain;
 
-/// Events that are printed before a consumer's position is stored.
+/// Number of events printed before a consumer's position is stored.
 const CHUNK: usize = 500;
 
 /// Print changes as they happen
@@ -30,7 +30,7 @@ The watch waits for a server that is restarted, and misses nothing.")]
 pub struct Watch {
     #[command(flatten)]
     watched: Watched,
-    /// Let the server keep the position under this name; --from counts only the first time
+    /// Store the position on the server under this name; --from applies only the first time
     #[arg(long, value_name = "NAME")]
     consumer: Option<ConsumerName>,
     /// Stop after the changes that have happened so far
@@ -69,7 +69,7 @@ impl Watch {
     }
 }
 
-/// Stores a position even if the command is interrupted meanwhile, or the server restarted.
+/// Stores a position, even if the command is interrupted or the server restarts meanwhile.
 async fn store(session: &Session<'_>, request: SetConsumer) -> Result<(), Error> {
     let (client, again) = (session.client.clone(), request.clone());
     session.on_interrupt.set(async move { drop(client.set_consumer(again).await) });

@@ -1,4 +1,4 @@
-//! The arguments that choose events.
+//! Arguments that select events.
 
 use braid_client::RefKind;
 use braid_types::{Code, EventFilter, PathPrefix, RefExpression, RepositoryName, TagName, WatchFrom};
@@ -18,7 +18,7 @@ pub(super) struct Watched {
     /// Only objects whose paths begin with it
     #[arg(long, allow_hyphen_values = true, value_parser = |text: &str| PathPrefix::new(text))]
     prefix: Option<PathPrefix>,
-    /// Where to begin: latest, earliest, snapshot (a listing first), or the position of an event
+    /// Starting point: latest, earliest, snapshot (a listing first), or the position of an event
     #[arg(long, value_name = "START", default_value = "latest")]
     from: WatchFrom,
     /// List a branch's objects whenever it is created or reset
@@ -40,7 +40,8 @@ fn address(text: &str) -> Result<(RepositoryName, EventFilter), AddressError> {
 }
 
 impl Watched {
-    /// Notes refs that do not exist: they may be created later, or be mistyped.
+    /// Resolves the arguments. Prints a note for refs that do not exist: they may be mistyped, or be created
+    /// later.
     pub(super) async fn resolve(self, session: &mut Session<'_>) -> (RepositoryName, EventFilter, WatchFrom) {
         let (repository, EventFilter { refs, prefix, .. }) = self.address;
         let filter = EventFilter {

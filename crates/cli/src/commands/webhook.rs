@@ -1,4 +1,4 @@
-//! `webhook`: HTTP endpoints that are sent the change feed.
+//! `webhook`: HTTP endpoints that receive the change feed.
 
 use std::fmt;
 
@@ -32,7 +32,7 @@ enum Action {
         watched: Watched,
         /// Its name
         name: ConsumerName,
-        /// Where each event is posted, as a CloudEvent
+        /// URL that each event is posted to, as a CloudEvent
         url: String,
         /// Attempts before an event becomes a dead letter; 12 by default, over about half an hour
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
@@ -54,7 +54,7 @@ enum Action {
         /// Its name
         name: ConsumerName,
     },
-    /// List, redeliver or discard the events that a webhook gave up on
+    /// List, redeliver or discard the events that a webhook could not deliver
     #[command(after_help = "Example:
   braid webhook dead-letters lake thumbnails --redeliver")]
     DeadLetters {

@@ -1,4 +1,4 @@
-//! `whoami`: as whom the server takes the caller.
+//! `whoami`: the authenticated user.
 
 use clap::Args;
 

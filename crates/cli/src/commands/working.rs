@@ -1,4 +1,4 @@
-//! What the commands on working copies have in common.
+//! Code shared by the commands on working copies.
 
 use std::num::NonZeroUsize;
 
@@ -13,13 +13,13 @@ use crate::transfer::Tally;
 use crate::view::{BroughtView, FileChangeView};
 use crate::working_copy::{Brought, Goal, Means, Prefer, Scan, WorkingCopy};
 
-/// So many conflicting paths are in an error; all of them are shown before it.
+/// Number of conflicting paths named in an error. The full list is printed before it.
 const NAMED: usize = 3;
 
-/// Brings the working copy to where `goal` says, and reports what was done.
+/// Updates the working copy to `goal` and reports the result.
 ///
 /// # Errors
-/// [`Failure::Unfit`] if changes of the user's would be lost; each path was shown.
+/// [`Failure::Unfit`] if local changes would be lost; each path has been printed.
 pub(crate) async fn bring(
     copy: &mut WorkingCopy,
     goal: &Goal,
@@ -44,7 +44,7 @@ pub(crate) async fn bring(
     Ok(exit)
 }
 
-/// Ends what was begun before and interrupted. A commit that is gone meanwhile is none to go to.
+/// Finishes an interrupted operation, unless its target commit no longer exists.
 pub(crate) async fn finish(
     copy: &mut WorkingCopy,
     prefer: Prefer,
@@ -84,7 +84,7 @@ async fn refuse_conflicts(brought: &Brought, goal: &Goal, console: &mut Console)
     )))
 }
 
-/// Names what lies in the folder and cannot be committed.
+/// Prints a note on the folder's files that cannot be committed.
 pub(crate) fn note_unfit(scan: &Scan, console: &mut Console) {
     for (path, reason) in &scan.unfit {
         console.note(format_args!("left out: {path}: {reason}"));

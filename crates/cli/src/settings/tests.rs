@@ -4,7 +4,7 @@ fn environment(pairs: &[(&str, &str)]) -> Environment {
     pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
-/// A folder with a configuration file where `XDG_CONFIG_HOME` leads to.
+/// Creates a folder for `XDG_CONFIG_HOME` that holds a configuration file.
 fn home(config: &str) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     fs::create_dir(home.path().join("braid")).unwrap();

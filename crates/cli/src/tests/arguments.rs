@@ -1,4 +1,4 @@
-//! How commands are understood.
+//! Parsing of command lines.
 
 use clap::{CommandFactory, Parser};
 
@@ -37,7 +37,7 @@ fn every_command_has_examples_and_every_example_is_understood() {
     }
 }
 
-/// Words of a line, with single quotes.
+/// Splits a line into words, honoring single quotes.
 fn shell_words(line: &str) -> Vec<String> {
     let parts = line.split('\'').enumerate();
     parts

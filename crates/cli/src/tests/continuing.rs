@@ -1,4 +1,4 @@
-//! Continuing a transfer: what is there is neither sent nor downloaded again.
+//! Resuming a transfer: existing files are neither uploaded nor downloaded again.
 
 use std::fs;
 use std::path::Path;
@@ -121,7 +121,7 @@ async fn an_interrupted_upload_keeps_what_was_sent_and_tells_how_to_go_on() {
     lake.stall_uploads_after(2);
     let told = Arc::clone(&lake.half_sent);
     let interrupted = async move { told.acquire().await.unwrap().forget() };
-    // One at a time: the third file is not begun before the others are noted.
+    // One at a time, so that the third file does not start before the others are recorded.
     let words = ["put", &files, "braid://lake/main/d/", "--parallel", "1"];
     let sent = Box::pin(braid(&lake, &words).interrupted(interrupted).run()).await;
     assert_eq!((sent.exit, lake.paths().len()), (Exit::Interrupted, 2));

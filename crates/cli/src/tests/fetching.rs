@@ -13,7 +13,7 @@ use super::lake::{Lake, Reply};
 use super::running::{Ran, braid, ran};
 use crate::Exit;
 
-/// Every file below `folder` with its text, hidden ones too.
+/// Returns every file below `folder` with its text, including hidden ones.
 fn files(folder: &Path) -> Vec<(String, String)> {
     let entries = walkdir::WalkDir::new(folder).sort_by_file_name().into_iter().map(Result::unwrap);
     let files = entries.filter(|entry| entry.file_type().is_file());

@@ -1,5 +1,5 @@
-//! A server with one repository and one branch, and the object store beside it. It keeps objects; everything else it answers
-//! from a script.
+//! A mock server with one repository and one branch, and its object store. It stores objects; all other
+//! responses are scripted.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::convert::Infallible;
@@ -23,7 +23,7 @@ use prost::Message;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
-/// The answer to one call: messages, then an error if there is one.
+/// The response to one call: messages, then an optional error.
 #[derive(Default)]
 pub(crate) struct Reply {
     messages: Vec<Bytes>,
@@ -51,24 +51,24 @@ struct Kept {
     places: u64,
     script: HashMap<&'static str, VecDeque<Reply>>,
     asked: Vec<(String, Bytes)>,
-    /// Paths whose data the store sends half of, and then nothing more.
+    /// Paths whose download stalls halfway.
     stalled: BTreeSet<String>,
-    /// Paths whose data the store has lost in exchange for other data.
+    /// Paths whose stored data is corrupt.
     corrupted: BTreeSet<String>,
     /// Paths that uploads and links are refused for.
     refused: BTreeSet<String>,
-    /// Uploads that the store takes before it stops answering.
+    /// Number of uploads that the store accepts before it stops responding.
     uploads_taken: Option<usize>,
     /// Whether entity tags are MD5s, as S3's are; otherwise they name the place of the data.
     has_md5: bool,
 }
 
-/// The server. Clones are the same one.
+/// The server. Clones share the same state.
 #[derive(Clone)]
 pub(crate) struct Lake {
     address: SocketAddr,
     kept: Arc<Mutex<Kept>>,
-    /// Uploads under way, and the most there were at a time.
+    /// Current and peak number of uploads in flight.
     uploads: Arc<(AtomicUsize, AtomicUsize)>,
     /// Gets a permit whenever half of stalled data has been sent.
     pub(crate) half_sent: Arc<Semaphore>,
@@ -96,19 +96,19 @@ impl Lake {
         format!("http://{}", self.address)
     }
 
-    /// The next call of `method` (`Service/Method`) is answered so.
+    /// Sets the response to the next call of `method` (`Service/Method`).
     pub(crate) fn on(&self, method: &'static str, reply: Reply) {
         self.kept.lock().unwrap().script.entry(method).or_default().push_back(reply);
     }
 
-    /// The requests of the calls of `method`.
+    /// Returns the requests sent to `method`.
     pub(crate) fn asked<M: Message + Default>(&self, method: &str) -> Vec<M> {
         let kept = self.kept.lock().unwrap();
         let of_method = kept.asked.iter().filter(|(asked, _)| asked == method);
         of_method.map(|(_, message)| M::decode(message.clone()).unwrap()).collect()
     }
 
-    /// How many calls there were.
+    /// Returns the number of calls.
     pub(crate) fn calls(&self) -> usize {
         self.kept.lock().unwrap().asked.len()
     }
@@ -129,7 +129,7 @@ impl Lake {
         self
     }
 
-    /// The store answers so many more uploads, and no other.
+    /// Makes the store stall after `count` more uploads.
     pub(crate) fn stall_uploads_after(&self, count: usize) {
         self.kept.lock().unwrap().uploads_taken = Some(count);
     }
@@ -146,12 +146,12 @@ impl Lake {
         self.kept.lock().unwrap().refused.insert(path.to_owned());
     }
 
-    /// The most uploads that were under way at a time.
+    /// Returns the peak number of concurrent uploads.
     pub(crate) fn most_uploads(&self) -> usize {
         self.uploads.1.load(Ordering::SeqCst)
     }
 
-    /// Every path with its data.
+    /// Returns every path with its data.
     pub(crate) fn objects(&self) -> Vec<(String, String)> {
         let kept = self.kept.lock().unwrap();
         let data = |object: &proto::Object| String::from_utf8(kept.data[key_of(object)].to_vec()).unwrap();
@@ -180,7 +180,7 @@ fn key_of(object: &proto::Object) -> &str {
     object.physical_address.rsplit('/').next().unwrap()
 }
 
-/// Larger than the numbers that every program of JSON reads exactly.
+/// Returns a generation too large for some JSON parsers to read exactly.
 fn generation_of(key: &str) -> u64 {
     u64::MAX - key[1..].parse::<u64>().unwrap()
 }
@@ -468,7 +468,7 @@ fn download_of(lake: &Lake, object: proto::Object) -> proto::Download {
     proto::Download { url: lake.url(key_of(&object)), object: Some(object), expires_at: later() }
 }
 
-/// gRPC: a call's path is its method, its body one message behind five bytes.
+/// Handles a gRPC call: the path is the method, the body one message after a five-byte header.
 async fn call(State(lake): State<Lake>, uri: Uri, body: Bytes) -> Response {
     let reply = lake.answer(uri.path().trim_start_matches("/braid.v1."), &body.slice(5..));
     let mut trailers =
@@ -491,7 +491,7 @@ async fn upload(State(lake): State<Lake>, Path(key): Path<String>, body: Bytes) 
     }
     let (under_way, most) = &*lake.uploads;
     most.fetch_max(1 + under_way.fetch_add(1, Ordering::SeqCst), Ordering::SeqCst);
-    // Others get the chance to come in meanwhile.
+    // Let other uploads start meanwhile.
     for _ in 0..20 {
         tokio::task::yield_now().await;
     }

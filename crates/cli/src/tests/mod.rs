@@ -1,4 +1,4 @@
-//! The command line as users see it: lines in, output and exit codes out, against a server in this process.
+//! End-to-end tests of the command line against an in-process server: they check output and exit codes.
 
 mod administering;
 mod applying;

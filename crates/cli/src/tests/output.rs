@@ -1,4 +1,4 @@
-//! What commands ask of the server, and how they show its answers.
+//! The requests that commands send, and their output for the responses.
 
 use braid_wire::proto;
 use prost_types::Timestamp;

@@ -99,13 +99,13 @@ async fn a_restore_says_what_there_is_now() {
     ];
     let json = ran(&lake, &words).await.json().remove(0);
     assert_eq!((&json["commits"], &json["repository"]["default_branch"]), (&1.into(), &"main".into()));
-    // What `dump -o json` prints is a manifest.
+    // The output of `dump -o json` is a manifest.
     let text = r#"{"commits_meta_range_id":"1a","branches_meta_range_id":"2b","tags_meta_range_id":"3c","manifest":"m"}"#;
     let text =
         ["1a", "2b", "3c"].iter().fold(text.to_owned(), |text, byte| text.replace(byte, &byte.repeat(32)));
     let read = braid(&lake, &["restore", "lake", "--manifest", "-"]).stdin(text.leak()).run().await;
     assert_eq!((read.exit, read.stderr.as_str()), (Exit::Done, ""));
-    // The manifest in a place of somebody else's may not be that of the newest dump.
+    // The manifest in another installation's storage namespace may not be that of the newest dump.
     let found = ran(&lake, &["restore", "lake", "--storage-namespace", "s3://b", "--take-over"]).await;
     assert!(found.stderr.contains("`lakectl refs-dump` does not write it"), "{}", found.stderr);
 

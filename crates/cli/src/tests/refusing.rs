@@ -1,4 +1,4 @@
-//! How failures are told.
+//! Reporting of failures.
 
 use std::io;
 

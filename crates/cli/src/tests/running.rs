@@ -1,4 +1,4 @@
-//! Running command lines, and how commands end.
+//! Running command lines, and their exit codes.
 
 use std::io::{self, Write};
 use std::pin::Pin;
@@ -14,7 +14,7 @@ use tokio::io::AsyncWrite;
 use super::lake::Lake;
 use crate::{Cli, Environment, Exit, Io, Terminals, run};
 
-/// What a command did.
+/// Result of a command.
 #[derive(Debug)]
 pub(crate) struct Ran {
     pub(crate) exit: Exit,
@@ -27,12 +27,12 @@ impl Ran {
         self.stdout.lines().collect()
     }
 
-    /// The documents on standard output.
+    /// Returns the JSON documents on standard output.
     pub(crate) fn json(&self) -> Vec<serde_json::Value> {
         self.stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// The facts of the error on standard error.
+    /// Returns the JSON error on standard error.
     pub(crate) fn error(&self) -> serde_json::Value {
         serde_json::from_str::<serde_json::Value>(&self.stderr).unwrap()["error"].take()
     }
@@ -48,7 +48,7 @@ pub(crate) struct Line<'a> {
     stdout_fails: Option<io::ErrorKind>,
 }
 
-/// The words after `braid`, to be run against `lake`.
+/// Builds a command line from the words after `braid`, to run against `lake`.
 pub(crate) fn braid<'a>(lake: &Lake, words: &[&'a str]) -> Line<'a> {
     Line {
         words: words.to_vec(),
@@ -65,7 +65,7 @@ impl Line<'_> {
         Self { stdin: stdin.as_bytes(), ..self }
     }
 
-    /// A person sits there and types.
+    /// Simulates a user who types `stdin` at a terminal.
     pub(crate) fn answering(self, stdin: &'static str) -> Self {
         Self { terminals: Terminals { stdin: true, stdout: true, stderr: true }, ..self.stdin(stdin) }
     }
@@ -99,7 +99,7 @@ impl Line<'_> {
     }
 }
 
-/// Runs the words after `braid` where nobody watches.
+/// Runs the words after `braid` without a terminal.
 pub(crate) async fn ran(lake: &Lake, words: &[&str]) -> Ran {
     Box::pin(braid(lake, words).run()).await
 }

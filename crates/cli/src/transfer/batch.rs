@@ -12,7 +12,7 @@ use crate::transfer::report::Outcome;
 use crate::transfer::walk::{Found, walk};
 use crate::transfer::{LocalFile, Selection};
 
-/// A batch is full with this many bytes: what was sent must be linked before its intent expires.
+/// Size in bytes at which a batch is full: an upload must be linked before its intent expires.
 const BATCH_BYTES: u64 = 1 << 30;
 
 /// A file, and the path it is uploaded to.
@@ -21,7 +21,7 @@ pub(crate) struct Planned {
     pub(crate) file: LocalFile,
 }
 
-/// Files to upload together, and outcomes of those that cannot or need not be.
+/// Files to upload together, and the outcomes of files that failed or were skipped.
 #[derive(Default)]
 pub(crate) struct Batch {
     pub(crate) files: Vec<Planned>,
@@ -57,7 +57,7 @@ impl Batch {
     }
 }
 
-/// All selected files of `folder` in batches, for paths under `prefix`.
+/// Returns all selected files of `folder` in batches, for paths under `prefix`.
 pub(crate) fn batches(
     folder: &Path,
     selection: &Selection,
@@ -68,7 +68,7 @@ pub(crate) fn batches(
     })
 }
 
-/// Files in batches, each for its own path.
+/// Groups files, each with its own path, into batches.
 pub(crate) fn batches_of(files: Vec<(ObjectPath, LocalFile)>) -> impl Iterator<Item = Batch> {
     let mut files = files.into_iter();
     std::iter::from_fn(move || {
@@ -82,7 +82,8 @@ pub(crate) fn batches_of(files: Vec<(ObjectPath, LocalFile)>) -> impl Iterator<I
     })
 }
 
-/// Walks on a thread of its own, which waits when it is ahead and ends when nobody listens any more.
+/// Walks `folder` on a separate thread, which blocks when the channel is full and ends when the receiver is
+/// dropped.
 fn walk_aside(folder: &Path, selection: &Selection) -> mpsc::Receiver<Found> {
     let (sender, receiver) = mpsc::channel(PAGE_ITEMS);
     let found = walk(folder, selection);

@@ -7,22 +7,23 @@ use braid_types::{Code, Error};
 
 use crate::failure::Failure;
 
-/// Why a file was not transferred.
+/// The error of a file transfer.
 #[derive(Debug)]
 pub(crate) enum TransferError {
-    /// Concerns this file only: the others can go on.
+    /// Affects only this file: the others continue.
     File(Failure),
-    /// Concerns all files: the command ends.
+    /// Affects all files: the command ends.
     All(Failure),
 }
 
 impl TransferError {
-    /// An error of the file itself.
+    /// Creates an error that affects only this file.
     pub(crate) fn file(reason: impl std::fmt::Display) -> Self {
         Self::File(Failure::Unfit(reason.to_string()))
     }
 
-    /// The failure of a command that transfers this file only. `action` says what failed: "upload 'a'".
+    /// Converts the error into the failure of a single-file command. `action` describes what failed: "upload
+    /// 'a'".
     pub(crate) fn into_failure(self, action: &str) -> Failure {
         match self {
             Self::File(Failure::Unfit(reason)) => Failure::Unfit(format!("cannot {action}: {reason}")),

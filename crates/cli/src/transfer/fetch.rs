@@ -15,33 +15,33 @@ use crate::transfer::names::Names;
 use crate::transfer::report::Outcome;
 use crate::transfer::{Filter, LocalName, Meter, Tally, Target, TransferError, Transferred};
 
-/// What is fetched, and how.
+/// Parameters of a download.
 pub(crate) struct Fetching<'a> {
     pub(crate) client: &'a Client,
     pub(crate) repository: &'a RepositoryName,
     pub(crate) reference: RefExpression,
     pub(crate) random: &'a dyn Random,
-    /// Which objects under a prefix are downloaded.
+    /// Selects the objects to download under a prefix.
     pub(crate) filter: &'a Filter,
-    /// Whether files that are there with the same data are left alone.
+    /// Whether to skip existing files that have the same data.
     pub(crate) changed: bool,
     pub(crate) meter: Meter,
-    /// What was achieved so far.
+    /// Progress so far.
     pub(crate) transferred: Transferred,
 }
 
-/// What an object becomes.
+/// The local destination of an object.
 enum Place {
     File(LocalName),
-    /// The names of the folders down to it.
+    /// A folder, as its path components.
     Folder(Vec<OsString>),
 }
 
-/// Downloads everything selected under `prefix` into `target`, `parallel` files at a time. What cannot be downloaded is counted
-/// and shown; the rest is downloaded all the same. Returns whether there was any object, selected or not.
+/// Downloads everything selected under `prefix` into `target`, `parallel` files at a time. A failed file is
+/// counted and printed, and does not stop the others. Returns whether there was any object, selected or not.
 ///
 /// # Errors
-/// What keeps all of it from being downloaded.
+/// An error that affects all files.
 pub(crate) async fn fetch_all(
     fetching: &Fetching<'_>,
     prefix: &PathPrefix,
@@ -101,7 +101,7 @@ async fn settle(
     Outcome::of(path, ended)
 }
 
-/// Returns whether the file `name` is there with the data of `object`.
+/// Returns whether the file `name` exists with the data of `object`.
 pub(crate) async fn is_unchanged(target: &Target, name: &LocalName, object: &Object) -> bool {
     let Some(file) = target.open(name).await else { return false };
     let Ok(body) = Body::from_file(file) else { return false };
@@ -127,8 +127,8 @@ pub(crate) async fn fetch_one(
     Ok(size)
 }
 
-/// The place of an object of `size` bytes at the path `relative` to the prefix. An empty object whose name ends in a slash stands
-/// for a folder: S3 consoles and Hadoop write them.
+/// Returns the destination of an object of `size` bytes at the path `relative` to the prefix. An empty object
+/// whose name ends in a slash stands for a folder: S3 consoles and Hadoop write them.
 fn place(names: &mut Names, relative: Option<&str>, size: u64) -> Result<Place, TransferError> {
     let Some(relative) = relative else {
         return Err(TransferError::file("the server sent it unasked: it is not under the prefix"));
@@ -145,8 +145,8 @@ fn path_of(download: &Download) -> &str {
     download.object.path.as_str()
 }
 
-/// The commit that the ref names now, so that all files are of one state however long it takes. A branch with uncommitted
-/// changes has no such name.
+/// Resolves the ref to its current commit, so that all files come from one state however long the download
+/// takes. A branch with uncommitted changes cannot be pinned.
 async fn pinned(fetching: &Fetching<'_>) -> Result<RefExpression, Error> {
     let reference = &fetching.reference;
     if reference.view() == View::Staged {
@@ -159,7 +159,7 @@ async fn pinned(fetching: &Fetching<'_>) -> Result<RefExpression, Error> {
     RefExpression::parse(&resolved.commit_id.to_hex())
 }
 
-/// Whether `reference`, once pinned, is a commit.
+/// Returns whether `reference`, once pinned, is a commit.
 fn is_commit(reference: &RefExpression) -> bool {
     reference.text().parse::<braid_types::CommitId>().is_ok()
 }

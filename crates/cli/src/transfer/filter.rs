@@ -1,32 +1,32 @@
-//! Which files are transferred, by patterns.
+//! Patterns that select the files to transfer.
 //!
 //! The rules are those of `aws s3`: everything is included at first, the last pattern that matches decides, and `*` matches any
 //! text, slashes too. In addition, a pattern without wildcards names a folder with everything in it.
 
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
-/// What a pattern does with the paths it matches.
+/// The effect of a pattern on matching paths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Action {
-    /// Leaves them out.
+    /// Excludes them.
     Exclude,
-    /// Takes them in again.
+    /// Includes them again.
     Include,
 }
 
-/// Which files are transferred. Accepts all by default.
+/// Selects the files to transfer. Accepts all by default.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Filter {
     patterns: GlobSet,
-    /// What each pattern of the set does.
+    /// The action of each pattern in the set.
     actions: Vec<Action>,
 }
 
 impl Filter {
-    /// A filter of `rules`, in the order in which they were given.
+    /// Creates a filter from `rules`, in the order given.
     ///
     /// # Errors
-    /// The pattern that is invalid, and why.
+    /// The invalid pattern and the reason.
     pub(crate) fn new<'a>(rules: impl IntoIterator<Item = (Action, &'a str)>) -> Result<Self, String> {
         let (mut patterns, mut actions) = (GlobSetBuilder::new(), Vec::new());
         for (action, pattern) in rules {
@@ -45,14 +45,15 @@ impl Filter {
         self.actions.is_empty()
     }
 
-    /// Returns whether the file at `path` is transferred: its path from the folder or prefix on, with slashes.
+    /// Returns whether the file at `path` is transferred. `path` is slash-separated and relative to the
+    /// folder or prefix.
     pub(crate) fn accepts(&self, path: &str) -> bool {
         let last = self.patterns.matches(path).into_iter().max();
         last.is_none_or(|last| self.actions[last] == Action::Include)
     }
 }
 
-/// The patterns that one stands for.
+/// Expands a pattern into globs.
 fn globs(pattern: &str) -> Vec<String> {
     let folder = pattern.trim_end_matches('/');
     if folder.len() < pattern.len() {

@@ -1,4 +1,4 @@
-//! Local files, and whether they stay as they are while they are read.
+//! Local files, and detection of changes while they are read.
 
 use std::fs::{File, Metadata, OpenOptions};
 use std::io;
@@ -13,7 +13,7 @@ use tokio::task::spawn_blocking;
 
 use crate::transfer::TransferError;
 
-/// A regular file of this machine.
+/// A regular local file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LocalFile {
     /// Its path.
@@ -33,7 +33,7 @@ pub(crate) struct Opened {
 }
 
 impl Opened {
-    /// When it was changed, in Unix seconds.
+    /// Returns the modification time, in Unix seconds.
     pub(crate) fn modified(&self) -> Option<i64> {
         let since = self.modified?.duration_since(UNIX_EPOCH);
         match since {
@@ -46,7 +46,7 @@ impl Opened {
         }
     }
 
-    /// Its data.
+    /// Returns the file's data.
     pub(crate) fn body(&self) -> Body {
         Body::File { file: Arc::clone(&self.file), size: self.size }
     }
@@ -62,14 +62,14 @@ impl Opened {
     }
 }
 
-/// Opens `file`, which must still be what it was when it was found.
+/// Opens `file`. Fails if it is no longer a regular file of the size that was found.
 pub(crate) async fn open(file: LocalFile) -> Result<Opened, TransferError> {
     let opened = spawn_blocking(move || open_now(&file)).await;
     opened.map_err(io::Error::other)?
 }
 
-/// A name may come to mean something else at any time: opening must neither wait for the other end of a pipe nor follow a
-/// symlink that was not there.
+/// Opens the file. The path may be replaced at any time, so opening must neither block on a pipe nor follow a
+/// new symlink.
 fn open_now(found: &LocalFile) -> Result<Opened, TransferError> {
     let follow = if found.follow { OFlags::empty() } else { OFlags::NOFOLLOW };
     let flags = (OFlags::NONBLOCK | follow).bits();

@@ -1,4 +1,4 @@
-//! How far a transfer has come, drawn on a terminal.
+//! The progress bar of a transfer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,12 +13,12 @@ const REDRAWN: Duration = Duration::from_millis(120);
 const OF_KNOWN: &str = "{bar:30} {binary_bytes}/{binary_total_bytes} {binary_bytes_per_sec} {eta}";
 const OF_UNKNOWN: &str = "{spinner} {binary_bytes} {binary_bytes_per_sec} {elapsed}";
 
-/// How far a transfer has come. Drawn only where the console draws.
+/// The progress bar of a transfer. Drawn only where the console draws progress.
 #[derive(Debug, Clone)]
 pub(crate) struct Meter(ProgressBar);
 
 impl Meter {
-    /// Begins to draw on `console`, of `bytes` if it is known how many there are.
+    /// Starts to draw on `console`. `bytes` is the total size, if known.
     pub(crate) fn start(console: &mut Console, bytes: Option<u64>) -> Self {
         if !console.draws {
             return Self(ProgressBar::hidden());
@@ -34,7 +34,7 @@ impl Meter {
         Self(bar)
     }
 
-    /// Takes in how far one object has come, which may go back to the beginning.
+    /// Returns the progress callback for one object, whose progress may restart from zero.
     pub(crate) fn of_one(&self) -> Progress {
         let (bar, before) = (self.0.clone(), AtomicU64::new(0));
         Arc::new(move |moved| {

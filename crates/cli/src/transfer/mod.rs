@@ -1,4 +1,4 @@
-//! Folders between this machine and a repository: what may be written where, what is there to be read, and the moving.
+//! Transfer of folders to and from a repository: name checks, folder walks, uploads and downloads.
 
 mod batch;
 mod error;

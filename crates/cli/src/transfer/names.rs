@@ -1,15 +1,15 @@
-//! Which object names may become names of local files and folders.
+//! Validation of object names as names of local files and folders.
 //!
-//! Object names are any text, and whoever can write to a repository chooses them. A name is accepted if each of its components
-//! stays below the folder it is downloaded into, and if a file system can hold it beside those accepted before. Others are
-//! refused, never changed.
+//! Object names are arbitrary text, chosen by any writer of the repository. A name is accepted if each of its
+//! components stays below the download folder, and if a file system can hold it next to the names accepted
+//! before. Other names are rejected, never changed.
 
 use std::ffi::OsString;
 
-/// Longest name of a file or folder that file systems take, in bytes.
+/// Maximum length of a file or folder name on file systems, in bytes.
 const COMPONENT_BYTES: usize = 255;
 
-/// A name below a folder: folders to go down, then a file.
+/// A path relative to a folder: subfolders, then a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LocalName {
     /// Names of folders, each a single component.
@@ -18,7 +18,7 @@ pub(crate) struct LocalName {
     pub(crate) file: OsString,
 }
 
-/// Why an object cannot become a file.
+/// The reason an object cannot be stored as a file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
     #[error("its name is that of the folder, and it has data")]
@@ -36,7 +36,7 @@ pub(crate) enum Refusal {
 }
 
 impl LocalName {
-    /// Takes `relative`, an object's path from the prefix on that is fetched.
+    /// Validates `relative`, an object's path relative to the downloaded prefix.
     pub(crate) fn new(relative: &str) -> Result<Self, Refusal> {
         if relative.is_empty() {
             return Err(Refusal::Folder);
@@ -60,12 +60,13 @@ fn component(text: &str) -> Result<OsString, Refusal> {
 /// Accepts names that come in byte order; refuses those below a name that was accepted as a file.
 #[derive(Debug, Default)]
 pub(crate) struct Names {
-    /// Accepted files whose names the current one begins with. Names that begin alike come in a row, so others are done with.
+    /// Accepted file names that are prefixes of the current name. Names with a common prefix are adjacent, so
+    /// the others can be dropped.
     files: Vec<String>,
 }
 
 impl Names {
-    /// The next name, as that of a file.
+    /// Accepts the next name as a file.
     pub(crate) fn accept(&mut self, relative: &str) -> Result<LocalName, Refusal> {
         let name = LocalName::new(relative)?;
         self.refuse_below_a_file(relative)?;
@@ -73,7 +74,7 @@ impl Names {
         Ok(name)
     }
 
-    /// The next name, which ends in a slash or is empty, as that of a folder: the components to go down.
+    /// Accepts the next name, which ends in a slash or is empty, as a folder. Returns its components.
     pub(crate) fn accept_folder(&mut self, relative: &str) -> Result<Vec<OsString>, Refusal> {
         let Some(name) = relative.strip_suffix('/') else { return Ok(Vec::new()) };
         let folders = name.split('/').map(component).collect::<Result<_, _>>()?;

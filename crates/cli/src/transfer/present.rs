@@ -1,4 +1,4 @@
-//! Leaving out files that need not be sent, because of what is at their paths already.
+//! Skipping uploads of files whose objects already exist.
 
 use braid_client::ObjectSummary;
 use braid_types::RefExpression;
@@ -9,21 +9,21 @@ use crate::transfer::batch::Planned;
 use crate::transfer::report::Outcome;
 use crate::transfer::{LocalFile, Sending, open};
 
-/// Why a file is not sent with `--if-absent`.
+/// The reason shown for a file skipped by `--if-absent`.
 pub(crate) const PRESENT: &str = "there is an object already";
 
-/// Which files are left out.
+/// The files to skip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Skip {
     /// None.
     Nothing,
-    /// Those at whose path there is an object.
+    /// Files whose path has an object.
     Present,
-    /// Those at whose path there is an object with the same data.
+    /// Files whose path has an object with the same data.
     Unchanged,
 }
 
-/// Takes out the files that need not be sent. Asks the server once for all of them.
+/// Removes the files that need not be uploaded, with one request for all of them.
 pub(crate) async fn leave_out_present(
     sending: &Sending<'_>,
     files: Vec<Planned>,
@@ -53,7 +53,7 @@ pub(crate) async fn leave_out_present(
     Ok(missing)
 }
 
-/// Why `file` need not be sent when `found` is at its path; `None` if it must be.
+/// Returns the reason to skip `file` when `found` is at its path, or `None` if it must be uploaded.
 async fn reason(sending: &Sending<'_>, file: &LocalFile, found: &ObjectSummary) -> Option<&'static str> {
     match sending.skip {
         Skip::Nothing => None,
@@ -65,7 +65,8 @@ async fn reason(sending: &Sending<'_>, file: &LocalFile, found: &ObjectSummary) 
     }
 }
 
-/// Returns whether `file` has the data of an object with this size and checksum. A file that cannot be read has not.
+/// Returns whether `file` has the data of an object with this size and checksum; `false` if it cannot be
+/// read.
 async fn is_unchanged(file: &LocalFile, size: u64, checksum: &str) -> bool {
     if file.size != size {
         return false;

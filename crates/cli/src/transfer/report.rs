@@ -1,4 +1,4 @@
-//! Outcomes of single files, and their sum.
+//! Outcomes of single files, and their totals.
 
 use std::fmt;
 
@@ -17,9 +17,9 @@ use crate::transfer::TransferError;
 pub(crate) enum Outcome {
     /// It was transferred. A path that ends in a slash is a folder.
     Done { path: String, size: u64 },
-    /// It was left out, as the user chose.
+    /// It was skipped at the user's request.
     Skipped { path: String, reason: String },
-    /// It was left out because it is there already. People see only how many these are.
+    /// It was skipped because it already exists. Text output shows only the number of these.
     #[serde(rename = "skipped")]
     Present { path: String, reason: &'static str },
     /// It was not transferred.
@@ -27,15 +27,15 @@ pub(crate) enum Outcome {
 }
 
 impl Outcome {
-    /// The outcome of a file that is there already.
+    /// Returns the outcome of a file that already exists.
     pub(crate) fn present(path: &str, reason: &'static str) -> Self {
         Self::Present { path: path.to_owned(), reason }
     }
 
-    /// The outcome of a transfer that `ended` with the size of the file at `path`, or with an error.
+    /// Returns the outcome for the file at `path`, whose transfer `ended` with its size or with an error.
     ///
     /// # Errors
-    /// An error that concerns all files.
+    /// An error that affects all files.
     pub(crate) fn of(path: impl Into<String>, ended: Result<u64, TransferError>) -> Result<Self, Failure> {
         let path = path.into();
         match ended {
@@ -82,7 +82,7 @@ struct Summary<'a> {
 }
 
 impl Tally {
-    /// An empty tally of files that are `verb`: `uploaded` or `downloaded`.
+    /// Creates an empty tally. `verb` is `uploaded` or `downloaded`.
     pub(crate) fn new(verb: &'static str) -> Self {
         Self { verb, files: 0, bytes: 0, folders: 0, skipped: 0, failed: 0 }
     }
@@ -92,7 +92,7 @@ impl Tally {
         self.files + self.folders + self.skipped + self.failed == 0
     }
 
-    /// How many files were not transferred.
+    /// Returns the number of files that failed.
     pub(crate) fn failed(&self) -> u64 {
         self.failed
     }
@@ -124,7 +124,7 @@ impl Tally {
         }
     }
 
-    /// Shows the sum. Returns how the command ends.
+    /// Prints the totals and returns the exit code.
     pub(crate) async fn finish(&self, console: &mut Console) -> Result<Exit, Failure> {
         console.bar.finish_and_clear();
         console.report(&Summary { summary: self }).await?;

@@ -1,8 +1,9 @@
 //! Uploading files as objects.
 //!
-//! The files of a folder go in batches. One question tells which of them need not be sent, one gives a place to each of the others;
-//! their data is sent side by side, and those that arrived whole are linked in one transaction. Nothing is seen of a file before
-//! that. Large files go in parts, one file after another, and each is linked on its own.
+//! The files of a folder are uploaded in batches. One request finds the files to skip, and another gets an
+//! upload address for each of the rest. Their data is sent concurrently, and the complete uploads are linked
+//! in one transaction; no file is visible before that. Large files use multipart uploads, one file at a time,
+//! and are linked individually.
 
 use std::path::Path;
 use std::pin::pin;
@@ -21,36 +22,36 @@ use crate::transfer::send_one::{put, send_one, target};
 use crate::transfer::upload_log::UploadLog;
 use crate::transfer::{LocalFile, Meter, Selection, Tally, TransferError, open};
 
-/// Batches under way: while the last files of one are sent, the next one begins.
+/// Number of batches in flight: the next batch starts while the last files of the previous one are sent.
 const BATCHES: usize = 2;
 
-/// Where files are sent to, and how.
+/// Destination and parameters of an upload.
 pub(crate) struct Sending<'a> {
     pub(crate) client: &'a Client,
     pub(crate) repository: &'a RepositoryName,
     pub(crate) branch: &'a BranchName,
-    /// Content type of every object; by its name if there is none.
+    /// Content type of every object; if `None`, it is guessed from the name.
     pub(crate) content_type: Option<String>,
     /// Metadata and precondition of every object.
     pub(crate) options: UploadOptions,
-    /// Which files of a folder are not sent.
+    /// The files of a folder to skip.
     pub(crate) skip: Skip,
-    /// Whether to note with each object when its file was changed.
+    /// Whether to record each file's modification time with its object.
     pub(crate) notes_times: bool,
     pub(crate) meter: Meter,
-    /// Files that may be sent at a time.
+    /// Maximum number of concurrent file uploads.
     pub(crate) parallel: usize,
-    /// One for each of them, over all batches.
+    /// One permit per concurrent upload, shared by all batches.
     pub(crate) permits: Semaphore,
-    /// What was achieved so far.
+    /// Progress so far.
     pub(crate) log: UploadLog,
 }
 
-/// Sends what is selected in `folder` to paths under `prefix`. What cannot be sent is counted and shown; the rest is sent all
-/// the same.
+/// Uploads the selected files of `folder` to paths under `prefix`. A failed file is counted and printed, and
+/// does not stop the others.
 ///
 /// # Errors
-/// What keeps all of it from being sent.
+/// An error that affects all files.
 pub(crate) async fn send_all(
     sending: &Sending<'_>,
     folder: &Path,
@@ -62,10 +63,10 @@ pub(crate) async fn send_all(
     send_batches(sending, batches(folder, selection, prefix), tally, console).await
 }
 
-/// Sends files, each to its own path. What cannot be sent is counted and shown; the rest is sent all the same.
+/// Uploads files, each to its own path. A failed file is counted and printed, and does not stop the others.
 ///
 /// # Errors
-/// What keeps all of it from being sent.
+/// An error that affects all files.
 pub(crate) async fn send_files(
     sending: &Sending<'_>,
     files: Vec<(ObjectPath, LocalFile)>,
@@ -112,7 +113,7 @@ async fn send_batch(sending: &Sending<'_>, batch: Batch) -> Result<Vec<Outcome>,
     Ok(outcomes)
 }
 
-/// Sends a large file in parts, and links it.
+/// Sends a large file as a multipart upload, and links it.
 async fn send_large(sending: &Sending<'_>, planned: Planned) -> Result<Outcome, Failure> {
     let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
     let path = planned.path.clone();
@@ -130,8 +131,8 @@ async fn send_large(sending: &Sending<'_>, planned: Planned) -> Result<Outcome, 
     }
 }
 
-/// Asks for places for all files at once. A refusal names one file; the others are asked for again in two halves, so that many
-/// refusals cost few calls more than one.
+/// Requests upload addresses for all files at once. A rejection names one file; the others are retried in two
+/// halves, so that many rejections cost only a few more calls than one.
 async fn place(
     sending: &Sending<'_>,
     files: Vec<Planned>,
@@ -156,10 +157,10 @@ async fn place(
     Ok(placed)
 }
 
-/// Takes out the file that a refusal names.
+/// Removes the file that `error` names.
 ///
 /// # Errors
-/// The refusal, if it names none of them or concerns all of them.
+/// The error itself, if it names none of the files or affects all of them.
 fn leave_out(files: &mut Vec<Planned>, error: Error, outcomes: &mut Vec<Outcome>) -> Result<(), Failure> {
     let refused = files.iter().position(|file| file.path.as_str() == error.subject());
     let Some(refused) = refused else { return Err(error.into()) };
@@ -168,8 +169,8 @@ fn leave_out(files: &mut Vec<Planned>, error: Error, outcomes: &mut Vec<Outcome>
     Ok(())
 }
 
-/// Links all files in one transaction. If one of them is refused, each is linked on its own: the client puts these links into few
-/// calls, and no refusal affects another file.
+/// Links all files in one transaction. If one is rejected, links each file independently, so that no
+/// rejection affects another file; the client batches these links into few calls.
 async fn link(sending: &Sending<'_>, links: Vec<Link>, outcomes: &mut Vec<Outcome>) -> Result<(), Failure> {
     if links.is_empty() {
         return Ok(());
@@ -207,7 +208,8 @@ fn done(object: &Object) -> Outcome {
     Outcome::Done { path: object.path.as_str().to_owned(), size: object.entry.size }
 }
 
-/// The outcome of a file that was refused. An object that came to its path in the meantime is what `--if-absent` asks for.
+/// Returns the outcome of a rejected file. With `--if-absent`, an object created at its path in the meantime
+/// is not a failure.
 fn refused(sending: &Sending<'_>, path: &str, error: TransferError) -> Result<Outcome, Failure> {
     match error {
         TransferError::File(Failure::Service(error))

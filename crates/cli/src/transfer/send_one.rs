@@ -5,10 +5,11 @@ use braid_types::{ObjectPath, content_type};
 
 use crate::transfer::{Sending, TransferError};
 
-/// Metadata key under which lakeFS's tools, and so Braid, note when an uploaded file was changed, in Unix seconds.
+/// Metadata key for the modification time of an uploaded file, in Unix seconds. lakeFS's tools use the same
+/// key.
 pub(crate) const MODIFIED_KEY: &str = "::lakefs::client-mtime";
 
-/// Uploads `body`, whose file was changed at `modified`, to `path`, and links it unless `is_whole` fails afterwards.
+/// Uploads `body`, whose file was modified at `modified`, to `path`. Then links it, unless `is_whole` fails.
 pub(crate) async fn send_one(
     sending: &Sending<'_>,
     path: ObjectPath,
@@ -21,7 +22,7 @@ pub(crate) async fn send_one(
         let options = options(sending, &path, modified);
         let sent = Box::pin(client.put_parts(repository, branch, &path, body, &options)).await?;
         if let Err(error) = is_whole.await {
-            // What cannot be given up now, the service gives up later.
+            // If the abort fails, the service aborts the upload later.
             let _ = client.abort_multipart_upload(sent.upload).await;
             return Err(error);
         }
@@ -44,7 +45,7 @@ pub(super) async fn put(
     Ok(Box::pin(put).await?)
 }
 
-/// Options of the object at `path`.
+/// Returns the upload options of the object at `path`.
 fn options(sending: &Sending<'_>, path: &ObjectPath, modified: Option<i64>) -> UploadOptions {
     let (content_type, progress) = (content_type(sending, path), Some(sending.meter.of_one()));
     let mut options = UploadOptions { content_type, progress, ..sending.options.clone() };
@@ -53,7 +54,7 @@ fn options(sending: &Sending<'_>, path: &ObjectPath, modified: Option<i64>) -> U
     options
 }
 
-/// The type that the user chose, or the one that the name of the object tells.
+/// Returns the content type that the user chose, or else one guessed from the object's name.
 fn content_type(sending: &Sending<'_>, path: &ObjectPath) -> String {
     let by_name = || content_type::by_path(path.as_str()).unwrap_or_default().to_owned();
     sending.content_type.clone().unwrap_or_else(by_name)

@@ -1,8 +1,8 @@
-//! The folder that files are fetched into.
+//! The destination folder of a download.
 //!
-//! It is opened once; everything after that goes component by component from the open folder, follows no symlink, and so
-//! cannot leave it whatever happens to it meanwhile. A file gets its name only when it is whole: until then it has a
-//! temporary one beside, which goes when it is given up.
+//! The folder is opened once. Every later access starts from that handle, goes component by component and
+//! follows no symlink, so it cannot escape the folder even under concurrent changes. A file is written under
+//! a temporary name and renamed when complete; the temporary file is removed if the download is aborted.
 
 use std::ffi::OsString;
 use std::io;
@@ -18,26 +18,26 @@ use tokio::task::spawn_blocking;
 use crate::failure::Failure;
 use crate::transfer::{LocalName, TransferError};
 
-/// The folder that files are fetched into. Clones are the same folder.
+/// The destination folder of a download. Clones share the same handle.
 #[derive(Debug, Clone)]
 pub(crate) struct Target(Arc<Dir>);
 
 impl Target {
-    /// The folder at `path`, which must be there.
+    /// Opens the folder at `path`, which must exist.
     pub(crate) fn existing(path: &Path) -> Result<Self, Failure> {
         let opened = Dir::open_ambient_dir(path, ambient_authority());
         let folder = opened.map_err(Failure::local(format!("open folder '{}'", path.display())))?;
         Ok(Self(Arc::new(folder)))
     }
 
-    /// The folder at `path`, made if it is not there.
+    /// Opens the folder at `path`, creating it if needed.
     pub(crate) fn created(path: &Path) -> Result<Self, Failure> {
         let created = Dir::create_ambient_dir_all(path, ambient_authority());
         created.map_err(Failure::local(format!("make folder '{}'", path.display())))?;
         Self::existing(path)
     }
 
-    /// Makes a folder below this one, if it is not there.
+    /// Creates a subfolder unless it exists.
     ///
     /// # Errors
     /// [`TransferError::File`] if something is in the way.
@@ -47,7 +47,7 @@ impl Target {
         made.map_err(io::Error::other)?
     }
 
-    /// Opens the file `name` to read it; `None` if there is none, or something else.
+    /// Opens the file `name` for reading. Returns `None` if it is missing or not a file.
     pub(crate) async fn open(&self, name: &LocalName) -> Option<std::fs::File> {
         let (root, name) = (Arc::clone(&self.0), name.clone());
         spawn_blocking(move || {
@@ -63,7 +63,7 @@ impl Target {
         .flatten()
     }
 
-    /// Begins to write the file `name`. What is there now stays until the new file is whole.
+    /// Starts to write the file `name`. An existing file stays until the new one is complete.
     ///
     /// # Errors
     /// [`TransferError::File`] if something is in the way.
@@ -91,7 +91,7 @@ fn enter_all(root: &Dir, parts: &[OsString]) -> Result<Dir, TransferError> {
     Ok(folder)
 }
 
-/// Goes down into the folder `part`, which is made if it is not there.
+/// Opens the subfolder `part`, creating it if needed.
 fn enter(folder: &Dir, part: &Path) -> Result<Dir, TransferError> {
     match folder.open_dir_nofollow(part) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -125,7 +125,7 @@ fn check_way(folder: &Dir, name: &Path) -> Result<(), TransferError> {
     }
 }
 
-/// What something is that is no folder.
+/// Describes a file type other than a folder.
 fn what_is(kind: FileType) -> Option<&'static str> {
     match kind {
         _ if kind.is_dir() => None,
@@ -135,7 +135,7 @@ fn what_is(kind: FileType) -> Option<&'static str> {
     }
 }
 
-/// A file that is being written. Dropped before it is kept, it leaves nothing behind.
+/// A file being written. It is removed if dropped before `keep`.
 #[derive(Debug)]
 pub(crate) struct Partial {
     folder: Dir,
@@ -146,12 +146,12 @@ pub(crate) struct Partial {
 }
 
 impl Partial {
-    /// Where to write the data; asked for once.
+    /// Returns the writer for the data. Call it only once.
     pub(crate) fn writer(&mut self) -> tokio::fs::File {
         tokio::fs::File::from_std(self.file.take().expect("the writer is asked for once"))
     }
 
-    /// Gives the file its name, now that it is whole. A file of that name is replaced.
+    /// Renames the complete file to its final name, replacing any file of that name.
     pub(crate) async fn keep(self) -> io::Result<()> {
         let renamed = spawn_blocking(move || self.folder.rename(&self.temporary, &self.folder, &self.name));
         renamed.await.map_err(io::Error::other)?
@@ -159,7 +159,7 @@ impl Partial {
 }
 
 impl Drop for Partial {
-    /// Once renamed, the temporary name is no longer there.
+    /// Removes the temporary file, which no longer exists after a rename.
     fn drop(&mut self) {
         let _ = self.folder.remove_file(&self.temporary);
     }

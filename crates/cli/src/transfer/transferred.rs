@@ -1,4 +1,4 @@
-//! How much was transferred so far, and how an interrupted transfer goes on.
+//! Progress counts of a transfer, and advice on resuming it after an interrupt.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,7 +22,8 @@ impl Transferred {
         self.0.bytes.fetch_add(size, Ordering::Relaxed);
     }
 
-    /// What to tell a user who interrupted the command line `words`: how much was `verb`, and how to transfer the rest.
+    /// Returns advice for a user who interrupted the command line `words`: how much was `verb`, and how to
+    /// transfer the rest.
     pub(crate) fn advice(&self, verb: &str, words: &[String]) -> String {
         let (files, bytes) = (self.0.files.load(Ordering::Relaxed), self.0.bytes.load(Ordering::Relaxed));
         let command = rest_of(words);
@@ -30,12 +31,12 @@ impl Transferred {
     }
 }
 
-/// The command line that transfers only what is missing.
+/// Returns the command line that transfers only the missing files.
 fn rest_of(words: &[String]) -> String {
     let mut words = words.to_vec();
     let skips = |word: &String| ["--changed", "--if-absent", "--no-overwrite"].contains(&word.as_str());
     if !words.iter().any(skips) {
-        // What follows `--` are no options.
+        // Words after `--` are not options.
         let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
         words.insert(end, "--changed".to_owned());
     }

@@ -1,4 +1,4 @@
-//! What an upload has achieved so far, for the case that it is interrupted.
+//! Progress of an upload, tracked in case of an interrupt.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,22 +9,22 @@ use futures::future::join_all;
 
 use crate::transfer::Transferred;
 
-/// What an upload has achieved so far. Clones share the same state.
+/// Progress of an upload. Clones share the same state.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct UploadLog {
-    /// Files that were sent whole and are not linked yet, by their upload intent.
+    /// Files that are fully uploaded but not linked yet, by their upload intent.
     unlinked: Arc<Mutex<HashMap<String, Link>>>,
     /// Files that are linked.
     pub(crate) linked: Transferred,
 }
 
 impl UploadLog {
-    /// Notes a file that was sent whole.
+    /// Records a fully uploaded file.
     pub(crate) fn sent(&self, link: &Link) {
         self.unlinked().insert(link.intent.clone(), link.clone());
     }
 
-    /// Notes that links were made or refused.
+    /// Records that links succeeded or were rejected.
     pub(crate) fn settled<'a>(
         &self,
         links: impl IntoIterator<Item = &'a Link>,
@@ -35,10 +35,11 @@ impl UploadLog {
         linked.into_iter().for_each(|object| self.linked.add(object.entry.size));
     }
 
-    /// Links what was sent whole, so that it need not be sent again. Linking twice what an interrupted call linked changes nothing.
+    /// Links the fully uploaded files, so that they need not be sent again. Repeating a link of an
+    /// interrupted call is harmless.
     pub(crate) async fn link_rest(&self, client: &Client, repository: &RepositoryName, branch: &BranchName) {
         let links = std::mem::take(&mut *self.unlinked());
-        // The client makes few calls of many links that are under way together.
+        // The client batches concurrent links into few calls.
         join_all(links.into_values().map(|link| async move {
             if let Ok(object) = client.link_upload(repository, branch, link).await {
                 self.linked.add(object.entry.size);

@@ -1,4 +1,4 @@
-//! Walking a folder: which of its files are sent.
+//! Walking a folder to find the files to upload.
 
 use std::error::Error as _;
 use std::fs::FileType;
@@ -9,28 +9,29 @@ use ignore::{DirEntry, Error, WalkBuilder};
 
 use crate::transfer::{Filter, LocalFile};
 
-/// Patterns of files to leave out, in gitignore's syntax, for the folder that has it and those below.
+/// Name of the file with patterns to ignore, in gitignore syntax. It applies to its folder and all
+/// subfolders.
 const IGNORE_FILE: &str = ".braidignore";
 
-/// Which files of a folder are sent.
+/// Selects the files of a folder to upload.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Selection {
     /// Whether to follow symlinks; otherwise they are skipped.
     pub(crate) follow: bool,
-    /// Whether files are left out that an ignore file names.
+    /// Whether to skip files that match an ignore file.
     pub(crate) ignore_files: bool,
-    /// Patterns of the user.
+    /// The user's patterns.
     pub(crate) filter: Filter,
 }
 
-/// Something in a folder that is not a folder.
+/// An entry of a folder, other than a subfolder.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Found {
-    /// A file, with its path from the folder on, by slashes.
+    /// A file, with its slash-separated path relative to the folder.
     File(String, LocalFile),
-    /// Something left out, as the user chose.
+    /// An entry skipped at the user's request.
     Skipped { path: String, reason: String },
-    /// Something that cannot be sent.
+    /// An entry that cannot be uploaded.
     Unfit { path: String, reason: String },
 }
 
@@ -42,12 +43,12 @@ impl Found {
     }
 }
 
-/// Everything in `folder` and the folders below that is selected.
+/// Returns all selected entries of `folder` and its subfolders.
 pub(crate) fn walk(folder: &Path, selection: &Selection) -> impl Iterator<Item = Found> + use<> {
     found_by(&builder(folder, selection), folder, selection)
 }
 
-/// The bytes of files that are selected in `folder`'s own `.git`; `None` if there is none.
+/// Returns the total size of the selected files in `folder`'s own `.git`, or `None` if there is none.
 pub(crate) fn git_bytes(folder: &Path, selection: &Selection) -> Option<u64> {
     if !folder.join(".git").is_dir() {
         return None;
@@ -61,7 +62,8 @@ pub(crate) fn git_bytes(folder: &Path, selection: &Selection) -> Option<u64> {
     sizes.reduce(|sum, size| sum + size)
 }
 
-/// Nothing but the ignore file hides files from an upload: no `.gitignore`, and no leading dot.
+/// Configures the walk. Only the ignore file hides files from an upload; `.gitignore` and a leading dot do
+/// not.
 fn builder(folder: &Path, selection: &Selection) -> WalkBuilder {
     let mut builder = WalkBuilder::new(folder);
     builder.standard_filters(false).follow_links(selection.follow);
@@ -84,7 +86,8 @@ fn found_by(
     entries.flatten().filter(move |found| is_selected(&selection.filter, found))
 }
 
-/// What cannot be read may be a folder, and left out by a pattern of its content. The walked folder itself always matters.
+/// Returns whether `found` passes the filter. An unreadable entry may be a folder, so a pattern for its
+/// content excludes it too. The root folder is always selected.
 fn is_selected(filter: &Filter, found: &Found) -> bool {
     let path = found.path();
     let as_folder = || !matches!(found, Found::Unfit { .. }) || filter.accepts(&format!("{path}/"));
@@ -115,7 +118,7 @@ fn found(root: &Path, entry: &DirEntry, follow: bool) -> Option<Found> {
     })
 }
 
-/// An ignore file with an invalid pattern, which may have been meant to keep files back.
+/// Reports an ignore file with an invalid pattern, which may have been meant to exclude files.
 fn invalid_patterns(root: &Path, entry: &DirEntry) -> Option<Found> {
     let error = entry.error()?;
     let path = shown(root, &entry.path().join(IGNORE_FILE));
@@ -137,7 +140,7 @@ fn unreadable(root: &Path, error: &Error) -> Found {
     Found::Unfit { path, reason }
 }
 
-/// An error without what is wrapped around it, and the path that it is about.
+/// Returns the innermost error and the path that it refers to.
 fn innermost(error: &Error) -> (Option<&Path>, &Error) {
     match error {
         Error::WithPath { path, err } => (Some(path), innermost(err).1),
@@ -156,7 +159,7 @@ fn special(kind: FileType) -> &'static str {
     }
 }
 
-/// The path from `root` on, with slashes; `None` if it is not UTF-8.
+/// Returns the slash-separated path relative to `root`, or `None` if it is not UTF-8.
 fn relative(root: &Path, path: &Path) -> Option<String> {
     let below = path.strip_prefix(root).unwrap_or(path);
     let parts: Option<Vec<&str>> = below.iter().map(|part| part.to_str()).collect();

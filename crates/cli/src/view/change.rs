@@ -1,4 +1,4 @@
-//! What differs.
+//! Output of diffs.
 
 use std::fmt;
 
@@ -21,7 +21,7 @@ pub(crate) enum ChangeView {
         left: Option<ObjectJson>,
         right: Option<ObjectJson>,
     },
-    /// What several paths begin with.
+    /// A common prefix of several paths.
     CommonPrefix { common_prefix: String, added: u64, removed: u64, changed: u64, conflicts: u64 },
 }
 
@@ -78,7 +78,7 @@ impl fmt::Display for ChangeView {
     }
 }
 
-/// How many of the paths before conflict, if any do.
+/// Displays the number of conflicting paths, if there are any.
 struct Conflicts(u64);
 
 impl fmt::Display for Conflicts {
@@ -87,7 +87,7 @@ impl fmt::Display for Conflicts {
     }
 }
 
-/// How much differs.
+/// Totals of a diff.
 #[derive(Default, Serialize)]
 pub(crate) struct SummaryView {
     added: u64,
@@ -99,7 +99,7 @@ pub(crate) struct SummaryView {
 }
 
 impl SummaryView {
-    /// Counts `entry` in. A changed object's old bytes are removed, and its new ones added.
+    /// Adds `entry` to the totals. A changed object's old bytes count as removed, its new ones as added.
     pub(crate) fn count(&mut self, entry: &DiffEntry) {
         match entry.kind {
             DiffKind::Added => self.added += 1,

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::text::{Plain, Size};
 
-/// A worker on a line.
+/// A worker, on one line.
 #[derive(Serialize)]
 pub(crate) struct WorkerLine {
     address: String,
@@ -93,7 +93,7 @@ impl fmt::Display for FiguresView {
     }
 }
 
-/// What was decided about a worker, which may not run now.
+/// The drain state of a worker, which may not be running.
 #[derive(Serialize)]
 pub(crate) struct DrainedView {
     pub(crate) address: String,
@@ -107,7 +107,7 @@ impl fmt::Display for DrainedView {
     }
 }
 
-/// A coordinator on a line.
+/// A coordinator, on one line.
 #[derive(Serialize)]
 pub(crate) struct CoordinatorLine {
     id: String,
@@ -135,7 +135,7 @@ impl fmt::Display for CoordinatorLine {
     }
 }
 
-/// What became of a coordinator.
+/// Result of a change to a coordinator.
 #[derive(Serialize)]
 pub(crate) struct CoordinatorView {
     pub(crate) address: String,

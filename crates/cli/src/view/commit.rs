@@ -20,7 +20,7 @@ pub(crate) struct CommitView {
     created_at: String,
     generation: u32,
     version: i32,
-    /// Said only of a commit whose data is not durable yet.
+    /// Present only if the commit's data is not durable yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     durable: Option<bool>,
 }
@@ -74,7 +74,7 @@ impl fmt::Display for CommitView {
     }
 }
 
-/// A commit that was just made.
+/// A newly created commit.
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(crate) struct CommitLine(CommitView);

@@ -1,4 +1,4 @@
-//! Paths on which a merge fails.
+//! Output of merge conflicts.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::text::Plain;
 use crate::view::ObjectJson;
 
-/// A path that both sides changed, with what each did.
+/// A path that both sides changed, with each side's change.
 #[derive(Serialize)]
 pub(crate) struct ConflictView {
     path: String,
@@ -17,13 +17,13 @@ pub(crate) struct ConflictView {
     base: Option<ObjectJson>,
     source: Option<ObjectJson>,
     destination: Option<ObjectJson>,
-    /// Where the source's change was made.
+    /// Origin of the incoming change.
     #[serde(skip)]
     incoming: &'static str,
 }
 
 impl ConflictView {
-    /// A conflict; `incoming` says where the source's change was made, such as "in the source".
+    /// Creates the view. `incoming` describes the origin of the incoming change, such as "in the source".
     pub(crate) fn new(conflict: MergeConflict, incoming: &'static str) -> Self {
         Self {
             path: conflict.path.as_str().to_owned(),
@@ -37,7 +37,7 @@ impl ConflictView {
     }
 }
 
-/// Both sides of a conflict differ from the base.
+/// Describes one side's change. Both sides of a conflict differ from the base.
 fn what_was_done(base: Option<&Object>, side: Option<&Object>) -> &'static str {
     match (base, side) {
         (None, Some(_)) => "added",

@@ -1,4 +1,4 @@
-//! What a repository keeps in its storage namespace.
+//! A repository's data in its storage namespace.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
 
-/// How far a count or a deletion has come.
+/// Progress of a count or a deletion.
 pub(crate) struct DataView {
     verb: &'static str,
     progress: RepositoryDataProgress,

@@ -1,4 +1,4 @@
-//! What a check found.
+//! Results of a check.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
 
-/// Something that is wrong.
+/// A fault found by the check.
 #[derive(Serialize)]
 pub(crate) struct FaultView {
     fault: Fault,
@@ -44,7 +44,7 @@ impl fmt::Display for FaultView {
     }
 }
 
-/// What was checked.
+/// Totals of the check.
 #[derive(Serialize)]
 pub(crate) struct FsckSummary {
     summary: Checked,
@@ -58,7 +58,7 @@ struct Checked {
     bytes: u64,
     entries: u64,
     faults: u64,
-    /// Known only in the end.
+    /// Known only at the end.
     #[serde(skip)]
     files_total: u64,
 }

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
 
-/// Shares of a plan that are shown as text.
+/// Number of a plan's shares shown in text output.
 const SHOWN_SHARES: usize = 10;
 
 #[derive(Serialize)]

@@ -1,4 +1,4 @@
-//! Results as they are shown: as JSON by the names of the gRPC contract, as text for people.
+//! Output formats of results: JSON with the names of the gRPC contract, and human-readable text.
 
 mod change;
 mod cluster;

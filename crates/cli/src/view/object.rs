@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::text::{Plain, Size};
 
-/// An object for programs.
+/// JSON form of an object.
 #[derive(Serialize)]
 pub(crate) struct ObjectJson {
     path: String,
@@ -18,7 +18,7 @@ pub(crate) struct ObjectJson {
     content_type: String,
     metadata: BTreeMap<String, String>,
     mtime: String,
-    /// Digits, since numbers of JSON are not exact in every program.
+    /// A string of digits, because not every JSON parser reads large numbers exactly.
     generation: String,
 }
 
@@ -37,7 +37,7 @@ impl From<Object> for ObjectJson {
     }
 }
 
-/// All that is known of an object.
+/// An object, in full.
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(crate) struct ObjectView(ObjectJson);
@@ -76,7 +76,7 @@ pub(crate) enum ListLine {
         #[serde(skip)]
         bytes: bool,
     },
-    /// What several paths begin with.
+    /// A common prefix of several paths.
     CommonPrefix { common_prefix: String },
 }
 
@@ -104,7 +104,7 @@ impl fmt::Display for ListLine {
     }
 }
 
-/// A time without its fraction of a second.
+/// Removes the fractional seconds from a time.
 fn seconds(time: &str) -> String {
     match time.split_once('.') {
         Some((whole, _)) => format!("{whole}Z"),

@@ -1,4 +1,4 @@
-//! Which branches are protected.
+//! Branch protection.
 
 use std::fmt;
 

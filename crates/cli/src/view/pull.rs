@@ -69,7 +69,7 @@ impl fmt::Display for PullView {
     }
 }
 
-/// A pull request on a line.
+/// A pull request, on one line.
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(crate) struct PullLine(PullView);

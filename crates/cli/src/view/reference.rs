@@ -1,4 +1,4 @@
-//! Branches, tags, merge bases, and what was deleted.
+//! Branches, tags, merge bases and deletions.
 
 use std::fmt;
 
@@ -33,7 +33,7 @@ impl fmt::Display for RefView {
     }
 }
 
-/// A branch or a tag on a line.
+/// A branch or a tag, on one line.
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(crate) struct RefLine(RefView);
@@ -74,7 +74,7 @@ impl fmt::Display for MergeBaseView {
     }
 }
 
-/// What was deleted: an address.
+/// Result of a deletion: the deleted address.
 #[derive(Serialize)]
 pub(crate) struct DeletedView {
     pub(crate) deleted: String,

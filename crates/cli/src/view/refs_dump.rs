@@ -1,4 +1,4 @@
-//! Dumps of references, and what was restored.
+//! Dumps and restores of references.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::RepositoryView;
 use crate::text::{Count, Plain};
 
-/// How far a dump or a restore has come.
+/// Progress of a dump or a restore.
 pub(crate) struct RefsProgressView {
     progress: RefsProgress,
     verb: &'static str,
@@ -41,7 +41,7 @@ impl fmt::Display for RefsProgressView {
     }
 }
 
-/// What was dumped: lakeFS's manifest, and more.
+/// Result of a dump: lakeFS's manifest with additional fields.
 #[derive(Serialize)]
 pub(crate) struct DumpView {
     commits_meta_range_id: String,
@@ -83,7 +83,7 @@ impl fmt::Display for DumpView {
     }
 }
 
-/// What was restored.
+/// Result of a restore.
 #[derive(Serialize)]
 pub(crate) struct RestoreView {
     repository: RepositoryView,

@@ -42,7 +42,7 @@ impl fmt::Display for RepositoryView {
     }
 }
 
-/// A repository on a line.
+/// A repository, on one line.
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(crate) struct RepositoryLine(RepositoryView);

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::text::{Plain, Size};
 
-/// As whom the server takes its caller.
+/// The authenticated user.
 #[derive(Serialize)]
 pub(crate) struct IdentityView {
     user: String,

@@ -1,4 +1,4 @@
-//! How much is stored.
+//! Storage usage.
 
 use std::fmt;
 
@@ -7,13 +7,13 @@ use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
 
-/// How much there is under a prefix.
+/// Storage usage under a prefix.
 #[derive(Serialize)]
 pub(crate) struct UsageLine {
     prefix: String,
     objects: u64,
     bytes: u64,
-    /// What is shown instead of the prefix.
+    /// The address shown instead of the prefix.
     #[serde(skip)]
     address: String,
     /// Show the size as a plain number.

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::text::Plain;
 
-/// A user on a line.
+/// A user, on one line.
 #[derive(Serialize)]
 pub(crate) struct UserLine {
     name: String,
@@ -26,7 +26,7 @@ impl fmt::Display for UserLine {
     }
 }
 
-/// A key on a line.
+/// A key, on one line.
 #[derive(Serialize)]
 pub(crate) struct KeyLine {
     id: String,
@@ -46,7 +46,7 @@ impl fmt::Display for KeyLine {
     }
 }
 
-/// A key that was made, as lines for a shell.
+/// A new key, as lines for a shell.
 #[derive(Serialize)]
 pub(crate) struct NewKeyView {
     access_key_id: String,

@@ -8,26 +8,26 @@ use serde::Serialize;
 use crate::text::{Count, Plain};
 use crate::working_copy::{Brought, Change, Changes, Link, Plan, Row, WorkingCopy};
 
-/// How many digits of a commit's id are shown to people.
+/// Number of digits of a commit id in text output.
 const SHORT_ID: usize = 12;
 
-/// A path that differs from the recorded commit, here or on the branch.
+/// A path that differs from the recorded commit, locally or on the branch.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct FileChangeView {
     path: String,
     /// `added`, `modified`, `removed`, or `conflict` where both sides changed it.
     change: &'static str,
-    /// `local` or `remote`: who changed it.
+    /// The side that changed it: `local` or `remote`.
     source: &'static str,
 }
 
 impl FileChangeView {
-    /// The folder's own changes.
+    /// Returns the local changes.
     pub(crate) fn of_changes(changes: &Changes) -> Vec<Self> {
         changes.iter().map(|(path, change)| Self::local(path, change)).collect()
     }
 
-    /// The folder's changes, and those that the plan would bring.
+    /// Returns the local changes and those that the plan would apply.
     pub(crate) fn of_plan(changes: &Changes, rows: &BTreeMap<String, Row>, plan: &Plan) -> Vec<Self> {
         let remote = |path: &String, change| Self { path: path.clone(), change, source: "remote" };
         let kept = plan.kept.iter().map(|path| Self::local(path, &changes[path]));
@@ -69,7 +69,7 @@ impl fmt::Display for FileChangeView {
     }
 }
 
-/// What a working copy follows, and how much differs.
+/// The source of a working copy, and the amount of change.
 #[derive(Serialize)]
 pub(crate) struct StatusView {
     summary: Status,
@@ -79,7 +79,7 @@ pub(crate) struct StatusView {
 struct Status {
     source: String,
     commit_id: String,
-    /// What was begun and did not end.
+    /// The unfinished operation.
     #[serde(skip_serializing_if = "String::is_empty")]
     unfinished: String,
     local: u64,
@@ -126,7 +126,7 @@ impl fmt::Display for StatusView {
     }
 }
 
-/// Where a working copy was brought.
+/// Result of updating a working copy.
 #[derive(Serialize)]
 pub(crate) struct BroughtView {
     working_copy: Place,

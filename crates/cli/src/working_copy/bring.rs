@@ -1,4 +1,4 @@
-//! Bringing a working copy to a commit: what clone, pull and checkout do, and what follows a commit.
+//! Updating a working copy to a commit. Used by clone, pull and checkout, and after a commit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,58 +19,59 @@ use crate::working_copy::plan::{Plan, plan};
 use crate::working_copy::remote::{self, Targets};
 use crate::working_copy::stamp::Stamp;
 
-/// What bringing a folder to a commit takes from its surroundings.
+/// Dependencies of an update.
 pub(crate) struct Means<'a> {
     pub(crate) client: &'a Client,
     pub(crate) clock: &'a dyn Clock,
     pub(crate) random: &'a dyn Random,
-    /// Files to fetch at a time.
+    /// Number of concurrent downloads.
     pub(crate) parallel: usize,
 }
 
-/// Where a folder is brought.
+/// Target of an update.
 #[derive(Debug, Clone)]
 pub(crate) struct Goal {
-    /// What the folder follows from then on.
+    /// The source that the folder follows afterwards.
     pub(crate) source: Source,
     pub(crate) commit: CommitId,
-    /// Whose change counts where both sides changed a path.
+    /// The side that wins where both changed a path.
     pub(crate) prefer: Prefer,
-    /// What the link says until it is done.
+    /// The operation recorded in the link until the update is done.
     pub(crate) operation: &'static str,
 }
 
-/// What was done.
+/// Result of an update.
 #[derive(Debug, Default)]
 pub(crate) struct Brought {
     /// Paths at which the folder and the commit both have changes. If there are any, nothing was done.
     pub(crate) conflicts: BTreeSet<String>,
-    /// Files that were deleted.
+    /// Number of deleted files.
     pub(crate) deleted: u64,
-    /// The user's changes that stay.
+    /// Number of local changes that were preserved.
     pub(crate) kept: u64,
 }
 
-/// What it takes to bring a folder to a commit.
+/// The work needed to update a folder to a commit.
 #[derive(Debug)]
 pub(crate) struct Outlook {
     pub(crate) plan: Plan,
-    /// What differs between the recorded commit and that one.
+    /// Differences between the recorded commit and the target commit.
     targets: Targets,
-    /// Stamps of changed files that have that commit's data already.
+    /// Stamps of changed files that already have the target commit's data.
     stamps: BTreeMap<String, Stamp>,
-    /// What a folder cannot hold, with the reason.
+    /// Paths that a folder cannot hold, with the reason.
     left_out: Vec<(String, String)>,
 }
 
 impl WorkingCopy {
-    /// Brings the folder to a commit. The user's changes stay, as far as they are not forced.
+    /// Updates the folder to a commit. Local changes are preserved unless the update is forced.
     ///
-    /// An interrupt leaves whole files, some of them of the new commit, and a link that says so: the same again goes on. So do
-    /// files that could not be fetched, which `tally` counts.
+    /// An interrupt leaves only complete files, some from the new commit, and a link that records the
+    /// unfinished update; running it again resumes it. The same holds after failed downloads, which `tally`
+    /// counts.
     ///
     /// # Errors
-    /// What keeps all of it from being done.
+    /// An error that affects all files.
     pub(crate) async fn bring(
         &mut self,
         goal: &Goal,
@@ -101,7 +102,7 @@ impl WorkingCopy {
         Ok(Brought { deleted, kept, ..Brought::default() })
     }
 
-    /// What it takes to bring the folder, which has these changes, to a commit.
+    /// Computes the work needed to update the folder, which has these changes, to a commit.
     pub(crate) async fn look_ahead(
         &self,
         source: &Source,
@@ -157,7 +158,7 @@ impl WorkingCopy {
         carried
     }
 
-    /// Records that the folder has been brought there.
+    /// Records that the update is complete.
     fn arrive(
         &mut self,
         goal: &Goal,
@@ -187,7 +188,7 @@ impl WorkingCopy {
     }
 }
 
-/// The stamps of files that have the target's data already.
+/// Returns the stamps of files that already have the target's data.
 fn stamps_of(changes: &Changes, alike: &BTreeSet<String>) -> BTreeMap<String, Stamp> {
     let stamps = changes.iter().filter_map(|(path, change)| match change {
         Change::Added(stamp) | Change::Modified(stamp) if alike.contains(path) => {

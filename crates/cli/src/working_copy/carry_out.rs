@@ -1,4 +1,4 @@
-//! Doing in a folder what a plan says.
+//! Applying a plan to a folder.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,34 +24,34 @@ use crate::working_copy::scan::has_data;
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
-/// So many downloads are asked for one by one, and more if there are ten times as many files. Otherwise all of the directory's
-/// are gone through at once.
+/// Download URLs are requested individually for up to this many files, or a tenth of all files if that is
+/// more. Above that, the URLs of the whole directory are streamed.
 const ASKED_ONE_BY_ONE: usize = 200;
 
-/// Where a plan is carried out, and how.
+/// Parameters for applying a plan.
 pub(crate) struct Carrying<'a> {
     pub(crate) client: &'a Client,
     pub(crate) folder: &'a Path,
     pub(crate) source: &'a Source,
     /// The commit whose objects are fetched.
     pub(crate) commit: CommitId,
-    /// What is known of the files that are there.
+    /// Index rows of the existing files.
     pub(crate) rows: &'a BTreeMap<String, Row>,
-    /// Whether the user's changes may be lost.
+    /// Whether local changes may be overwritten.
     pub(crate) is_forced: bool,
     pub(crate) clock: &'a dyn Clock,
     pub(crate) random: &'a dyn Random,
     pub(crate) meter: Meter,
-    /// Files to fetch at a time.
+    /// Number of concurrent downloads.
     pub(crate) parallel: usize,
 }
 
 impl Carrying<'_> {
-    /// Deletes files, then fetches the others. What cannot be done at one path is counted and shown; the rest is done all the
-    /// same. Gives the stamps of the new files.
+    /// Deletes files, then downloads the others. A failure at one path is counted and printed, and does not
+    /// stop the rest. Returns the stamps of the new files.
     ///
     /// # Errors
-    /// What keeps all of it from being done.
+    /// An error that affects all files.
     pub(crate) async fn carry_out(
         &self,
         plan: &Plan,
@@ -84,7 +84,7 @@ impl Carrying<'_> {
         Ok(stamps)
     }
 
-    /// The downloads of all files of the plan.
+    /// Returns the downloads of all files of the plan.
     fn downloads<'a>(&'a self, plan: &'a Plan) -> Result<BoxStream<'a, Result<Download, Failure>>, Failure> {
         let (repository, reference) = (&self.source.repository, named(&self.commit)?);
         if plan.fetch.len() <= ASKED_ONE_BY_ONE.max(self.rows.len() / 10) {
@@ -116,7 +116,7 @@ impl Carrying<'_> {
         path.strip_prefix(self.source.prefix.as_str()).unwrap_or(path)
     }
 
-    /// Fetches a file, which gets the time that its object has.
+    /// Downloads a file and sets its modification time to that of its object.
     async fn fetch(&self, target: &Target, path: &str, download: Download) -> Result<Stamp, TransferError> {
         let version = Version::of(&download.object.entry);
         let name = match place(path, version.size) {
@@ -141,7 +141,7 @@ impl Carrying<'_> {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
             _ => {}
         }
-        // Folders go with their last file.
+        // Remove the folders that became empty.
         let mut above = Path::new(path).parent();
         while let Some(parent) = above.filter(|parent| !parent.as_os_str().is_empty()) {
             if folder.remove_dir(parent).is_err() {
@@ -152,7 +152,7 @@ impl Carrying<'_> {
         Ok(())
     }
 
-    /// Refuses to replace a file that was changed since the folder was looked at.
+    /// Refuses to replace a file that changed since the folder was scanned.
     async fn check_unchanged(&self, path: &str) -> Result<(), TransferError> {
         let found = match fs::symlink_metadata(self.folder.join(path)) {
             Err(_) => return Ok(()),

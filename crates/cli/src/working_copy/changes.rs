@@ -1,4 +1,4 @@
-//! What a folder has that the commit which it was brought to has not, and the other way round.
+//! Differences between a folder and its recorded commit.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +7,19 @@ use braid_types::Time;
 use crate::working_copy::index::{Row, Seen};
 use crate::working_copy::stamp::Stamp;
 
-/// How a file differs from the recorded commit.
+/// A file's difference from the recorded commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// The commit has nothing there.
+    /// The commit has no object at this path.
     Added(Stamp),
-    /// The commit has other data there.
+    /// The commit has different data at this path.
     Modified(Stamp),
-    /// There is no file where the commit has one.
+    /// The commit has an object, but the file is missing.
     Removed,
 }
 
 impl Change {
-    /// The stamp of the file, if there is one.
+    /// Returns the stamp of the file, if it exists.
     pub(crate) fn stamp(&self) -> Option<Stamp> {
         match self {
             Self::Added(stamp) | Self::Modified(stamp) => Some(*stamp),
@@ -28,10 +28,10 @@ impl Change {
     }
 }
 
-/// How files differ, by path.
+/// Changes by path.
 pub(crate) type Changes = BTreeMap<String, Change>;
 
-/// What a stamp says of a file.
+/// Result of comparing a file's stamp with its row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Same,
@@ -40,14 +40,14 @@ pub(crate) enum Verdict {
     Unclear,
 }
 
-/// Files that were compared with the rows of an index.
+/// Result of comparing files with the rows of an index.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Compared {
-    /// What differs for certain.
+    /// Definite changes.
     pub(crate) changes: Changes,
     /// Files whose data has to be compared.
     pub(crate) unclear: Vec<(String, Stamp)>,
-    /// Files that are the commit's, seen with a stamp that was not known.
+    /// Unchanged files whose stamp is not in the index yet.
     pub(crate) fresh: Vec<(String, Stamp)>,
 }
 
@@ -78,8 +78,9 @@ pub(crate) fn compare(
     compared
 }
 
-/// A file that was seen with this stamp is what it was. Else its size tells, and then its time, if that is a whole second:
-/// downloads set the object's time, and whoever writes a file leaves another one.
+/// Classifies a file by its stamp. A known stamp keeps its earlier verdict. Otherwise the size decides, and
+/// then the time, if it is a whole second: downloads set the object's time, and any later write sets a
+/// different one.
 pub(crate) fn judge(row: &Row, stamp: &Stamp, now: Time) -> Verdict {
     if stamp.size != row.version.size {
         return Verdict::Other;

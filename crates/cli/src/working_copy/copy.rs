@@ -1,4 +1,4 @@
-//! A working copy: a folder, what it follows, and what is known of its files.
+//! A working copy: a folder, its source, and the index of its files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -15,24 +15,25 @@ use crate::working_copy::remote::{self, Targets};
 use crate::working_copy::scan::{Scan, has_data, scan};
 use crate::working_copy::stamp::Stamp;
 
-/// What is begun and written to the link until it ends.
+/// Operation names, recorded in the link while the operation is in progress.
 pub(crate) const CLONE: &str = "clone";
 
 /// A working copy.
 #[derive(Debug)]
 pub(crate) struct WorkingCopy {
-    /// The folder, by its real path.
+    /// The folder's canonical path.
     pub(crate) folder: PathBuf,
     pub(crate) link: Link,
     pub(crate) index: Index,
-    /// Files that were committed, as they were then.
+    /// Committed files, with their stamps at the time of the commit.
     pub(crate) sent: BTreeMap<String, Stamp>,
-    /// Where the index is kept, if there is a place.
+    /// Path of the index file, if there is one.
     place: Option<PathBuf>,
 }
 
 impl WorkingCopy {
-    /// The working copy that `path` is in. What is known of its files comes from the cache, or else from the server.
+    /// Opens the working copy that contains `path`. The index is loaded from the cache, or else rebuilt from
+    /// the server.
     ///
     /// # Errors
     /// Those of [`Link::find`], and of the server.
@@ -41,7 +42,7 @@ impl WorkingCopy {
         Self::load(folder, link, cache, client).await
     }
 
-    /// The working copy in `folder` with this link.
+    /// Loads the working copy in `folder` with this link.
     pub(crate) async fn load(
         folder: PathBuf,
         link: Link,
@@ -59,7 +60,7 @@ impl WorkingCopy {
         Ok(Self { folder, link, index, sent: BTreeMap::new(), place })
     }
 
-    /// Whether nothing has been brought to the folder for certain.
+    /// Returns whether the clone is unfinished, so that no file is certain to exist.
     pub(crate) fn is_cloning(&self) -> bool {
         self.link.unfinished == CLONE
     }
@@ -73,14 +74,14 @@ impl WorkingCopy {
         Ok(scan)
     }
 
-    /// Keeps what is known of the files. What cannot be kept is found out again next time.
+    /// Saves the index. Errors are ignored: unsaved information is recomputed next time.
     pub(crate) fn save_index(&self) {
         if let Some(place) = &self.place {
             let _ = self.index.save(place);
         }
     }
 
-    /// Which of the folder's changes are the same in the target.
+    /// Returns the local changes that match the target.
     pub(crate) async fn alike(
         &self,
         changes: &Changes,
@@ -99,7 +100,7 @@ impl WorkingCopy {
     }
 }
 
-/// An index made of what the server has. What an older one says of files is still true.
+/// Rebuilds the index from the server. File stamps from an older index remain valid.
 async fn made_again(client: &Client, link: &Link, tree: Tree, old: Option<Index>) -> Result<Index, Error> {
     let mut old = old.unwrap_or_else(|| Index::new(tree.clone()));
     let mut files = remote::files(client, &link.source, &link.commit).await?;

@@ -1,39 +1,39 @@
-//! What is to be done with each path when a folder is brought from one commit to another.
+//! The action for each path when a folder is updated from one commit to another.
 //!
-//! Three states are compared: the *base*, which is the commit that the folder was brought to before; the folder itself; and
-//! the *target*. Who alone changed a path since the base decides what becomes of it.
+//! Three states are compared: the *base*, which is the commit that the folder was last updated to; the folder
+//! itself; and the *target*. If only one side changed a path since the base, that side wins.
 
-/// What is to be done with a path.
+/// The action for a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Nothing: the folder has what the target has.
+    /// No action: the folder matches the target.
     Settled,
-    /// Nothing: the folder's change stays, to be committed later.
+    /// No action: the local change stays, to be committed later.
     Keep,
-    /// The target's object becomes the file.
+    /// Download the target's object.
     Fetch,
-    /// The file is deleted, as it was in the target.
+    /// Delete the file, as the target did.
     Delete,
-    /// Folder and target changed the path, each in its own way.
+    /// The folder and the target changed the path differently.
     Conflict,
 }
 
-/// Whose change counts where the folder and the target both changed a path.
+/// The side that wins where the folder and the target both changed a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Prefer {
-    /// Nobody's: that is a conflict.
+    /// Neither: that is a conflict.
     #[default]
     Neither,
-    /// The folder's: the next commit puts it in place of the target's.
+    /// The folder: the next commit replaces the target's change.
     Folder,
-    /// The target's.
+    /// The target.
     Target,
-    /// The target's, also where only the folder changed a path that the base has. Files that no commit has stay unless they
-    /// are in the way.
+    /// The target, even where only the folder changed a path of the base. Files that are in no commit stay
+    /// unless they are in the way.
     TargetEverywhere,
 }
 
-/// What is to be done with a path that has this content in each state.
+/// Returns the action for a path with this content in each state.
 pub(crate) fn step<C: PartialEq>(
     base: Option<&C>,
     folder: Option<&C>,
@@ -100,8 +100,8 @@ mod tests {
     }
 
     proptest! {
-        /// Against plain maps: nothing of the user's is lost, everything else is as in the target, and the same again does
-        /// nothing more.
+        /// Checks against plain maps: no local change is lost, everything else matches the target, and a
+        /// second run changes nothing.
         #[test]
         fn folders_get_there_and_keep_their_changes(base in state(), folder in state(), target in state()) {
             let mut moved = folder.clone();

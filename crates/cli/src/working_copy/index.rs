@@ -1,7 +1,8 @@
-//! What is known of a working copy's files: what the recorded commit has at their paths, and how they looked when their data
-//! was last compared. It makes a look at 100,000 files quick, and can be lost: then it is made again.
+//! The index of a working copy: for each path, the version in the recorded commit and the file's stamp at the
+//! last comparison. It makes a scan of 100,000 files fast, and is rebuilt if lost.
 //!
-//! It is kept in the user's cache folder and not beside the files, where `lakectl local` would take it for one of them.
+//! It is stored in the user's cache folder, not next to the files, where `lakectl local` would treat it as
+//! data.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,19 +16,19 @@ use serde::{Deserialize, Serialize};
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
-/// Changes with the layout: a file of another one is made again.
+/// Version of the file layout. An index of another version is rebuilt.
 const FORMAT: u32 = 1;
 
-/// What is known of a path.
+/// The index entry of a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Row {
-    /// What the commit has there.
+    /// The version in the commit.
     pub(crate) version: Version,
-    /// What the file was when it was last looked at.
+    /// Result of the last comparison of the file.
     pub(crate) seen: Option<Seen>,
 }
 
-/// What a file with this stamp was found to be.
+/// Result of comparing a file that had this stamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Seen {
     pub(crate) stamp: Stamp,
@@ -35,7 +36,7 @@ pub(crate) struct Seen {
     pub(crate) is_same: bool,
 }
 
-/// Which directory of which commit.
+/// Identifies a directory of a commit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Tree {
     repository: String,
@@ -43,16 +44,16 @@ pub(crate) struct Tree {
     prefix: String,
 }
 
-/// What is known of a working copy's files.
+/// The index of a working copy's files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Index {
-    /// What the rows are of.
+    /// The tree that the rows describe.
     pub(crate) tree: Tree,
-    /// By path from the folder on.
+    /// Rows by path, relative to the folder.
     pub(crate) rows: BTreeMap<String, Row>,
-    /// The commit that the folder is being brought to.
+    /// The target commit of an update in progress.
     pub(crate) toward: Option<String>,
-    /// The hidden branch of a commit that did not end.
+    /// The hidden branch of an unfinished commit.
     pub(crate) upload: Option<String>,
 }
 
@@ -79,25 +80,25 @@ impl Tree {
     }
 }
 
-/// Where the index of the working copy in `folder` is kept below the cache folder.
+/// Returns the path, below the cache folder, of the index of the working copy in `folder`.
 pub(crate) fn place(cache: &Path, folder: &Path) -> PathBuf {
     let name = IdentityHasher::new().string(&hex::encode(folder.as_os_str().as_bytes())).finish();
     cache.join("working-copies").join(hex::encode(name))
 }
 
 impl Index {
-    /// Of a tree of which nothing is known.
+    /// Creates an empty index for `tree`.
     pub(crate) fn new(tree: Tree) -> Self {
         Self { tree, rows: BTreeMap::new(), toward: None, upload: None }
     }
 
-    /// Reads the index at `place`; `None` if there is none that can be used.
+    /// Reads the index at `place`. Returns `None` if it is missing or invalid.
     pub(crate) fn load(place: &Path) -> Option<Self> {
         let text = fs::read_to_string(place).ok()?;
         let (header, lines) = text.split_once('\n')?;
         let header: Header = serde_json::from_str(header).ok()?;
         let rows: BTreeMap<String, Row> = lines.lines().map(read).collect::<Option<_>>()?;
-        // A crash may have left a part of it.
+        // A crash may have truncated it.
         let is_whole = header.format == FORMAT && rows.len() == header.rows;
         let Header { tree, toward, upload, .. } = header;
         is_whole.then_some(Self { tree, rows, toward, upload })

@@ -1,4 +1,5 @@
-//! The file that makes a folder a working copy. It is the one of `lakectl local`, so that both work on the same folder.
+//! The link file, which marks a folder as a working copy. It is the file of `lakectl local`, so both tools
+//! work on the same folder.
 
 use std::fmt;
 use std::fs;
@@ -15,40 +16,40 @@ pub(crate) const LINK_FILE: &str = ".lakefs_ref.yaml";
 
 const SCHEME: &str = "lakefs://";
 
-/// What a folder follows.
+/// The source that a folder follows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Source {
-    /// In which repository.
+    /// The repository.
     pub(crate) repository: RepositoryName,
-    /// Which branch, tag or commit.
+    /// The branch, tag or commit.
     pub(crate) reference: RefExpression,
     /// The directory whose objects are the folder's files: empty, or with a slash at its end.
     pub(crate) prefix: PathPrefix,
 }
 
-/// What the file says.
+/// Contents of the link file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Link {
-    /// What the folder follows.
+    /// The source that the folder follows.
     pub(crate) source: Source,
-    /// The commit that the folder was brought to.
+    /// The commit that the folder was last updated to.
     pub(crate) commit: CommitId,
-    /// What was begun and did not end: `clone`, `pull`, `checkout` or `commit`; empty if nothing was.
+    /// The unfinished operation: `clone`, `pull`, `checkout` or `commit`; empty if there is none.
     pub(crate) unfinished: String,
 }
 
 impl fmt::Display for Source {
-    /// The address as Braid's commands take it.
+    /// Formats the source as an address for Braid's commands.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "braid://{}/{}/{}", self.repository, self.reference, self.prefix)
     }
 }
 
 impl Link {
-    /// The working copy that `path` is in: its folder, and its link.
+    /// Finds the working copy that contains `path`. Returns its folder and its link.
     ///
     /// # Errors
-    /// [`Failure::Unfit`] if there is none, or if its file makes no sense.
+    /// [`Failure::Unfit`] if there is none, or if its link file is invalid.
     pub(crate) fn find(path: &Path) -> Result<(PathBuf, Self), Failure> {
         let shown = path.display();
         let start = fs::canonicalize(path).map_err(Failure::local(format!("open '{shown}'")))?;
@@ -62,7 +63,7 @@ impl Link {
         )))
     }
 
-    /// The link of `folder`, if it is a working copy.
+    /// Reads the link of `folder`, if it is a working copy.
     pub(crate) fn read(folder: &Path) -> Result<Option<Self>, Failure> {
         let file = folder.join(LINK_FILE);
         let text = match fs::read_to_string(&file) {
@@ -86,7 +87,7 @@ impl Link {
         Ok(Self { source: Source::parse(&source)?, commit, unfinished })
     }
 
-    /// Writes the file: readers see the old one or the new one.
+    /// Writes the file atomically.
     pub(crate) fn write(&self, folder: &Path) -> Result<(), Failure> {
         let written = tempfile::Builder::new().prefix(LINK_FILE).tempfile_in(folder).and_then(|mut file| {
             file.write_all(self.text().as_bytes())?;
@@ -107,7 +108,7 @@ impl Link {
 }
 
 impl Source {
-    /// The commit that the ref names now.
+    /// Resolves the ref to its current commit.
     pub(crate) async fn newest(&self, client: &Client) -> Result<CommitId, braid_types::Error> {
         Ok(client.resolve_ref(&self.repository, &self.reference).await?.commit_id)
     }
@@ -127,7 +128,7 @@ impl Source {
     }
 }
 
-/// The value of a key of a flat YAML document, which is on a line of its own.
+/// Returns the value of a key in a flat YAML document with one key per line.
 fn scalar(text: &str, key: &str) -> Result<Option<String>, String> {
     let value = text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(':'));
     let Some(value) = value.map(str::trim) else { return Ok(None) };
@@ -142,7 +143,8 @@ fn scalar(text: &str, key: &str) -> Result<Option<String>, String> {
     Ok(Some(value.to_owned()))
 }
 
-/// The text as a YAML scalar, plain where nobody can take it for something else. Strings of JSON are strings of YAML.
+/// Formats the text as a YAML scalar, unquoted where that is unambiguous. JSON strings are valid YAML
+/// strings.
 fn quoted(text: &str) -> String {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"/._-~".contains(&byte);
     let rest = text.strip_prefix(SCHEME).unwrap_or(text);

@@ -1,9 +1,10 @@
 //! Working copies: folders that follow a directory of a branch, a tag or a commit.
 //!
-//! A *link* in the folder says what it follows and which commit it was brought to. An *index* in the user's cache knows what
-//! that commit has and how the files looked when they were last compared. *Changes* are what the folder has and the commit has
-//! not. To *bring* a folder to another commit, the recorded commit, the folder and the other commit are compared, a *plan* is
-//! made, and then carried out: clone, pull and checkout are all that.
+//! A *link* file in the folder records its source and the commit that it was last updated to. An *index* in
+//! the user's cache records that commit's objects and the stamps of the files at the last comparison.
+//! *Changes* are the folder's differences from the commit. To update (*bring*) a folder to another commit,
+//! the recorded commit, the folder and the other commit are compared, and the resulting *plan* is applied.
+//! Clone, pull and checkout all work this way.
 
 mod bring;
 mod carry_out;

@@ -1,4 +1,4 @@
-//! Which objects are files of a working copy, and which files are not its own.
+//! Rules for which objects become files of a working copy, and which files are ignored.
 
 use std::collections::BTreeMap;
 
@@ -7,21 +7,21 @@ use crate::working_copy::index::Row;
 use crate::working_copy::link::LINK_FILE;
 use crate::working_copy::remote::Targets;
 
-/// Files of these names are of no commit, wherever they are: `lakectl local` passes over them, too.
+/// File names that are never committed, in any folder. `lakectl local` ignores them too.
 const PASSED_OVER: [&str; 2] = [LINK_FILE, ".DS_Store"];
 
-/// What becomes of an object in a folder.
+/// The local form of an object.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Place {
-    /// It is a file.
+    /// A file.
     File(LocalName),
-    /// It is no file, and nobody misses one: a marker of a directory, or a name that is passed over.
+    /// Silently omitted: a directory marker or an ignored name.
     Nowhere,
     /// A folder cannot hold it, for this reason.
     Unfit(String),
 }
 
-/// What becomes of the object at `path`, from the directory on.
+/// Returns the local form of the object at `path`, relative to the directory.
 pub(crate) fn place(path: &str, size: u64) -> Place {
     let is_marker = path.is_empty() || (path.ends_with('/') && size == 0);
     if is_marker || is_passed_over(path) {
@@ -33,14 +33,14 @@ pub(crate) fn place(path: &str, size: u64) -> Place {
     }
 }
 
-/// Whether the file at `path`, from the folder on, belongs to a tool and not to the user's data.
+/// Returns whether the file at `path`, relative to the folder, belongs to a tool and not to the user's data.
 pub(crate) fn is_passed_over(path: &str) -> bool {
     let name = path.rsplit('/').next().unwrap_or(path);
     PASSED_OVER.contains(&name) || path.split('/').any(|part| part == ".git")
 }
 
-/// Takes out of `targets` what a folder with these `rows` cannot hold; gives the names and reasons. Of an object and another one
-/// whose name goes on with a slash behind it, the first is the file.
+/// Removes from `targets` the paths that a folder with these `rows` cannot hold, and returns them with the
+/// reasons. If both `a` and `a/b` are objects, `a` becomes the file.
 pub(crate) fn leave_out(rows: &BTreeMap<String, Row>, targets: &mut Targets) -> Vec<(String, String)> {
     let is_file = |path: &str| match targets.get(path) {
         Some(target) => target.is_some(),

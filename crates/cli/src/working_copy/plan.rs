@@ -1,4 +1,4 @@
-//! What is to be done in a folder to bring it to another commit.
+//! The plan for updating a folder to another commit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,25 +8,25 @@ use crate::working_copy::index::Row;
 use crate::working_copy::remote::Targets;
 use crate::working_copy::version::Version;
 
-/// What is to be done in a folder. Files are deleted before others are written.
+/// The steps that update a folder. Deletions come before writes.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Plan {
-    /// Files to write, with what they are to be.
+    /// Files to write, with their target versions.
     pub(crate) fetch: BTreeMap<String, Version>,
     /// Files to delete.
     pub(crate) delete: BTreeSet<String>,
-    /// Paths at which changes of the user's would be lost: nothing is to be done unless there are none.
+    /// Paths at which local changes would be lost. The plan may be applied only if there are none.
     pub(crate) conflicts: BTreeSet<String>,
-    /// The user's changes that stay.
+    /// Local changes that are preserved.
     pub(crate) kept: BTreeSet<String>,
 }
 
-/// What a path has, compared by data only.
+/// The content of a path, compared by data only.
 #[derive(Clone, Copy)]
 enum Data<'a> {
     /// The data of an object.
     Of(&'a Version),
-    /// Data that no commit has which matters here.
+    /// Local data that matches no relevant commit.
     Own,
 }
 
@@ -36,8 +36,9 @@ impl PartialEq for Data<'_> {
     }
 }
 
-/// What is to be done to bring a folder from the commit with these `rows` to where `targets` are: what other data or nothing is
-/// in the target. `changes` are the folder's own since the rows; those of them that `are_alike` have the target's data.
+/// Plans the update of a folder from the commit with these `rows`. `targets` holds the paths whose data
+/// differs or is absent in the target. `changes` are the local changes since the rows; those that `are_alike`
+/// already have the target's data.
 pub(crate) fn plan(
     rows: &BTreeMap<String, Row>,
     changes: &Changes,
@@ -72,13 +73,13 @@ pub(crate) fn plan(
 }
 
 impl Plan {
-    /// Whether nothing is to be done.
+    /// Returns whether there is nothing to do.
     pub(crate) fn is_empty(&self) -> bool {
         self.fetch.is_empty() && self.delete.is_empty()
     }
 
-    /// A file cannot be where a folder is, nor a folder where a file is: what the user has there is in conflict with what
-    /// comes, or goes.
+    /// Resolves clashes between a file and a folder at the same path: the local one is either reported as a
+    /// conflict or deleted.
     fn make_way(&mut self, changes: &Changes, prefer: Prefer) {
         let stays = |path: &&String| changes.get(*path).is_some_and(|change| *change != Change::Removed);
         let staying: BTreeSet<String> = self.kept.iter().filter(stays).cloned().collect();
@@ -95,7 +96,7 @@ impl Plan {
     }
 }
 
-/// Which of `files` cannot be there together with a file at `path`.
+/// Returns those of `files` that cannot coexist with a file at `path`.
 fn clashing(files: &BTreeSet<String>, path: &str) -> Vec<String> {
     let above = path.match_indices('/').map(|(at, _)| &path[..at]).filter(|above| files.contains(*above));
     let folder = format!("{path}/");
@@ -119,7 +120,7 @@ mod tests {
         Version { size: 1, checksum: data.to_string(), modified: 0 }
     }
 
-    /// Plans as if the folder had been compared with the base, and carries the plan out on a map.
+    /// Plans as if the folder had been compared with the base, and applies the plan to a map.
     fn moved(base: &Files, folder: &Files, target: &Files, prefer: Prefer) -> (Files, Plan) {
         let rows =
             base.iter().map(|(path, data)| (path.clone(), Row { version: version(*data), seen: None }));
@@ -173,7 +174,7 @@ mod tests {
         assert_eq!(forced, files("a=1 b=1 new=u"));
     }
 
-    /// Files that can be in a folder together.
+    /// Generates files that can coexist in a folder.
     fn state() -> impl Strategy<Value = Files> {
         let path = prop::sample::select(vec!["a", "a/b", "a/b/c", "a-b", "b/c", "b", "d"]);
         prop::collection::btree_map(
@@ -189,7 +190,7 @@ mod tests {
     }
 
     proptest! {
-        /// Against plain maps.
+        /// Checks against plain maps.
         #[test]
         fn a_plan_loses_nothing_and_leaves_what_a_folder_can_hold(
             base in state(), folder in state(), target in state()

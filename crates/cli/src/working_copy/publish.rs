@@ -1,8 +1,8 @@
-//! Making a commit of a folder's changes.
+//! Committing a folder's changes.
 //!
-//! They are uploaded to a hidden branch of their own, which begins at the recorded commit, and are then merged in one step,
-//! together with the commit that holds them: readers of the branch see all of them or none, however many there are. What is on
-//! the hidden branch already is not uploaded again after an interrupt.
+//! The changes are uploaded to a dedicated hidden branch that starts at the recorded commit. They are then
+//! committed and merged in one step, so readers of the branch see all of them or none, however many there
+//! are. After an interrupt, files already on the hidden branch are not uploaded again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,7 @@ use crate::working_copy::scan::has_data;
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
-/// What is said of a commit.
+/// The message and metadata of a commit.
 #[derive(Debug, Clone)]
 pub(crate) struct Text {
     pub(crate) message: String,
@@ -35,10 +35,11 @@ pub(crate) struct Text {
 }
 
 impl WorkingCopy {
-    /// The branch that the folder follows.
+    /// Returns the branch that the folder follows.
     ///
     /// # Errors
-    /// [`Failure::Unfit`] if it follows a tag or a commit, or if something was begun that has to end first.
+    /// [`Failure::Unfit`] if it follows a tag or a commit, or if an unfinished operation must be completed
+    /// first.
     pub(crate) async fn branch(&self, client: &Client) -> Result<BranchName, Failure> {
         let source = &self.link.source;
         let unfinished = self.link.unfinished.as_str();
@@ -62,7 +63,8 @@ impl WorkingCopy {
         }
     }
 
-    /// Commits the folder's `changes` since the recorded commit. The folder is still to be brought to the new commit.
+    /// Commits the folder's `changes` since the recorded commit. The caller must then update the folder to
+    /// the new commit.
     ///
     /// # Errors
     /// `dirty_branch`, `protected_branch`; [`Failure::Unfit`] if a file cannot be uploaded, or if the branch changed the same
@@ -93,10 +95,11 @@ impl WorkingCopy {
         Ok(commit)
     }
 
-    /// Refuses early what the merge would refuse after the upload.
+    /// Fails early in the cases where the merge would fail after the upload.
     async fn check_branch(&self, branch: &BranchName, client: &Client) -> Result<(), Failure> {
         let Source { repository, prefix, .. } = &self.link.source;
-        // A protected branch takes merges but no commits. This deletes nothing, and is refused as a commit would be.
+        // A protected branch accepts merges but not commits. This call deletes nothing, but is rejected as a
+        // commit would be.
         let nothing = ObjectPath::new(format!("{prefix}{LINK_FILE}"))?;
         match client.delete_object_if_generation(repository, branch, &nothing, 0).await {
             Err(error) if error.code() != Code::PreconditionFailed => return Err(error.into()),
@@ -113,7 +116,8 @@ impl WorkingCopy {
         }
     }
 
-    /// The hidden branch that changes are uploaded to: that of a commit which was interrupted, if it begins here.
+    /// Returns the hidden branch to upload changes to. Reuses that of an interrupted commit if it starts at
+    /// the recorded commit.
     async fn upload_branch(&mut self, means: &Means<'_>) -> Result<BranchName, Failure> {
         let repository = self.link.source.repository.clone();
         if let Some(name) = self.index.upload.clone() {
@@ -134,7 +138,7 @@ impl WorkingCopy {
         Ok(name)
     }
 
-    /// Deletes the hidden branch, if there is one. One that cannot be deleted is in nobody's way.
+    /// Deletes the hidden branch, if there is one. A failure is ignored: a leftover branch is harmless.
     pub(crate) async fn drop_upload(&mut self, client: &Client) {
         if let Some(Ok(name)) = self.index.upload.take().map(BranchName::new) {
             let _ = client.delete_branch(&self.link.source.repository, &name).await;
@@ -142,7 +146,7 @@ impl WorkingCopy {
         }
     }
 
-    /// Paths whose changes are on the hidden branch already. Others on it are taken back.
+    /// Returns the paths whose changes are already on the hidden branch, and resets its other changes.
     async fn staged(
         &self,
         upload: &BranchName,
@@ -226,7 +230,7 @@ impl WorkingCopy {
         Ok(())
     }
 
-    /// Commits what is on the hidden branch, and merges it: both or neither.
+    /// Commits the hidden branch and merges it, atomically.
     async fn merge(
         &self,
         branch: &BranchName,

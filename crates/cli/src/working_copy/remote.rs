@@ -1,4 +1,4 @@
-//! What a directory has in a commit, and what changed between two commits.
+//! The contents of a directory in a commit, and its changes between two commits.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,10 @@ use futures::TryStreamExt;
 use crate::working_copy::link::Source;
 use crate::working_copy::version::Version;
 
-/// What the target of a move has at paths that changed: `None` where it has nothing.
+/// The target commit's version of each changed path; `None` if the path is absent there.
 pub(crate) type Targets = BTreeMap<String, Option<Version>>;
 
-/// Every file of the directory, by path from the directory on.
+/// Returns every file of the directory, by path relative to it.
 pub(crate) async fn files(client: &Client, source: &Source, commit: &CommitId) -> Result<Targets, Error> {
     let reference = named(commit)?;
     let open = |after| {
@@ -36,7 +36,7 @@ pub(crate) async fn files(client: &Client, source: &Source, commit: &CommitId) -
     Ok(files)
 }
 
-/// What changed in the directory from the one commit to the other.
+/// Returns the directory's changes between two commits.
 pub(crate) async fn changes(
     client: &Client,
     source: &Source,
@@ -71,7 +71,7 @@ pub(crate) async fn changes(
     Ok(changes)
 }
 
-/// The commit as a ref.
+/// Returns the commit as a ref.
 pub(crate) fn named(commit: &CommitId) -> Result<RefExpression, Error> {
     RefExpression::parse(&commit.to_hex())
 }

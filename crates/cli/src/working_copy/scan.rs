@@ -1,4 +1,5 @@
-//! Looking at a folder: which of its files are not what a commit has. Data is read only where size and time do not tell.
+//! Scanning a folder for files that differ from a commit. Data is read only if size and time are
+//! inconclusive.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -18,24 +19,24 @@ use crate::working_copy::names::is_passed_over;
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
-/// Files that are read at a time.
+/// Number of files read concurrently.
 const READ_AT_A_TIME: usize = 8;
 
-/// What was found in a folder.
+/// Result of scanning a folder.
 #[derive(Debug, Default)]
 pub(crate) struct Scan {
-    /// What differs from the rows.
+    /// Differences from the rows.
     pub(crate) changes: Changes,
-    /// What is there and cannot be committed, with the reason.
+    /// Files that cannot be committed, with the reason.
     pub(crate) unfit: Vec<(String, String)>,
-    /// Whether the rows learned anything that is worth keeping.
+    /// Whether the rows were updated and should be saved.
     pub(crate) has_learned: bool,
 }
 
-/// Compares the files of `folder` with `rows`, which learn how the files look.
+/// Compares the files of `folder` with `rows`, and records their stamps in the rows.
 ///
 /// # Errors
-/// [`Failure::Local`] if a file cannot be read that has to be compared.
+/// [`Failure::Local`] if a file that must be compared cannot be read.
 pub(crate) async fn scan(
     folder: &Path,
     rows: &mut BTreeMap<String, Row>,
@@ -74,7 +75,8 @@ pub(crate) async fn scan(
 }
 
 impl Scan {
-    /// A file that was changed just now may be changed again without another stamp: it is compared again next time.
+    /// Records a comparison, unless the file was modified just now: it could change again without a new
+    /// stamp, so it is compared again next time.
     fn learn(&mut self, rows: &mut BTreeMap<String, Row>, path: &str, seen: Seen, now: Time) {
         if seen.stamp.is_settled(now)
             && let Some(row) = rows.get_mut(path)
@@ -84,7 +86,7 @@ impl Scan {
         }
     }
 
-    /// What lies in a folder that cannot be read, or behind something that is no file, is not deleted.
+    /// Drops apparent deletions at or below entries that are unreadable or are not files.
     fn spare_what_is_hidden(&mut self) {
         let unfit: BTreeSet<&str> = self.unfit.iter().map(|(path, _)| path.as_str()).collect();
         let is_hidden = |file: &str| {
@@ -95,7 +97,7 @@ impl Scan {
     }
 }
 
-/// Whether the file at `path`, which has this stamp, has the data of the row's version.
+/// Returns whether the file at `path`, which has this stamp, has the data of the row's version.
 pub(crate) async fn has_data(
     folder: &Path,
     path: &str,
@@ -110,12 +112,12 @@ pub(crate) async fn has_data(
     })
 }
 
-/// Reads a file to see whether it has the data of `version`. `None` if it is gone.
+/// Reads a file and returns whether it has the data of `version`, or `None` if it no longer exists.
 async fn read(folder: &Path, path: &str, version: &Version, stamp: &Stamp) -> Result<Option<bool>, Failure> {
     let compared = async { Body::open(folder.join(path)).await?.has_checksum(&version.checksum).await };
     match compared.await {
         Ok(true) => Ok(Some(true)),
-        // A checksum that is no MD5 of the data cannot tell: then the time does.
+        // If the checksum is not an MD5 of the data, the modification time decides.
         Ok(false) => Ok(Some(!version.has_md5() && stamp.modified_seconds() == version.modified)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(Failure::local(format!("read '{path}'"))(error)),
@@ -124,7 +126,7 @@ async fn read(folder: &Path, path: &str, version: &Version, stamp: &Stamp) -> Re
 
 type Listed = (Vec<(String, Stamp)>, Vec<(String, String)>);
 
-/// The files of a folder in order of paths, and what is no file.
+/// Lists the files of a folder in path order, and the entries that are not files.
 fn list(folder: &Path) -> Listed {
     let (mut files, mut unfit) = Listed::default();
     let selection = Selection { ignore_files: true, ..Selection::default() };
@@ -145,7 +147,7 @@ fn list(folder: &Path) -> Listed {
     (files, unfit)
 }
 
-/// Ignore files are about new files only: what a commit has stays in it.
+/// Adds ignored files that are in the commit: ignore files apply only to new files.
 fn add_ignored(folder: &Path, rows: &BTreeMap<String, Row>, files: &mut Vec<(String, Stamp)>) {
     let is_listed = |path: &String| files.binary_search_by(|(file, _)| file.cmp(path)).is_ok();
     let missing = rows.keys().filter(|path| !is_listed(path));

@@ -1,4 +1,4 @@
-//! What the file system says of a file, by which a change is seen without reading the file.
+//! Stamps: file metadata that reveals a change without reading the file.
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
@@ -7,26 +7,26 @@ use std::time::Duration;
 use braid_types::Time;
 use serde::{Deserialize, Serialize};
 
-/// The coarsest step of a file system's clock: a file that was changed less than this before it was looked at may be
-/// changed again without another time.
+/// Coarsest timestamp resolution of a file system. A file modified less than this before a scan may change
+/// again without a new timestamp.
 const CLOCK_STEP: Duration = Duration::from_secs(2);
 
-/// What the file system says of a file. Times are nanoseconds since the Unix epoch.
+/// File system metadata of a file. Times are nanoseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "(u64, i64, i64, u64)", into = "(u64, i64, i64, u64)")]
 pub(crate) struct Stamp {
-    /// Bytes.
+    /// Size in bytes.
     pub(crate) size: u64,
-    /// When the data was changed.
+    /// Modification time of the data.
     pub(crate) modified: i64,
-    /// When the data, or anything else about the file, was changed. Programs cannot set it.
+    /// Change time of the data or the metadata (ctime). Programs cannot set it.
     pub(crate) touched: i64,
-    /// The file's number: another one for a file that was put in its place.
+    /// The inode number, which differs if the file was replaced.
     pub(crate) inode: u64,
 }
 
 impl Stamp {
-    /// The stamp of a file with this metadata.
+    /// Returns the stamp of a file with this metadata.
     pub(crate) fn of(metadata: &Metadata) -> Self {
         Self {
             size: metadata.len(),
@@ -36,18 +36,19 @@ impl Stamp {
         }
     }
 
-    /// Whether any later change gives the file another stamp, if it was looked at no earlier than `now`.
+    /// Returns whether any later change yields a different stamp, given that this one was taken no earlier
+    /// than `now`.
     pub(crate) fn is_settled(&self, now: Time) -> bool {
         let step = i64::try_from(CLOCK_STEP.as_nanos()).unwrap_or(i64::MAX);
         self.modified.saturating_add(step) < nanoseconds(now.seconds, i64::from(now.nanos))
     }
 
-    /// When the data was changed, in whole seconds.
+    /// Returns the modification time in whole seconds.
     pub(crate) fn modified_seconds(&self) -> i64 {
         self.modified.div_euclid(1_000_000_000)
     }
 
-    /// Whether the time of the last change is a whole second, as downloads set it.
+    /// Returns whether the modification time is a whole second, as downloads set it.
     pub(crate) fn is_whole_second(&self) -> bool {
         self.modified.rem_euclid(1_000_000_000) == 0
     }

@@ -1,22 +1,22 @@
-//! What a commit has at a path.
+//! The version of a path in a commit.
 
 use braid_types::Entry;
 
 use crate::transfer::MODIFIED_KEY;
 
-/// What a commit has at a path, as far as a file can show it.
+/// The version of a path in a commit, limited to the properties that a file can have.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Version {
-    /// Bytes.
+    /// Size in bytes.
     pub(crate) size: u64,
     /// The object's entity tag.
     pub(crate) checksum: String,
-    /// When the file was changed, in Unix seconds; when it was uploaded, if its uploader did not note it.
+    /// Modification time of the file, in Unix seconds; the upload time if the uploader recorded none.
     pub(crate) modified: i64,
 }
 
 impl Version {
-    /// What an object's entry says.
+    /// Returns the version of an object's entry.
     pub(crate) fn of(entry: &Entry) -> Self {
         let noted = entry.metadata.get(MODIFIED_KEY).and_then(|seconds| seconds.parse().ok());
         Self {
@@ -26,12 +26,13 @@ impl Version {
         }
     }
 
-    /// Whether the checksum is the MD5 of the data, and not of its parts or of what a key service made of it.
+    /// Returns whether the checksum is the MD5 of the data, and not that of a multipart or KMS-encrypted
+    /// upload.
     pub(crate) fn has_md5(&self) -> bool {
         self.checksum.len() == 32 && self.checksum.bytes().all(|byte| byte.is_ascii_hexdigit())
     }
 
-    /// Whether both are the same data.
+    /// Returns whether both have the same data.
     pub(crate) fn is_same_data(&self, other: &Self) -> bool {
         self.size == other.size && self.checksum == other.checksum
     }

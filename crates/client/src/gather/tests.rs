@@ -1,4 +1,4 @@
-//! Links that are under way together.
+//! Concurrent links.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +36,7 @@ fn request_ids(asked: &Asked) -> Vec<String> {
     asked.decode::<proto::LinkEachRequest>().calls.into_iter().map(|call| call.request_id).collect()
 }
 
-/// A server on which as many calls as go alone are never answered.
+/// Starts a server that never responds to the first calls, one per lane.
 async fn stuck() -> (Fake, Client) {
     let fake = Fake::start().await;
     let client = fake.client();

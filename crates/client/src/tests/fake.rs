@@ -1,4 +1,4 @@
-//! A gRPC server that answers from a script and remembers what it was asked.
+//! A gRPC server that responds from a script and records its requests.
 
 use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
@@ -19,13 +19,13 @@ use tonic::{Request, Response, Status};
 use super::serve::{Answered, serve};
 use crate::{Client, ClientConfig, Credentials, RetryPolicy};
 
-/// What the server does with one call.
+/// The server's reaction to one call.
 pub(crate) enum Reply {
     /// Sends these messages, then the status if there is one.
     Messages(Vec<Bytes>, Option<Status>),
-    /// Carries the call out, as far as anyone can tell, and breaks the stream without an answer.
+    /// Appears to execute the call, then breaks the stream without a response.
     Lost,
-    /// Never answers.
+    /// Never responds.
     Silence,
 }
 
@@ -39,7 +39,7 @@ impl Reply {
     }
 }
 
-/// A call as it came in.
+/// A received call.
 #[derive(Debug, Clone)]
 pub(crate) struct Asked {
     /// `Service/Method`.
@@ -60,7 +60,7 @@ struct State {
     asked: Vec<Asked>,
 }
 
-/// The server. Calls that its script has no answer to are not implemented.
+/// The server. Calls without a scripted response fail as unimplemented.
 #[derive(Clone)]
 pub(crate) struct Fake {
     pub(crate) address: SocketAddr,
@@ -76,7 +76,7 @@ impl Fake {
         Self { address, clock: Arc::new(ManualClock::at(Time::from_seconds(1_000_000))), state }
     }
 
-    /// Adds to the script: the answer to the next call of `method` (`Service/Method`) not answered yet.
+    /// Queues the response to the next unscripted call of `method` (`Service/Method`).
     pub(crate) fn on(&self, method: &'static str, reply: Reply) -> &Self {
         self.state.lock().unwrap().script.entry(method).or_default().push_back(reply);
         self
@@ -86,7 +86,7 @@ impl Fake {
         self.state.lock().unwrap().asked.clone()
     }
 
-    /// The calls of one method.
+    /// Returns the calls of one method.
     pub(crate) fn asked_of(&self, method: &str) -> Vec<Asked> {
         self.asked().into_iter().filter(|asked| asked.method == method).collect()
     }
@@ -139,7 +139,7 @@ async fn send(
     Grpc::new(Raw).server_streaming(Script(Mutex::new(items)), request).await
 }
 
-/// Sends its items once. To the wire a single answer is a stream of one.
+/// Sends its items once. On the wire, a unary response is a stream of one message.
 struct Script(Mutex<VecDeque<Result<Bytes, Status>>>);
 
 impl ServerStreamingService<Bytes> for Script {
@@ -153,7 +153,7 @@ impl ServerStreamingService<Bytes> for Script {
     }
 }
 
-/// Messages as the bytes that they are.
+/// A codec that passes messages through as bytes.
 struct Raw;
 
 impl Codec for Raw {

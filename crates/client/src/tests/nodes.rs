@@ -28,7 +28,7 @@ fn repository() -> proto::Repository {
     }
 }
 
-/// A client of all of them that makes each call as often as there are nodes.
+/// Creates a client of all these nodes, with as many attempts per call as there are nodes.
 fn client(fakes: &[&Fake], closed: &[String]) -> Client {
     let endpoints = fakes.iter().map(|fake| format!("http://{}", fake.address));
     let endpoints: Vec<String> = endpoints.chain(closed.iter().cloned()).collect();
@@ -69,7 +69,7 @@ async fn nodes_that_cannot_be_reached_are_gone_around() {
 async fn what_one_node_did_not_answer_the_next_is_asked_under_the_same_request_id() {
     let (one, two) = (Fake::start().await, Fake::start().await);
     let client = client(&[&one, &two], &[]);
-    // Whichever is asked first.
+    // Either node may be called first.
     for fake in [&one, &two] {
         fake.on(CREATE, Reply::Lost).on(CREATE, Reply::ok(&repository()));
     }

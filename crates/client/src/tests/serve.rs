@@ -1,4 +1,4 @@
-//! A server in this process that hands every request, whole, to a function.
+//! An in-process server that passes each complete request to a function.
 
 use std::convert::Infallible;
 use std::io;

@@ -1,4 +1,4 @@
-//! What is uploaded, read as often as it takes.
+//! Upload data that can be read repeatedly.
 
 use std::fs::File;
 use std::io;
@@ -13,10 +13,10 @@ use md5::{Digest, Md5};
 
 use super::Progress;
 
-/// Bytes read at a time, which is all of a file that is held in memory.
+/// Number of bytes read at a time; no more of a file is held in memory.
 const CHUNK_BYTES: u64 = 256 << 10;
 
-/// The data of an upload. It is read again when an upload is tried again.
+/// The data of an upload. It is read again on a retry.
 #[derive(Debug, Clone)]
 pub enum Body {
     /// Bytes in memory.
@@ -25,13 +25,13 @@ pub enum Body {
     File {
         /// The open file.
         file: Arc<File>,
-        /// How many bytes.
+        /// Size in bytes.
         size: u64,
     },
 }
 
 impl Body {
-    /// The whole of an open file.
+    /// Creates a body from a whole open file.
     ///
     /// # Errors
     /// Those of the file system.
@@ -40,7 +40,7 @@ impl Body {
         Ok(Self::File { file: Arc::new(file), size })
     }
 
-    /// The whole of the file at `path`.
+    /// Creates a body from the whole file at `path`.
     ///
     /// # Errors
     /// Those of the file system.
@@ -48,7 +48,7 @@ impl Body {
         Self::from_file(tokio::fs::File::open(path).await?.into_std().await)
     }
 
-    /// How many bytes there are.
+    /// Returns the size in bytes.
     pub fn size(&self) -> u64 {
         match self {
             Self::Bytes(bytes) => bytes.len() as u64,
@@ -97,7 +97,7 @@ impl From<Bytes> for Body {
     }
 }
 
-/// Some of a body.
+/// A byte range of a body.
 #[derive(Debug, Clone)]
 pub(super) struct Piece {
     body: Body,
@@ -106,25 +106,25 @@ pub(super) struct Piece {
 }
 
 impl Piece {
-    /// The `size` bytes that begin at `from`, which are there.
+    /// Returns the `size` bytes that start at `from`. They must be within the body.
     pub(super) fn of(body: &Body, from: u64, size: u64) -> Self {
         assert!(from + size <= body.size(), "a piece is within its body");
         Self { body: body.clone(), from, size }
     }
 
-    /// All of it.
+    /// Returns the whole body as one piece.
     pub(super) fn whole(body: &Body) -> Self {
         Self::of(body, 0, body.size())
     }
 
-    /// How many bytes there are.
+    /// Returns the size in bytes.
     pub(super) fn size(&self) -> u64 {
         self.size
     }
 }
 
 impl Piece {
-    /// The MD5 of the piece, read for that alone.
+    /// Computes the MD5 of the piece in a separate pass.
     pub(super) async fn md5(&self) -> io::Result<[u8; 16]> {
         let reading = Reading::default();
         let mut chunks = reading.stream(self.clone(), None);
@@ -133,7 +133,7 @@ impl Piece {
     }
 }
 
-/// One reading of a piece from its beginning: counts and hashes what was read.
+/// One pass over a piece, which counts and hashes the bytes read.
 #[derive(Clone, Default)]
 pub(super) struct Reading(Arc<Observed>);
 
@@ -145,7 +145,7 @@ struct Observed {
 }
 
 impl Reading {
-    /// The piece's bytes. A failure to read ends them, and is found in [`Reading::failure`].
+    /// Streams the piece's bytes. A read error ends the stream and is available from [`Reading::failure`].
     pub(super) fn stream(
         &self,
         piece: Piece,
@@ -180,12 +180,12 @@ impl Reading {
         told
     }
 
-    /// Bytes read so far.
+    /// Returns the number of bytes read so far.
     pub(super) fn moved(&self) -> u64 {
         self.0.moved.load(Ordering::Relaxed)
     }
 
-    /// Hexadecimal MD5 of what was read.
+    /// Returns the hexadecimal MD5 of the bytes read.
     pub(super) fn md5(&self) -> String {
         hex::encode(self.hasher().finalize())
     }
@@ -194,7 +194,7 @@ impl Reading {
         self.0.hasher.lock().expect("no holder of the hasher panics").clone()
     }
 
-    /// Why reading ended early, if it did.
+    /// Returns the error that ended the pass early, if any.
     pub(super) fn failure(&self) -> Option<io::Error> {
         self.0.failure.lock().expect("no holder of the failure panics").take()
     }

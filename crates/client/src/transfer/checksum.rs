@@ -1,4 +1,4 @@
-//! Whether data is what its entity tag says.
+//! Verification of data against entity tags.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -6,14 +6,14 @@ use crc_fast::{CrcAlgorithm, Digest};
 use http::HeaderMap;
 use reqwest::Url;
 
-/// The entity tag of an answer, without quotes.
+/// Returns the entity tag of a response, without quotes.
 pub(super) fn etag(headers: &HeaderMap) -> Option<String> {
     let value = headers.get(http::header::ETAG)?.to_str().ok()?;
     Some(value.trim_start_matches("W/").trim_matches('"').to_owned())
 }
 
-/// Whether the object store computes entity tags of single uploads by MD5: S3 does, but neither for data encrypted with
-/// keys of a customer or of its key service, nor in directory buckets.
+/// Returns whether the object store's entity tags of single uploads are MD5s. S3's are, except for data
+/// encrypted with customer or KMS keys, and in directory buckets.
 pub(super) fn tags_are_md5(url: &Url, headers: &HeaderMap) -> bool {
     let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let by_key_service =
@@ -22,20 +22,22 @@ pub(super) fn tags_are_md5(url: &Url, headers: &HeaderMap) -> bool {
     !by_key_service && !by_customer && !is_in_directory_bucket(url)
 }
 
-/// The bucket is in the host's name, or in front of the path.
+/// Returns whether `url` is in a directory bucket. The bucket name is in the host name or at the start of the
+/// path.
 fn is_in_directory_bucket(url: &Url) -> bool {
     let bucket = url.path_segments().and_then(|mut segments| segments.next()).unwrap_or_default();
     url.host_str().is_some_and(|host| host.contains(".s3express-")) || bucket.ends_with("--x-s3")
 }
 
-/// The CRC64NVME of data as it comes, beside the one that the object store said.
+/// The running CRC64NVME of received data, and the one that the object store reported.
 pub(super) struct StoredChecksum {
     digest: Digest,
     expected: String,
 }
 
 impl StoredChecksum {
-    /// Begins with the answer that brings the first byte; `None` if the store said no checksum.
+    /// Starts from the response that carries the first byte. Returns `None` if the store reported no
+    /// checksum.
     pub(super) fn of(headers: &HeaderMap) -> Option<Self> {
         let expected = headers.get("x-amz-checksum-crc64nvme")?.to_str().ok()?.to_owned();
         Some(Self { digest: Digest::new(CrcAlgorithm::Crc64Nvme), expected })
@@ -45,18 +47,18 @@ impl StoredChecksum {
         self.digest.update(chunk);
     }
 
-    /// Whether all of it came as it was stored.
+    /// Returns whether the received data matches the stored checksum.
     pub(super) fn is_right(&self) -> bool {
         STANDARD.encode(self.digest.finalize().to_be_bytes()) == self.expected
     }
 }
 
-/// Whether data of this MD5 was stored under `tag`.
+/// Returns whether data with this MD5 was stored under `tag`.
 pub(super) fn stored_as(md5: &str, tag: &str, tags_are_md5: bool) -> bool {
     md5 == tag || !(tags_are_md5 && looks_like_md5(tag))
 }
 
-/// Whether data of this MD5 is what an entry with `checksum` describes, when the store says that its tag is `tag`.
+/// Returns whether data with this MD5 matches an entry with `checksum`, given that the store reports `tag`.
 pub(super) fn described_by(md5: &str, checksum: &str, tag: Option<&str>, tags_are_md5: bool) -> bool {
     match tag {
         _ if md5 == checksum => true,
@@ -65,8 +67,8 @@ pub(super) fn described_by(md5: &str, checksum: &str, tag: Option<&str>, tags_ar
     }
 }
 
-/// Whether data of the right size may be what an entry with `checksum` describes although its entity tag differs: copies get
-/// tags of their own, unless tags are made by MD5 of the whole.
+/// Returns whether data of the right size may match an entry with `checksum` although its entity tag differs:
+/// a copy gets a new tag, unless tags are the MD5 of the whole data.
 pub(super) fn may_be_a_copy(checksum: &str, tags_are_md5: bool) -> bool {
     !(tags_are_md5 && looks_like_md5(checksum))
 }

@@ -1,8 +1,9 @@
 //! Comparing local data with the checksum of an object.
 //!
-//! A checksum is the entity tag that the object store gave. For a single upload that is the MD5 of the data; for a multipart upload
-//! it is the MD5 of the parts' MD5s, a dash and the number of parts, and so depends on how long the parts were. That is not
-//! recorded: every usual part size that gives this number of parts is tried.
+//! A checksum is the entity tag that the object store assigned. For a single upload it is the MD5 of the
+//! data. For a multipart upload it is the MD5 of the parts' MD5s, a dash and the number of parts, and so
+//! depends on the part size. The part size is not recorded, so every common size that yields this number of
+//! parts is tried.
 
 use std::io;
 
@@ -18,8 +19,9 @@ const USUAL_PARTS: [u64; 17] = [5, 8, 10, 15, 16, 20, 25, 32, 50, 64, 100, 128, 
 impl Body {
     /// Returns whether an object with this `checksum` has the same data.
     ///
-    /// `true` is certain. `false` may also mean that the checksum cannot be compared: it is no MD5, as with encryption by a key
-    /// service, or the parts of its upload had an unusual size. The data is read once, and not held in memory.
+    /// `true` is certain. `false` may also mean that the checksum cannot be compared: it is not an MD5, as
+    /// with KMS encryption, or its upload had an unusual part size. The data is read once, and not held in
+    /// memory.
     ///
     /// # Errors
     /// Those of reading the data.
@@ -37,7 +39,7 @@ impl Body {
     }
 }
 
-/// The hashes of `size` bytes one of which may be `checksum`; empty if it is no MD5 of data or parts.
+/// Returns the hashes of `size` bytes that may yield `checksum`; empty if it is not an MD5 of data or parts.
 fn hashes(size: u64, checksum: &str) -> Vec<Hash> {
     if looks_like_md5(checksum) {
         return vec![Hash::Whole(Md5::new())];
@@ -47,7 +49,7 @@ fn hashes(size: u64, checksum: &str) -> Vec<Hash> {
     part_sizes(size, count).into_iter().map(|size| Hash::Parts(Parts::of(size))).collect()
 }
 
-/// The part sizes by which `total` bytes may have been uploaded in `count` parts.
+/// Returns the part sizes with which `total` bytes may have been uploaded in `count` parts.
 fn part_sizes(total: u64, count: u64) -> Vec<u64> {
     // The last one is how the SDK for Go enlarges parts.
     let enlarged = [part_bytes(total), total / 10_000 + 1];
@@ -134,7 +136,7 @@ mod tests {
 
     const MIB: usize = 1 << 20;
 
-    /// What S3 answers when `data` is uploaded in parts of `size` bytes.
+    /// Returns the entity tag that S3 assigns when `data` is uploaded in parts of `size` bytes.
     fn multipart_tag(data: &[u8], size: usize) -> String {
         let parts: Vec<_> = data.chunks(size).map(Md5::digest).collect();
         format!("{}-{}", hex::encode(Md5::digest(parts.concat())), parts.len())

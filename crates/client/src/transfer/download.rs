@@ -1,4 +1,4 @@
-//! Downloads: ask for a URL, get the data from there, check it.
+//! Downloads: request a URL, fetch the data, verify it.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use super::{Progress, TransferError};
 use crate::client::Client;
 
 impl Client {
-    /// Downloads the object at `path` into `sink`, and says what it is.
+    /// Downloads the object at `path` into `sink`, and returns its metadata.
     ///
     /// The data is checked at the end, when all of it has been written: use it only if this succeeds.
     ///
@@ -37,16 +37,16 @@ impl Client {
         Ok(object)
     }
 
-    /// Gets the data of `download` into `sink`, asking for a new URL when its own can no longer be used. Nothing is written
-    /// twice, whatever is tried again. Data of up to 1 MiB is checked before it is written, and got a second time if it was
-    /// damaged on the way.
+    /// Fetches the data of `download` into `sink`, and requests a new URL if the current one is no longer
+    /// usable. Retries never write a byte twice. Data of up to 1 MiB is verified before it is written, and
+    /// fetched a second time if it was corrupted in transit.
     ///
     /// The data is checked at the end, when all of it has been written: use it only if this succeeds.
     ///
     /// # Errors
-    /// [`TransferError::Sink`] if the data cannot be written; `data_not_found` if it is gone; `corrupt` if it is not what
-    /// its entry says; `conflict` if another object came to the path before a new URL was asked for; `unavailable` if the
-    /// object store cannot be reached.
+    /// [`TransferError::Sink`] if the data cannot be written; `data_not_found` if it no longer exists;
+    /// `corrupt` if it does not match its entry; `conflict` if the object was replaced before a new URL was
+    /// requested; `unavailable` if the object store cannot be reached.
     pub async fn get<W: AsyncWrite + Unpin + Send>(
         &self,
         repository: &RepositoryName,
@@ -81,8 +81,8 @@ impl Client {
         }
     }
 
-    /// Takes data whose entity tag is not the recorded one, if it may be a copy of what was uploaded to the repository's own
-    /// storage: nothing is ever replaced there, but whole buckets are moved.
+    /// Accepts data whose entity tag differs from the recorded one if it may be a copy of an upload to the
+    /// repository's own storage: objects there are never replaced, but whole buckets can be moved.
     async fn settle(
         &self,
         repository: &RepositoryName,
@@ -115,7 +115,7 @@ impl Client {
         Err(Error::new(Code::Conflict, path, message))
     }
 
-    /// Gets what is still missing, as far as it comes.
+    /// Fetches as much of the missing data as one attempt delivers.
     async fn get_once<W: AsyncWrite + Unpin + Send>(
         &self,
         download: &Download,
@@ -154,7 +154,7 @@ fn too_long(path: &str, size: u64) -> Refusal {
     Refusal::Final(Error::new(Code::Corrupt, path, message))
 }
 
-/// What the store said of the data.
+/// The store's description of the data.
 struct Answer {
     tag: Option<String>,
     tags_are_md5: bool,
@@ -166,20 +166,20 @@ impl Answer {
     }
 }
 
-/// Data that is not known to be what its entry says.
+/// A possible mismatch between the data and its entry.
 struct Difference {
     may_be_a_copy: bool,
     error: Error,
 }
 
-/// Data of at most so many bytes is held until it has been checked.
+/// Data of up to this many bytes is buffered until it has been verified.
 const HELD: u64 = 1 << 20;
 
-/// What has come, over all attempts.
+/// The data received over all attempts.
 struct Writing<'a, W> {
     sink: &'a mut W,
     progress: Option<Progress>,
-    /// Small data, which is written at the end.
+    /// Buffer for small data, which is written at the end.
     held: Option<Vec<u8>>,
     has_begun_again: bool,
     written: u64,
@@ -195,7 +195,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         Self { sink, progress, held, has_begun_again: false, written: 0, hasher, stored, answer }
     }
 
-    /// Forgets what has come, once, if none of it is written.
+    /// Discards the received data for one restart, if none of it has been written.
     fn begin_again(&mut self) -> bool {
         let Some(held) = self.held.as_mut().filter(|_| !self.has_begun_again) else {
             return false;
@@ -205,7 +205,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         true
     }
 
-    /// Writes what an answer brings that is not there yet.
+    /// Writes the bytes of a response that have not been received yet.
     async fn receive(
         &mut self,
         object: &Object,
@@ -213,7 +213,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         idle: Duration,
     ) -> Result<Result<(), Refusal>, TransferError> {
         let (path, size) = (object.path.as_str(), object.entry.size);
-        // A store that knows no ranges begins again: what is there already is skipped.
+        // A store without range support restarts from the beginning: skip the bytes already received.
         let mut skip = if response.status() == StatusCode::PARTIAL_CONTENT { 0 } else { self.written };
         self.answer = Some(Answer::of(&response));
         if self.written == 0 {
@@ -255,7 +255,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         Ok(())
     }
 
-    /// Writes what is held, and makes sure that everything is written.
+    /// Writes the buffered data and flushes the sink.
     async fn deliver(self, object: &Object) -> Result<(), TransferError> {
         let written = async {
             self.sink.write_all(&self.held.unwrap_or_default()).await?;
@@ -264,7 +264,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         written.await.map_err(|source| TransferError::Sink { path: object.path.to_string(), source })
     }
 
-    /// How what has come differs from what the entry describes.
+    /// Returns the mismatch between the received data and the entry, if any.
     fn difference(&self, object: &Object) -> Option<Difference> {
         let path = object.path.as_str();
         let md5 = hex::encode(self.hasher.clone().finalize());

@@ -1,13 +1,14 @@
-//! How transfers fail.
+//! Errors of transfers.
 
 use std::io;
 
 use braid_types::Error;
 
-/// Why a transfer failed.
+/// The error of a transfer.
 #[derive(Debug, thiserror::Error)]
 pub enum TransferError {
-    /// The server or the object store refused it, could not be reached, or holds other data than it says.
+    /// The server or the object store refused the transfer, was unreachable, or holds different data than it
+    /// reports.
     #[error(transparent)]
     Service(#[from] Error),
     /// The data to upload could not be read.
@@ -15,7 +16,7 @@ pub enum TransferError {
     Source {
         /// The object's path.
         path: String,
-        /// What went wrong.
+        /// The cause.
         source: io::Error,
     },
     /// The downloaded data could not be written.
@@ -23,7 +24,7 @@ pub enum TransferError {
     Sink {
         /// The object's path.
         path: String,
-        /// What went wrong.
+        /// The cause.
         source: io::Error,
     },
 }

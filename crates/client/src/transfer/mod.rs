@@ -1,7 +1,8 @@
-//! Data between this machine and the object store, by presigned URL.
+//! Data transfer to and from the object store, through presigned URLs.
 //!
-//! Transfers are tried again when the store is busy or a connection breaks: an upload from its beginning, a download from
-//! where it broke off. A URL that the store no longer takes is renewed. Memory does not grow with the size of the data.
+//! Transfers are retried when the store is busy or a connection breaks: an upload restarts, a download
+//! resumes. A URL that the store no longer accepts is renewed. Memory use does not grow with the size of the
+//! data.
 
 mod body;
 mod checksum;
@@ -25,5 +26,6 @@ pub use parts::{IN_PARTS_ABOVE, SentParts};
 pub(crate) use store::http_client;
 pub use upload::UploadOptions;
 
-/// Told how many bytes of an object have moved so far. The number goes back to zero when an upload begins anew.
+/// Callback that receives the number of bytes of an object transferred so far. The number returns to zero
+/// when an upload restarts.
 pub type Progress = Arc<dyn Fn(u64) + Send + Sync>;

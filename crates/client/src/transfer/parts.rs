@@ -1,4 +1,4 @@
-//! Large bodies: sent in parts, several at once, each tried again for itself.
+//! Multipart uploads of large bodies. Parts are sent concurrently and retried independently.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,30 +16,30 @@ use super::upload::Destination;
 use super::{Progress, TransferError, UploadOptions};
 use crate::client::Client;
 
-/// Bodies that are larger than so many bytes are uploaded in parts.
+/// Size in bytes above which a body is sent as a multipart upload.
 pub const IN_PARTS_ABOVE: u64 = 64 << 20;
 
-/// How long a part is, unless there would be too many of them.
+/// Size of a part, unless that would yield too many parts.
 const PART_BYTES: u64 = 16 << 20;
 
-/// Parts under way at once.
+/// Number of parts in flight.
 const PARALLEL: usize = 4;
 
-/// An upload all of whose parts were sent: nothing is staged yet.
+/// An upload whose parts were all sent. Nothing is staged yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SentParts {
-    /// Which upload.
+    /// The upload.
     pub upload: UploadAddress,
     /// Its parts, by number.
     pub parts: Vec<CompletedPart>,
 }
 
 impl Client {
-    /// Sends `body` in parts, several at once; each part that fails is sent again for itself. What comes back is to be
-    /// [linked](Client::link_parts). If this fails, the upload is given up.
+    /// Sends `body` as a multipart upload. Parts are sent concurrently and retried independently. The result
+    /// must then be [linked](Client::link_parts). On failure, the upload is aborted.
     ///
     /// # Errors
-    /// As of [`Client::put`].
+    /// Those of [`Client::put`].
     pub async fn put_parts(
         &self,
         repository: &RepositoryName,
@@ -61,14 +61,14 @@ impl Client {
         match Box::pin(self.send_parts(&upload, body, options)).await {
             Ok(parts) => Ok(SentParts { upload, parts }),
             Err(error) => {
-                // What cannot be given up now, the service gives up later.
+                // If the abort fails, the service aborts the upload later.
                 let _ = self.abort_multipart_upload(upload).await;
                 Err(error)
             }
         }
     }
 
-    /// Makes an object of sent parts and stages it.
+    /// Completes the upload of the sent parts and stages the object.
     ///
     /// # Errors
     /// Those of [`Client::complete_multipart_upload`].
@@ -127,7 +127,7 @@ impl Client {
     }
 }
 
-/// The size of each part but the last one, of an upload of `total` bytes.
+/// Returns the size of each part but the last, for an upload of `total` bytes.
 pub(super) fn part_bytes(total: u64) -> u64 {
     at_most_ten_thousand(total, PART_BYTES)
 }
@@ -136,7 +136,7 @@ fn at_most_ten_thousand(total: u64, usual: u64) -> u64 {
     usual.max(total.div_ceil(limits::UPLOAD_PARTS as u64)).max(1)
 }
 
-/// The parts of a body: as long as `usual`, or longer if there would be too many.
+/// Splits a body into parts of size `usual`, or larger if there would be too many.
 fn pieces(body: &Body, usual: u64) -> impl Iterator<Item = (u32, Piece)> {
     let total = body.size();
     let length = at_most_ten_thousand(total, usual);
@@ -148,11 +148,11 @@ fn pieces(body: &Body, usual: u64) -> impl Iterator<Item = (u32, Piece)> {
     })
 }
 
-/// Tells how much of all parts has moved, whenever more of one has.
+/// Returns a progress callback for one part that reports the total of all parts.
 fn part_of(tell: &Progress, total: &Arc<AtomicU64>) -> Progress {
     let (tell, total, before) = (Arc::clone(tell), Arc::clone(total), AtomicU64::new(0));
     Arc::new(move |moved| {
-        // A part that begins anew has moved less than before: the difference wraps, and so does the sum.
+        // When a part restarts, its count drops: the difference wraps, and so does the sum.
         let change = moved.wrapping_sub(before.swap(moved, Ordering::Relaxed));
         tell(total.fetch_add(change, Ordering::Relaxed).wrapping_add(change));
     })

@@ -1,13 +1,14 @@
-//! Proxies for transfers, as the environment names them.
+//! Proxies for transfers, from environment variables.
 
 use reqwest::{NoProxy, Proxy};
 
-/// Hosts that are never reached through a proxy: this machine, which calls to the service reach directly as well.
+/// Hosts that bypass proxies: this machine, which calls to the service also reach directly.
 const DIRECT: &str = "localhost,127.0.0.0/8,::1";
 
-/// The proxies that `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY` name, in either case, as `variable` reads them.
+/// Returns the proxies from `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `NO_PROXY`, in upper or lower case,
+/// read through `variable`.
 pub(super) fn proxies(variable: impl Fn(&str) -> Option<String>) -> Vec<Proxy> {
-    // In a CGI script HTTP_PROXY is a header of somebody's request.
+    // In a CGI script, HTTP_PROXY comes from a request header.
     if variable("REQUEST_METHOD").is_some() {
         return Vec::new();
     }
@@ -33,7 +34,7 @@ mod tests {
     use super::*;
     use crate::tests::serve::serve;
 
-    /// A server whose answers have this status.
+    /// Starts a server that responds with this status.
     async fn answering(status: u16) -> SocketAddr {
         let answer = move || Ok(Response::builder().status(status).body(Body::empty()).unwrap());
         serve(move |_| Box::pin(async move { answer() })).await

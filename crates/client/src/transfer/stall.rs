@@ -1,4 +1,4 @@
-//! Giving up on transfers in which nothing moves.
+//! Detection of stalled transfers.
 
 use std::future::Future;
 use std::pin::pin;
@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-/// Nothing moved for too long.
+/// The transfer made no progress for too long.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Stalled;
 
-/// Runs `transfer`, unless `moved` stays the same for `idle`.
+/// Runs `transfer`, and aborts it if `moved` stays the same for `idle`.
 pub(super) async fn unless_stalled<F: Future>(
     idle: Duration,
     moved: impl Fn() -> u64,

@@ -1,4 +1,4 @@
-//! The HTTP client of transfers, and what the object store's answers mean.
+//! The HTTP client for transfers, and classification of the object store's responses.
 
 use std::time::Duration;
 
@@ -13,16 +13,17 @@ use crate::config::ClientConfig;
 use crate::retry::Retries;
 use crate::transfer::proxy::proxies;
 
-/// How much of a refusal's text is read. S3's are shorter.
+/// Maximum number of bytes read from an error response. S3's are shorter.
 const REFUSAL_BYTES: usize = 4096;
 
-/// A client with a pool of kept-alive connections.
+/// Creates a client with a pool of keep-alive connections.
 pub(crate) fn http_client(config: &ClientConfig) -> Result<Client, Error> {
-    // Fails only when the process has chosen a provider already, which is as good.
+    // Fails only if the process has already installed a provider, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let authorities = authorities(config)?;
     let with_machines = builder(config).tls_certs_merge(authorities.clone()).build();
-    // A machine without any certificate authority can still speak HTTP, and HTTPS to those that it was given.
+    // A machine without certificate authorities can still use HTTP, and HTTPS with the configured
+    // authorities.
     let client = with_machines.or_else(|_| builder(config).tls_certs_only(authorities).build());
     client.map_err(|error| {
         let message = format!("the HTTP client cannot be created: {}", root(&error));
@@ -30,7 +31,7 @@ pub(crate) fn http_client(config: &ClientConfig) -> Result<Client, Error> {
     })
 }
 
-/// Sends a request in a span of its own, and tells the store which.
+/// Sends a request in its own span, and propagates the trace context to the store.
 pub(crate) async fn traced(request: RequestBuilder, transfer: &'static str) -> reqwest::Result<Response> {
     let send = async {
         let mut headers = HeaderMap::new();
@@ -40,7 +41,7 @@ pub(crate) async fn traced(request: RequestBuilder, transfer: &'static str) -> r
     send.instrument(debug_span!("transfer", otel.name = transfer, otel.kind = "client")).await
 }
 
-/// A URL is signed for one place: redirects are refused.
+/// Configures the client. Redirects are refused, because a URL is signed for one location.
 fn builder(config: &ClientConfig) -> ClientBuilder {
     let direct = Client::builder().no_proxy();
     let proxies = proxies(|name| std::env::var(name).ok());
@@ -61,21 +62,21 @@ fn authorities(config: &ClientConfig) -> Result<Vec<Certificate>, Error> {
     })
 }
 
-/// What to do about an answer that is not the one hoped for.
+/// The action to take after an unsuccessful response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Refusal {
-    /// Try again with the same URL.
+    /// Retry with the same URL.
     Busy(Error),
-    /// Try again with another URL: this one has expired, or its place is taken.
+    /// Retry with a new URL: this one has expired, or its address is taken.
     Stale(Error),
-    /// Try again with the data's MD5, which buckets demand whose objects cannot be deleted for a while.
+    /// Retry with the data's MD5, which buckets with object retention require.
     NeedsMd5(Error),
-    /// Give up.
+    /// Do not retry.
     Final(Error),
 }
 
 impl Refusal {
-    /// What `status` with `text` means for the object at `path`.
+    /// Classifies `status` with `text` for the object at `path`.
     pub(super) fn of(path: &str, status: StatusCode, text: &str) -> Self {
         let message = match status {
             StatusCode::INSUFFICIENT_STORAGE => format!("the object store has no space left for '{path}'"),
@@ -90,7 +91,7 @@ impl Refusal {
             }
             StatusCode::INSUFFICIENT_STORAGE => Self::Busy(error(Code::StorageFull)),
             StatusCode::NOT_IMPLEMENTED => Self::Final(error(Code::Internal)),
-            // The store did not get all data in time.
+            // The store did not receive all data in time.
             StatusCode::BAD_REQUEST
                 if ["RequestTimeout", "IncompleteBody"]
                     .map(Some)
@@ -100,8 +101,8 @@ impl Refusal {
             }
             status if status.is_server_error() => Self::Busy(error(Code::Unavailable)),
             StatusCode::BAD_REQUEST if text.contains("Content-MD5") => Self::NeedsMd5(error(Code::Internal)),
-            // Expired signatures and session tokens are 403 or 400; a place that is taken already, as after an upload whose
-            // answer was lost, is 412; one that another attempt is still writing to is 409.
+            // 403 or 400: an expired signature or session token. 412: the address is taken, as after an
+            // upload whose response was lost. 409: another attempt is still writing to it.
             StatusCode::FORBIDDEN
             | StatusCode::BAD_REQUEST
             | StatusCode::PRECONDITION_FAILED
@@ -110,7 +111,7 @@ impl Refusal {
         }
     }
 
-    /// What an answer that is no success means for the object at `path`.
+    /// Reads and classifies an error response for the object at `path`.
     pub(super) async fn read(path: &str, mut answer: Response, idle: Duration) -> Self {
         let mut text = Vec::new();
         while text.len() < REFUSAL_BYTES {
@@ -122,13 +123,13 @@ impl Refusal {
         Self::of(path, answer.status(), &String::from_utf8_lossy(&text))
     }
 
-    /// Nothing has moved for too long.
+    /// Returns the refusal for a stalled transfer.
     pub(super) fn stalled(path: &str) -> Self {
         Self::Busy(Error::new(Code::Unavailable, path, format!("the transfer of '{path}' stalled")))
     }
 
-    /// The broken connection or missing answer behind `error`. Only the host of its URL is named: the rest is as good as a
-    /// password.
+    /// Returns the refusal for a broken connection or a missing response. It names only the URL's host: the
+    /// rest is as sensitive as a password.
     pub(super) fn broken(path: &str, error: reqwest::Error) -> Self {
         let host =
             error.url().map(|url| format!(" at {}", url.origin().ascii_serialization())).unwrap_or_default();
@@ -140,17 +141,17 @@ impl Refusal {
     }
 }
 
-/// What to do before the next attempt at a transfer.
+/// The action before the next attempt of a transfer.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Next {
-    /// Nothing: the URL is still good.
+    /// None: the URL is still valid.
     Again,
-    /// Ask for another URL.
+    /// Request a new URL.
     Renew,
 }
 
 impl Refusal {
-    /// Waits as long as it asks for, or fails with its error.
+    /// Waits for the retry delay and returns the next action, or fails with the refusal's error.
     pub(super) async fn recover(self, retries: &mut Retries) -> Result<Next, Error> {
         match self {
             Self::Busy(error) => retries.after(error).await.map(|()| Next::Again),
@@ -161,14 +162,14 @@ impl Refusal {
 }
 
 impl BraidClient {
-    /// What to do before the first attempt with a URL: one that has expired need not be tried. A fresh URL is tried whatever
-    /// the clock says, for it may be the clock that is wrong.
+    /// Returns the action before the first attempt with a URL: an expired one need not be tried. A fresh URL
+    /// is always tried, because the local clock may be wrong.
     pub(super) fn next_by_clock(&self, expires_at: Time) -> Next {
         if self.clock().now() >= expires_at { Next::Renew } else { Next::Again }
     }
 }
 
-/// The first cause of an error: what is in front of it says only which library it went through.
+/// Returns the root cause of an error; the outer errors only name the libraries that it passed through.
 fn root(error: &dyn std::error::Error) -> String {
     let mut cause = error;
     while let Some(source) = cause.source() {
@@ -177,7 +178,8 @@ fn root(error: &dyn std::error::Error) -> String {
     cause.to_string()
 }
 
-/// What an S3 error document says, after a colon. Other texts, such as a proxy's pages, are for programs.
+/// Returns the code and message of an S3 error document, prefixed with a colon. Other bodies, such as a
+/// proxy's pages, are omitted.
 fn explanation(text: &str) -> String {
     let Some(code) = element(text, "Code") else { return String::new() };
     let message = element(text, "Message").map(|message| format!(": {message}")).unwrap_or_default();
@@ -189,7 +191,7 @@ fn explanation(text: &str) -> String {
     format!(": {code}{message}{clock}")
 }
 
-/// The text of an element of an S3 error document.
+/// Returns the text of an element of an S3 error document.
 fn element(document: &str, name: &str) -> Option<String> {
     let (_, rest) = document.split_once(&format!("<{name}>"))?;
     let text = rest.split_once("</")?.0.trim().replace("&quot;", "\"").replace("&apos;", "'");

@@ -1,4 +1,4 @@
-//! Uploads: ask for a place, put the data there, link it.
+//! Uploads: request an address, put the data there, link it.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,12 +21,12 @@ use super::{IN_PARTS_ABOVE, Progress, TransferError};
 use crate::call::malformed;
 use crate::client::Client;
 
-/// What goes with an upload.
+/// Options of an upload.
 #[derive(Clone, Default)]
 pub struct UploadOptions {
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
     /// Refuse with `precondition_failed` if there is an object at the path.
     pub if_absent: bool,
@@ -34,7 +34,7 @@ pub struct UploadOptions {
     pub if_etag: Option<String>,
     /// Refuse with `precondition_failed` unless the object at the path has this generation; 0: if there is an object.
     pub if_generation: Option<u64>,
-    /// Whom to tell how far it has come.
+    /// Progress callback.
     pub progress: Option<Progress>,
 }
 
@@ -51,7 +51,8 @@ impl fmt::Debug for UploadOptions {
 }
 
 impl Client {
-    /// Uploads `body` and stages it at `path`: in parts if it is larger than [`IN_PARTS_ABOVE`].
+    /// Uploads `body` and stages it at `path`. Uses a multipart upload if it is larger than
+    /// [`IN_PARTS_ABOVE`].
     ///
     /// # Errors
     /// Those of [`Client::put`] and [`Client::link_upload`], or of [`Client::put_parts`] and [`Client::link_parts`].
@@ -73,14 +74,14 @@ impl Client {
         Ok(self.link_upload(repository, branch, link).await?)
     }
 
-    /// Puts `body` to the place that `upload` gives, or to a new one when that can no longer be used. What comes back is to
-    /// be linked: nothing is staged yet.
+    /// Puts `body` to the address in `upload`, or to a new one if that is no longer usable. Nothing is staged
+    /// yet: the result must then be linked.
     ///
-    /// `upload` must have been asked for with the body's size, or none, and with the content type of `options`.
+    /// `upload` must have been created with the body's size, or none, and with the content type of `options`.
     ///
     /// # Errors
-    /// [`TransferError::Source`] if the body cannot be read; `unavailable` if the object store cannot be reached;
-    /// `upload_mismatch` if it says that it holds other data.
+    /// [`TransferError::Source`] if the body cannot be read; `unavailable` if the object store cannot be
+    /// reached; `upload_mismatch` if the store reports different data.
     pub async fn put(
         &self,
         repository: &RepositoryName,
@@ -108,7 +109,8 @@ impl Client {
         }
     }
 
-    /// Sends a piece once, or again at once if the store demands its MD5; the entity tag that the store answered.
+    /// Sends a piece once, and again immediately if the store requires its MD5. Returns the store's entity
+    /// tag.
     pub(super) async fn put_once(
         &self,
         to: Destination<'_>,
@@ -153,7 +155,7 @@ impl Client {
     }
 }
 
-/// Where data goes.
+/// Destination of an upload.
 pub(super) struct Destination<'a> {
     /// The object's path, for errors.
     pub(super) path: &'a str,
@@ -196,7 +198,7 @@ fn headers(to: &Destination<'_>, size: u64, md5: Option<[u8; 16]>) -> Result<Hea
     Ok(headers)
 }
 
-/// Checks what the store says that it holds.
+/// Checks the store's response against the data that was sent.
 fn stored(path: &str, response: &Response, reading: &Reading, size: u64) -> Result<String, Refusal> {
     if reading.moved() != size {
         let message = format!("the object store took {} of {size} bytes for '{path}'", reading.moved());
@@ -216,7 +218,7 @@ fn stored(path: &str, response: &Response, reading: &Reading, size: u64) -> Resu
     Err(Refusal::Final(Error::new(Code::UploadMismatch, path, message)))
 }
 
-/// A link that carries the data.
+/// Returns a link that carries the data inline.
 async fn inline_link(upload: Upload, body: &Body, options: &UploadOptions) -> Result<Link, TransferError> {
     let reading = Reading::default();
     let chunks = reading.stream(Piece::whole(body), options.progress.clone()).try_collect::<Vec<_>>().await;

@@ -52,10 +52,10 @@ impl Put {
         report(sent.map_err(|error| error.into_failure(action))?, session.console).await
     }
 
-    /// Returns whether a single object must be sent. Asks before any data is sent.
+    /// Returns whether a single object must be uploaded. Checks before any data is sent.
     ///
     /// # Errors
-    /// `precondition_failed` if there is an object and none is wanted.
+    /// `precondition_failed` if an object exists and must not.
     async fn is_needed(&self, client: &Client, path: &ObjectPath, body: &Body) -> Result<bool, Failure> {
         if !self.changed && !self.if_absent {
             return Ok(true);
@@ -93,7 +93,7 @@ async fn report(object: Object, console: &mut Console) -> Result<Exit, Failure> 
     Ok(Exit::Done)
 }
 
-/// All of standard input, in a temporary file: an upload may have to start over, and needs its size beforehand.
+/// Spools standard input to a temporary file: an upload needs its size in advance and may have to restart.
 async fn spooled(session: &mut Session<'_>) -> Result<Body, Failure> {
     let file = tempfile::tempfile().map_err(Failure::local("make a temporary file"))?;
     let mut spool = tokio::fs::File::from_std(file);
@@ -105,7 +105,7 @@ async fn spooled(session: &mut Session<'_>) -> Result<Body, Failure> {
     Body::from_file(file).map_err(Failure::local("read a temporary file"))
 }
 
-/// The path of a single file. In a directory it keeps its name.
+/// Returns the object path for a single file. A file uploaded into a directory keeps its name.
 fn path_of(target: &BranchTreeAddress, source: Option<&Path>) -> Result<ObjectPath, Failure> {
     let path = target.path.as_str();
     if !path.is_empty() && !path.ends_with('/') {

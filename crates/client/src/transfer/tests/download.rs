@@ -108,7 +108,8 @@ async fn small_data_that_is_damaged_on_the_way_is_got_again() {
     assert_eq!(download(&store).await.unwrap(), DATA);
 }
 
-/// Objects that were uploaded in parts get another tag when a bucket is copied, as parts are cut anew.
+/// Objects from multipart uploads get a new tag when a bucket is copied, because the copy splits them into
+/// new parts.
 #[tokio::test]
 async fn a_copy_of_the_repository_s_own_data_is_taken_by_its_size() {
     for (namespace, taken) in [("s3://bucket/", true), ("s3://other", false), ("s3://buck", false)] {
@@ -168,7 +169,7 @@ async fn what_is_not_there_is_not_asked_for_twice() {
     assert_eq!(code(download(&store).await), Code::ObjectNotFound);
 }
 
-/// Takes nothing.
+/// A sink that accepts no data.
 struct Full;
 
 impl AsyncWrite for Full {

@@ -1,4 +1,4 @@
-//! An object store over HTTP that answers from a script, beside a server that gives out its URLs.
+//! An HTTP object store that responds from a script, and a server that issues its URLs.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -42,21 +42,21 @@ pub(crate) fn md5(data: &[u8]) -> String {
     hex::encode(Md5::digest(data))
 }
 
-/// What the store does with one request.
+/// The store's reaction to one request.
 pub(crate) enum Act {
-    /// Answers with this status and an empty body.
+    /// Responds with this status and an empty body.
     Status(u16),
-    /// Takes an upload, and answers with the MD5 of what came.
+    /// Accepts an upload, and responds with the MD5 of the data.
     Take,
-    /// Takes an upload, and answers with this entity tag.
+    /// Accepts an upload, and responds with this entity tag.
     TakeAs(&'static str),
-    /// Takes an upload, and breaks the connection.
+    /// Accepts an upload, and breaks the connection.
     TakeAndBreak,
-    /// Answers with this status and data, under the entity tag.
+    /// Responds with this status, data and entity tag.
     Give(u16, Bytes, String),
-    /// Announces `length` bytes, gives some, and breaks the connection.
+    /// Announces `length` bytes, sends some, and breaks the connection.
     GiveAndBreak { status: u16, length: u64, data: Bytes, tag: String },
-    /// Never answers.
+    /// Never responds.
     Silence,
 }
 
@@ -96,7 +96,7 @@ impl Store {
         self.requests.lock().unwrap().clone()
     }
 
-    /// Paths of the requests: which URL each went to.
+    /// Returns the path of each request, which identifies its URL.
     pub(crate) fn urls(&self) -> Vec<String> {
         self.requests().iter().map(|request| request.uri().path().to_owned()).collect()
     }
@@ -105,7 +105,7 @@ impl Store {
         prost_types::Timestamp { seconds: self.server.clock.now().seconds + seconds, nanos: 0 }
     }
 
-    /// Lets the server answer an upload with a URL of this name, good for so long.
+    /// Scripts an upload response with a URL of this name, valid for `seconds`.
     pub(crate) fn offer_upload(&self, name: &str, seconds: i64) {
         let upload = proto::Upload {
             path: path().to_string(),
@@ -118,17 +118,17 @@ impl Store {
         self.server.on(CREATE_UPLOAD, Reply::ok(&upload));
     }
 
-    /// Lets the server answer a link with what was uploaded.
+    /// Scripts a link response for the uploaded data.
     pub(crate) fn accept_link(&self, data: &[u8]) {
         self.server.on(LINK_UPLOAD, Reply::ok(&object("x", data, &md5(data))));
     }
 
-    /// Lets the server answer a download with a URL of this name, for data with this checksum.
+    /// Scripts a download response with a URL of this name, for data with this checksum.
     pub(crate) fn offer_download(&self, name: &str, data: &[u8], checksum: &str, seconds: i64) {
         self.offer_download_at(name, "x", data, checksum, seconds);
     }
 
-    /// The same for an object at another physical address.
+    /// Like `offer_download`, for an object at another physical address.
     pub(crate) fn offer_download_at(
         &self,
         name: &str,
@@ -145,7 +145,7 @@ impl Store {
         self.server.on(GET_URL, Reply::ok(&download));
     }
 
-    /// Lets the server say that the repository's data is there.
+    /// Scripts a response that names `namespace` as the repository's storage namespace.
     pub(crate) fn keep_data_in(&self, namespace: &str) {
         let repository = proto::Repository {
             name: repository().to_string(),
@@ -158,7 +158,7 @@ impl Store {
         self.server.on("RepositoryService/GetRepository", Reply::ok(&repository));
     }
 
-    /// The link that was asked for.
+    /// Returns the requested link.
     pub(crate) fn linked(&self) -> proto::Link {
         let asked = self.server.asked_of(LINK_UPLOAD);
         asked.last().unwrap().decode::<proto::LinkUploadRequest>().link.unwrap()
@@ -178,7 +178,7 @@ fn object(place: &str, data: &[u8], checksum: &str) -> proto::Object {
 }
 
 impl Act {
-    /// The answer; none is silence.
+    /// Returns the response, or `None` to never respond.
     fn answer(self, sent: &Bytes) -> Option<Answered> {
         let answer = http::Response::builder();
         let whole = |data: Bytes| Body::new(http_body_util::Full::new(data));

@@ -116,7 +116,7 @@ async fn refused_urls_are_renewed_and_their_intents_with_them() {
     }
 }
 
-/// As buckets with a default retention do.
+/// Buckets with a default retention require an MD5.
 #[tokio::test]
 async fn a_store_that_demands_an_md5_is_refused_none_from_then_on() {
     let text =
