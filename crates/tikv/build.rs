@@ -7,7 +7,7 @@ use std::path::Path;
 const FILES: [&str; 3] = ["keyspacepb.proto", "pdpb.proto", "tikvpb.proto"];
 
 fn main() -> Result<(), Box<dyn Error>> {
-    // Asked at run time: checkouts that share a target folder share this program.
+    // Read at run time, because checkouts that share a target folder share this build script.
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("proto");
     println!("cargo:rerun-if-changed={}", root.display());
     let descriptors = protox::compile(FILES, [&root])?;

@@ -1,15 +1,15 @@
-//! Reading ahead: many keys in one request, each answered from memory when it is asked for.
+//! Prefetching: reads many keys in one request and serves later reads of them from memory.
 //!
-//! Code that reads record after record takes a round trip for each. Where the keys can be guessed they are read at once;
-//! a wrong guess costs nothing but its place in that request. What is answered is the state that the reader reads, so
-//! nothing else changes.
+//! Reading records one by one costs a round trip each. Keys that can be predicted are read together; a wrong
+//! guess only enlarges that request. The values come from the state that the reader sees anyway, so results
+//! do not change.
 
 use crate::{KeyRange, KvError, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use async_trait::async_trait;
 use bytes::Bytes;
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-/// What was read ahead.
+/// Prefetched values.
 #[derive(Debug, Default)]
 struct Known(HashMap<Bytes, Option<Bytes>>);
 
@@ -22,7 +22,7 @@ impl Known {
         self.0.get(key).cloned()
     }
 
-    /// The values of `keys` as far as they are known, and the keys that are not.
+    /// Returns the prefetched values of `keys`, and the keys that were not prefetched.
     fn split(&self, keys: &[Bytes]) -> (Vec<Option<Option<Bytes>>>, Vec<Bytes>) {
         let values: Vec<_> = keys.iter().map(|key| self.get(key)).collect();
         let missing = keys.iter().zip(&values).filter(|(_, value)| value.is_none());
@@ -38,7 +38,7 @@ fn fill(known: Vec<Option<Option<Bytes>>>, read: Vec<Option<Bytes>>) -> Vec<Opti
     known.into_iter().map(|value| value.unwrap_or_else(&mut next)).collect()
 }
 
-/// A snapshot that has read `keys`.
+/// Returns a snapshot with `keys` prefetched.
 pub async fn prefetch_snapshot(
     snapshot: Arc<dyn Snapshot>,
     keys: &[Bytes],
@@ -47,7 +47,7 @@ pub async fn prefetch_snapshot(
     Ok(Arc::new(SnapshotAhead { inner: snapshot, known }))
 }
 
-/// A transaction that has read `keys`.
+/// Returns a transaction with `keys` prefetched.
 pub async fn prefetch_transaction(
     transaction: Box<dyn Transaction>,
     keys: &[Bytes],
@@ -92,7 +92,7 @@ impl Snapshot for SnapshotAhead {
 
 struct TransactionAhead {
     inner: Box<dyn Transaction>,
-    /// Without the keys that were written since.
+    /// Prefetched values, except those of keys written since.
     known: Known,
 }
 
@@ -140,7 +140,7 @@ impl Transaction for TransactionAhead {
     }
 
     async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError> {
-        // The state that is read moves.
+        // The read timestamp advances, so the prefetched values are stale.
         self.known.0.clear();
         self.inner.lock_for_update(key, wait).await
     }
@@ -179,7 +179,7 @@ mod tests {
         kv
     }
 
-    /// A snapshot that notes which keys it was asked for.
+    /// A snapshot that records the requested keys.
     struct Asked {
         inner: Arc<dyn Snapshot>,
         keys: Arc<Mutex<Vec<Bytes>>>,

@@ -1,6 +1,6 @@
-//! What every backend must do, as tests over the port.
+//! Conformance tests that every backend must pass.
 //!
-//! A backend joins with a function that makes an empty store, and one line:
+//! A backend needs a function that creates an empty store, and one line:
 //!
 //! ```ignore
 //! async fn subject() -> Subject {
@@ -9,8 +9,8 @@
 //! braid_kv::conformance_tests!(subject);
 //! ```
 //!
-//! Each test then stands in the crate's test binary under its own name, and takes a fresh store. [`run_all`] does them
-//! one after another, where tests cannot be generated.
+//! Each test then appears in the crate's test binary under its own name and gets a fresh store. [`run_all`]
+//! runs them in sequence where tests cannot be generated.
 
 #![expect(missing_docs, reason = "the name of a test says what it holds a store to")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
@@ -112,7 +112,7 @@ macro_rules! conformance_test_functions {
     };
 }
 
-/// Makes a test of each conformance test. The argument names an async function that gives a
+/// Generates a test function for each conformance test. The argument names an async function that returns a
 /// [`Subject`](crate::conformance::Subject) with an empty store.
 #[macro_export]
 macro_rules! conformance_tests {
@@ -127,10 +127,10 @@ macro_rules! run_each {
     };
 }
 
-/// Does every conformance test, each on a fresh store, on a multi-threaded runtime.
+/// Runs every conformance test, each on a fresh store, on a multi-threaded runtime.
 ///
 /// # Panics
-/// Where the store breaks a rule.
+/// If the store breaks a rule.
 pub async fn run_all<F, S>(make: F)
 where
     F: Fn() -> S,

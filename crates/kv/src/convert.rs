@@ -1,4 +1,4 @@
-//! What a caller of Braid sees of a store's failure.
+//! Conversion of store errors to the errors that Braid's callers see.
 
 use braid_types::{Code, Error};
 

@@ -2,15 +2,15 @@
 //!
 //! * A *view* is a redb read transaction. Every snapshot and every transaction reads one, in place: a read takes
 //!   microseconds and never waits for a writer.
-//! * A transaction keeps its writes to itself until it commits. One *writer* thread takes all commits that wait,
-//!   checks each against the *history* (which keys were committed when, as far back as the oldest open transaction
-//!   reads), applies those that pass in one redb transaction, syncs once, publishes the new view, and answers them
-//!   all. So a sync is shared by as many commits as came in during the one before.
+//! * A transaction buffers its writes until it commits. One *writer* thread takes all waiting commits, checks
+//!   each against the *history* (the commit timestamps of keys, as far back as the oldest open transaction
+//!   reads), applies those that pass in one redb transaction, syncs once, publishes the new view, and replies
+//!   to all. A sync is thus shared by all commits that arrived during the previous one.
 //! * Keys held for update are in a lock table in memory: they end with the process, as do the transactions.
 //!
-//! A commit is answered only after its sync. When writing fails, what was certainly not written is refused, what may
-//! have been is unknown, and the store takes no more writes until it is opened again: after a failed sync nobody
-//! knows what the disk holds.
+//! A commit is acknowledged only after its sync. If writing fails, commits that were certainly not written
+//! are refused and the others have an unknown outcome. The store then rejects writes until it is reopened,
+//! because the disk's content is unknown after a failed sync.
 
 mod file;
 mod format;
@@ -45,20 +45,20 @@ use std::{
 use tokio::sync::oneshot;
 use writer::Writer;
 
-/// How many lanes a fence has: more than the writers that one process usually runs at once.
+/// Number of lanes of a fence: more than the usual number of concurrent writers in one process.
 const LANES: u16 = 64;
 
-/// How an [`Embedded`] store behaves.
+/// Settings of an [`Embedded`] store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EmbeddedSettings {
-    /// The largest transaction, and how many at once.
+    /// Limits on the size and number of transactions.
     pub limits: Limits,
     /// See [`Kv::max_snapshot_age`].
     pub max_snapshot_age: Duration,
-    /// How many states may be pinned. Each keeps the pages it reads from being reused.
+    /// Maximum number of pinned states. Each prevents the pages it reads from being reused.
     pub pins: usize,
-    /// By how many bytes the file may grow while a state is pinned, and at least to twice its length then: beyond that the state is
-    /// let go of before its time, the oldest first.
+    /// Bytes by which the file may grow while a state is pinned; it may always double in length. Beyond that,
+    /// pins are released early, oldest first.
     pub pinned_growth: u64,
     /// Bytes of the page cache.
     pub cache_bytes: usize,
@@ -76,9 +76,10 @@ impl Default for EmbeddedSettings {
     }
 }
 
-/// A store in a file of this machine. Clones share it.
+/// A store in a local file. Clones share it.
 ///
-/// Once the last clone and the last transaction are gone the file is let go; that waits for a commit under way.
+/// The file is closed when the last clone and the last transaction are dropped. Closing waits for a commit in
+/// progress.
 #[derive(Clone, Debug)]
 pub struct Embedded(Arc<Inner>);
 
@@ -91,12 +92,12 @@ struct Inner {
 }
 
 impl Embedded {
-    /// Opens the store in the file `path`, or makes a new one there; its directory must exist. Blocks while a store
-    /// that was not closed is made ready: milliseconds.
+    /// Opens or creates the store in the file `path`, whose directory must exist. Blocks for milliseconds to
+    /// recover a store that was not closed.
     ///
     /// # Errors
-    /// [`KvError::InUse`] when the file is open, [`KvError::Format`] when a newer version wrote it,
-    /// [`KvError::Corrupted`] when it is no store, [`KvError::Storage`] when the file system refuses.
+    /// [`KvError::InUse`] if the file is already open, [`KvError::Format`] if a newer version wrote it,
+    /// [`KvError::Corrupted`] if it is not a store, [`KvError::Storage`] on file system errors.
     pub fn open(
         path: &Path,
         settings: EmbeddedSettings,
@@ -108,10 +109,10 @@ impl Embedded {
         Self::open_measured(backend, &path.display().to_string(), length, settings, clock, random)
     }
 
-    /// Opens the store kept by `backend`, called `"backend"` in errors: for tests on disks that fail.
+    /// Opens the store on `backend`, called `"backend"` in errors. For tests with failing disks.
     ///
     /// # Errors
-    /// As [`open`](Embedded::open).
+    /// Same as [`open`](Embedded::open).
     #[cfg(feature = "testing")]
     pub fn open_backend(
         backend: impl StorageBackend,
@@ -122,7 +123,7 @@ impl Embedded {
         Self::open_on(backend, "backend", settings, clock, random)
     }
 
-    /// Opens the store kept by `backend`, called `name` in errors.
+    /// Opens the store on `backend`, called `name` in errors.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn open_on(
         backend: impl StorageBackend,
@@ -157,7 +158,7 @@ impl Embedded {
         Ok(Self(Arc::new(Inner { store_id, shared, jobs, writer: Mutex::new(Some(thread)) })))
     }
 
-    /// The random id that the store got when it was made.
+    /// Returns the random id assigned to the store at its creation.
     pub fn store_id(&self) -> [u8; 16] {
         self.0.store_id
     }
@@ -200,7 +201,7 @@ impl Kv for Embedded {
     async fn close(&self) {
         self.0.shared.close();
         let (stopped, wait) = oneshot::channel();
-        // When the writer is gone already, the receiver ends at once.
+        // If the writer has already stopped, the receiver completes at once.
         let _ = self.0.jobs.send(Job::Stop(Some(stopped)));
         let _ = wait.await;
     }
@@ -220,14 +221,14 @@ impl Engine for Inner {
 
     async fn commit(&self, writes: Writes, owner: Owner, open: Open) -> Outcome {
         let (reply, answer) = Reply::new();
-        // A job that the writer does not take is dropped, and its reply says so.
+        // A job that the writer does not accept is dropped, and its reply reports that.
         let _ = self.jobs.send(Job::Commit(CommitJob { writes, owner, open, reply }));
         answer.await.expect("a reply always answers")
     }
 }
 
 impl Inner {
-    /// Removes some keys of the range; whether there may be more.
+    /// Removes some keys of the range; returns whether more may remain.
     async fn destroy_some(&self, range: KeyRange) -> Result<bool, KvError> {
         let (reply, answer) = oneshot::channel();
         let _ = self.jobs.send(Job::Destroy(DestroyJob { range, reply }));
@@ -239,7 +240,7 @@ impl Drop for Inner {
     fn drop(&mut self) {
         let _ = self.jobs.send(Job::Stop(None));
         if let Some(writer) = self.writer.lock().take() {
-            // A writer that panicked has said so.
+            // A panic of the writer has already been reported.
             let _ = writer.join();
         }
     }

@@ -1,66 +1,66 @@
-//! What can go wrong in a store, and what the caller should do about it.
+//! Store errors and their classification.
 
 use crate::Timestamp;
 use bytes::Bytes;
 use std::time::Duration;
 
-/// A failure of a store. Whatever returns it has changed nothing; the one exception is
-/// [`Kv::destroy`](crate::Kv::destroy), which may be half done and is simply done again.
+/// A store error. The failed operation has changed nothing, except for [`Kv::destroy`](crate::Kv::destroy),
+/// which may be partly done and can be retried.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum KvError {
     /// The state at that timestamp is no longer held, or never was.
     #[error("the snapshot at '{timestamp}' has expired")]
     SnapshotExpired {
-        /// The timestamp asked for.
+        /// The requested timestamp.
         timestamp: Timestamp,
     },
     /// Another transaction held the key for the whole wait.
     #[error("the key '{}' stayed locked for {waited:?}", key.escape_ascii())]
     LockTimeout {
-        /// The key asked for.
+        /// The requested key.
         key: Bytes,
-        /// How long was waited.
+        /// Time spent waiting.
         waited: Duration,
     },
-    /// Waiting for the key would have closed a circle of transactions that wait for each other.
+    /// Waiting for the key would have created a cycle of waiting transactions.
     #[error("waiting for the key '{}' would never end: its holder waits for this transaction", key.escape_ascii())]
     Deadlock {
-        /// The key asked for.
+        /// The requested key.
         key: Bytes,
     },
     /// The transaction exceeds a limit of the store.
     #[error("the {what} of the transaction is {size}, over the limit of {limit}")]
     TooLarge {
-        /// What was measured.
+        /// The measured quantity.
         what: Measure,
-        /// What it was.
+        /// The actual size.
         size: usize,
-        /// What it may be.
+        /// The maximum size.
         limit: usize,
     },
-    /// As many transactions are open as the store allows.
+    /// The limit of open transactions is reached.
     #[error("all of the {limit} transactions that may be open at once are open")]
     Busy {
-        /// How many transactions may be open.
+        /// Maximum number of open transactions.
         limit: usize,
     },
     /// The store cannot be reached now.
     #[error("the store is not available: {cause}")]
     Unavailable {
-        /// What was met.
+        /// The cause.
         cause: String,
     },
-    /// The cluster is not one to work with, or does not speak as it should.
+    /// The cluster is unsuitable or violates the protocol.
     #[error("the cluster cannot be used: {cause}")]
     Cluster {
-        /// What was met.
+        /// The cause.
         cause: String,
     },
     /// The store was closed.
     #[error("the store is closed")]
     Closed,
-    /// An earlier write failed, so the store takes no more of them until it is opened again.
+    /// An earlier write failed, so the store rejects writes until it is reopened.
     #[error("the store takes no writes since an earlier one failed: {cause}")]
     Halted {
         /// The failure that stopped it.
@@ -69,37 +69,37 @@ pub enum KvError {
     /// The file is open already, in this process or another.
     #[error("the store '{store}' is already open")]
     InUse {
-        /// Which store.
+        /// Name of the store.
         store: String,
     },
     /// The store was written by a newer version of this program.
     #[error("the store has format {found}; this program supports up to {supported}")]
     Format {
-        /// The format met.
+        /// The format found.
         found: u32,
-        /// The newest format that is understood.
+        /// The newest supported format.
         supported: u32,
     },
-    /// What was read is not what this program writes.
+    /// The stored data is invalid.
     #[error("the store is corrupted: {what}")]
     Corrupted {
-        /// What is wrong with it.
+        /// Description of the damage.
         what: String,
     },
     /// The disk or the file system failed.
     #[error("the storage failed to {operation}: {cause}")]
     Storage {
-        /// What was being done.
+        /// The failed operation.
         operation: &'static str,
-        /// What the system said.
+        /// The system's error message.
         cause: String,
     },
 }
 
-/// What of a transaction exceeds a limit.
+/// A limited quantity of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Measure {
-    /// How many keys it writes or locks.
+    /// Number of keys written or locked.
     Keys,
     /// Bytes of all its keys and values.
     Bytes,
@@ -120,21 +120,21 @@ impl std::fmt::Display for Measure {
     }
 }
 
-/// What a caller should do about a [`KvError`].
+/// The recommended handling of a [`KvError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// Do the whole transaction again, a little later.
+    /// Retry the whole transaction after a short delay.
     Retry,
     /// Read again from a fresh snapshot; the old state is gone.
     Expired,
-    /// Ask for less: the same request will always be refused.
+    /// Reduce the request: the same one will always be refused.
     Refused,
-    /// Nothing helps but an operator.
+    /// An operator must intervene.
     Fatal,
 }
 
 impl KvError {
-    /// What to do about this error.
+    /// Returns the recommended handling of this error.
     pub fn kind(&self) -> ErrorKind {
         match self {
             Self::LockTimeout { .. }
@@ -153,7 +153,7 @@ impl KvError {
         }
     }
 
-    /// Whether the same transaction may succeed when it is simply done again.
+    /// Returns whether a retry of the same transaction may succeed.
     pub fn is_retryable(&self) -> bool {
         self.kind() == ErrorKind::Retry
     }

@@ -1,15 +1,16 @@
-//! Fences: many writers in together, a sealer in alone.
+//! Fences: locks that writers take shared and a sealer takes exclusively.
 //!
-//! Snapshot isolation lets a writer that saw something open commit after another transaction closed it. A fence forbids
-//! that. It is a row of *stripes*, one key per *lane*:
+//! Snapshot isolation lets a writer that saw something open commit after another transaction closed it. A
+//! fence prevents that. It consists of *stripes*, one key per *lane*:
 //!
-//! * a writer passes through one lane ([`Fence::shared`]): it reads the stripe at its snapshot and puts it back with
-//!   the counter advanced. Writers in different lanes never meet;
-//! * a sealer holds every stripe ([`Fence::exclusive`]) and then **puts** every one ([`Held::seal`] or
-//!   [`Held::keep_open`]). That put outlives the lock: a writer that read the stripe before and commits after, however
-//!   late, conflicts; one that reads it after finds it sealed.
+//! * a writer passes through one lane ([`Fence::shared`]): it reads the stripe at its snapshot and writes it
+//!   back with the counter advanced. Writers in different lanes never conflict;
+//! * a sealer locks every stripe ([`Fence::exclusive`]) and then **writes** every one ([`Held::seal`] or
+//!   [`Held::keep_open`]). That write outlives the lock: a writer that read the stripe before it and commits
+//!   after it, however late, conflicts; one that reads the stripe afterwards finds it sealed.
 //!
-//! Numbers handed out in one lane have no gaps: a number belongs to a transaction that commits, or it is given again.
+//! The sequence numbers of a lane have no gaps: a number either belongs to a committed transaction or is
+//! assigned again.
 
 mod lanes;
 mod stripe;
@@ -23,15 +24,15 @@ use bytes::{BufMut, Bytes, BytesMut};
 use std::time::Duration;
 use stripe::Stripe;
 
-/// Where a fence's stripes lie: `prefix | lane as u16, big endian`. A fence has no state of its own and needs no
-/// creation: a stripe that is not there is open and has given no number.
+/// A fence, whose stripes have the keys `prefix | lane as u16, big endian`. It has no other state and need
+/// not be created: a missing stripe is open and has assigned no number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fence {
     prefix: Bytes,
     lanes: u16,
 }
 
-/// That a transaction, if it commits, did so before the fence was sealed.
+/// Proof that a transaction, if it commits, does so before the fence is sealed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pass {
     /// The lane that was passed.
@@ -40,13 +41,13 @@ pub struct Pass {
     pub number: u64,
 }
 
-/// Why a fence was not passed.
+/// Failure to pass a fence.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FenceError {
-    /// The fence was sealed, for good.
+    /// The fence is permanently sealed.
     #[error("the fence is sealed")]
     Sealed,
-    /// What lies in a stripe is no stripe, or one of a newer format.
+    /// A stripe's value is invalid or has a newer format.
     #[error("the stripe '{}' cannot be read", key.escape_ascii())]
     Unreadable {
         /// The stripe's key.
@@ -58,22 +59,22 @@ pub enum FenceError {
 }
 
 impl Fence {
-    /// The fence of `lanes` lanes under `prefix`; for a new one take [`Kv::lanes`](crate::Kv::lanes). The number must
-    /// stay the same for the life of the fence.
+    /// Returns the fence with `lanes` lanes under `prefix`. For a new fence, use
+    /// [`Kv::lanes`](crate::Kv::lanes). The number must stay the same for the life of the fence.
     ///
     /// # Panics
-    /// Without lanes.
+    /// If `lanes` is 0.
     pub fn new(prefix: Bytes, lanes: u16) -> Self {
         assert!(lanes > 0, "a fence has at least one lane");
         Self { prefix, lanes }
     }
 
-    /// How many lanes the fence has.
+    /// Returns the number of lanes.
     pub fn lanes(&self) -> u16 {
         self.lanes
     }
 
-    /// The key of a lane's stripe.
+    /// Returns the key of a lane's stripe.
     pub fn key(&self, lane: u16) -> Bytes {
         let mut key = BytesMut::with_capacity(self.prefix.len() + 2);
         key.put_slice(&self.prefix);
@@ -81,24 +82,24 @@ impl Fence {
         key.freeze()
     }
 
-    /// Where the stripes lie.
+    /// Returns the key range of the stripes.
     pub fn range(&self) -> KeyRange {
         KeyRange::prefix(&self.prefix)
     }
 
-    /// Lets a transaction in beside others, and gives it the lane's next number. Called again in the same transaction
-    /// it gives the number after.
+    /// Passes the fence in shared mode and assigns the lane's next number to the transaction. Each further
+    /// call in the same transaction assigns the following number.
     ///
     /// # Errors
     /// [`FenceError::Sealed`] when the fence was sealed.
     ///
     /// # Panics
-    /// When the fence has no such lane.
+    /// If the fence has no such lane.
     pub async fn shared(&self, txn: &mut dyn Transaction, lane: u16) -> Result<Pass, FenceError> {
         self.shared_many(txn, lane, 1).await
     }
 
-    /// As [`shared`](Fence::shared), taking `count` numbers at once: [`Pass::number`] and those after it.
+    /// Like [`shared`](Fence::shared), but takes `count` consecutive numbers, starting at [`Pass::number`].
     pub async fn shared_many(
         &self,
         txn: &mut dyn Transaction,
@@ -115,18 +116,18 @@ impl Fence {
         Ok(Pass { lane, number: stripe.next })
     }
 
-    /// How many numbers all lanes together had given in a state of the store.
+    /// Returns the count of numbers assigned by all lanes as of `snapshot`.
     ///
     /// # Errors
-    /// [`FenceError::Unreadable`], and those of the store.
+    /// [`FenceError::Unreadable`], or an error of the store.
     pub async fn numbers_given(&self, snapshot: &dyn Snapshot) -> Result<u64, FenceError> {
         Ok(self.numbers_by_lane(snapshot).await?.iter().map(|(_, given)| given).sum())
     }
 
-    /// How many numbers each lane that was used had given in a state of the store.
+    /// Returns the count of numbers assigned by each used lane as of `snapshot`.
     ///
     /// # Errors
-    /// As [`numbers_given`](Self::numbers_given).
+    /// Same as [`numbers_given`](Self::numbers_given).
     pub async fn numbers_by_lane(&self, snapshot: &dyn Snapshot) -> Result<Vec<(u16, u64)>, FenceError> {
         let stripes = snapshot.scan(&self.range(), ScanOptions::first(usize::from(u16::MAX))).await?;
         let lane = |(key, value): (Bytes, Bytes)| {
@@ -136,13 +137,13 @@ impl Fence {
         stripes.into_iter().map(lane).collect()
     }
 
-    /// Lets a pessimistic transaction in alone: locks every stripe within `wait`.
-    /// What the transaction reads from here on is the state of the last lock: every writer that passed has either
-    /// committed, and is seen, or will conflict once [`Held::seal`] or [`Held::keep_open`] is committed. One of the
-    /// two must be called.
+    /// Takes the fence exclusively in a pessimistic transaction by locking every stripe within `wait`. The
+    /// transaction then reads as of the last lock: every writer that passed has either committed and is
+    /// visible, or will conflict once [`Held::seal`] or [`Held::keep_open`] is committed. One of the two must
+    /// be called.
     ///
     /// # Errors
-    /// [`KvError::LockTimeout`] or [`KvError::Deadlock`] as of [`Transaction::lock_for_update`].
+    /// [`KvError::LockTimeout`] or [`KvError::Deadlock`], as for [`Transaction::lock_for_update`].
     pub async fn exclusive(&self, txn: &mut dyn Transaction, wait: Duration) -> Result<Held, FenceError> {
         let keys: Vec<Bytes> = (0..self.lanes).map(|lane| self.key(lane)).collect();
         let values = txn.lock_all_for_update(&keys, wait).await?;
@@ -160,21 +161,21 @@ pub struct Held {
 }
 
 impl Held {
-    /// Whether any stripe had been sealed before.
+    /// Returns whether any stripe was already sealed.
     pub fn was_sealed(&self) -> bool {
         self.stripes.iter().any(|stripe| stripe.sealed)
     }
 
-    /// How many numbers all lanes together have given.
+    /// Returns the count of numbers assigned by all lanes.
     pub fn numbers_given(&self) -> u64 {
         self.stripes.iter().map(|stripe| stripe.next).sum()
     }
 
-    /// Gives the transaction that holds the fence numbers of a lane, as [`Fence::shared_many`] gives them to one that
-    /// passes it: `count` of them, from [`Pass::number`] on.
+    /// Assigns `count` numbers of a lane, starting at [`Pass::number`], to the transaction that holds the
+    /// fence. The exclusive counterpart of [`Fence::shared_many`].
     ///
     /// # Panics
-    /// When the fence has no such lane.
+    /// If the fence has no such lane.
     pub fn take_numbers(&mut self, lane: u16, count: u64) -> Pass {
         let stripe = &mut self.stripes[usize::from(lane)];
         let number = stripe.next;
@@ -182,13 +183,13 @@ impl Held {
         Pass { lane, number }
     }
 
-    /// Seals the fence for good.
+    /// Seals the fence permanently.
     pub fn seal(self, txn: &mut dyn Transaction) {
         self.put_all(txn, |stripe| Stripe { sealed: true, ..stripe });
     }
 
-    /// Leaves the fence as it was, yet puts every stripe: a paused writer that read one before this transaction
-    /// conflicts. The lanes' numbers stay, so they keep having no gaps.
+    /// Rewrites every stripe without sealing it, so that a paused writer that read one before this
+    /// transaction conflicts. The lanes' counters are unchanged, so the numbers still have no gaps.
     pub fn keep_open(self, txn: &mut dyn Transaction) {
         self.put_all(txn, |stripe| Stripe { epoch: stripe.epoch + 1, ..stripe });
     }

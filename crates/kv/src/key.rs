@@ -5,7 +5,7 @@ use std::ops::Bound;
 
 /// The keys from `start` (inclusive) to `end` (exclusive); an empty `end` means no upper bound.
 ///
-/// A range whose `start` is not below a non-empty `end` holds nothing.
+/// A range whose `start` is not below a non-empty `end` is empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct KeyRange {
     /// First key of the range.
@@ -15,32 +15,32 @@ pub struct KeyRange {
 }
 
 impl KeyRange {
-    /// The range from `start` (inclusive) to `end` (exclusive, empty = unbounded).
+    /// Creates the range from `start` (inclusive) to `end` (exclusive, empty = unbounded).
     pub fn new(start: impl Into<Bytes>, end: impl Into<Bytes>) -> Self {
         Self { start: start.into(), end: end.into() }
     }
 
-    /// Every key there is.
+    /// Returns the range of all keys.
     pub fn all() -> Self {
         Self { start: Bytes::new(), end: Bytes::new() }
     }
 
-    /// Every key that begins with `prefix`.
+    /// Returns the range of the keys that begin with `prefix`.
     pub fn prefix(prefix: &[u8]) -> Self {
         Self { start: Bytes::copy_from_slice(prefix), end: prefix_end(prefix) }
     }
 
-    /// Whether `key` lies in the range.
+    /// Returns whether `key` is in the range.
     pub fn contains(&self, key: &[u8]) -> bool {
         key >= &self.start[..] && (self.end.is_empty() || key < &self.end[..])
     }
 
-    /// Whether no key can lie in the range.
+    /// Returns whether the range is empty.
     pub fn is_empty(&self) -> bool {
         !self.end.is_empty() && self.start >= self.end
     }
 
-    /// The part of this range strictly above `key`: where a forward scan goes on.
+    /// Returns the part of this range strictly above `key`, to resume a forward scan.
     #[must_use]
     pub fn after(&self, key: &[u8]) -> Self {
         let mut next = BytesMut::with_capacity(key.len() + 1);
@@ -50,9 +50,9 @@ impl KeyRange {
         Self { start: self.start.clone().max(next), end: self.end.clone() }
     }
 
-    /// The part of this range strictly below `key`: where a reverse scan goes on.
+    /// Returns the part of this range strictly below `key`, to resume a reverse scan.
     ///
-    /// Nothing is below the empty key, so `before(b"")` holds nothing.
+    /// No key is below the empty key, so `before(b"")` is empty.
     #[must_use]
     pub fn before(&self, key: &[u8]) -> Self {
         if key.is_empty() {
@@ -64,14 +64,15 @@ impl KeyRange {
         Self { start: self.start.clone(), end }
     }
 
-    /// The range as bounds for ordered maps. Must not be called on an empty range: maps panic on those.
+    /// Returns the range as bounds for ordered maps. Must not be called on an empty range: maps panic on
+    /// those.
     pub(crate) fn bounds(&self) -> (Bound<&[u8]>, Bound<&[u8]>) {
         let end = if self.end.is_empty() { Bound::Unbounded } else { Bound::Excluded(&self.end[..]) };
         (Bound::Included(&self.start[..]), end)
     }
 }
 
-/// The first key above every key with `prefix`; empty when there is none.
+/// Returns the first key above every key with `prefix`; empty if there is none.
 fn prefix_end(prefix: &[u8]) -> Bytes {
     let Some(last) = prefix.iter().rposition(|byte| *byte != 0xff) else {
         return Bytes::new();

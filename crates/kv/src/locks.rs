@@ -1,8 +1,8 @@
-//! The table of keys held for update, kept in memory: one holder a key, waiters in order of arrival.
+//! The in-memory table of keys held for update: one holder per key, waiters in order of arrival.
 //!
-//! A key that is let go passes straight to its first waiter, so nobody overtakes. A wait that would close a circle is
-//! refused when it begins: everybody waits for at most one key, so the circle is found by walking from holder to
-//! holder, and whoever would close it is the one refused.
+//! A released key passes directly to its first waiter, so locking is fair. A wait that would create a cycle
+//! is rejected when it begins. Each transaction waits for at most one key, so a cycle is found by following
+//! the holders.
 
 use crate::KvError;
 use bytes::Bytes;
@@ -14,14 +14,14 @@ use std::{
 };
 use tokio::{sync::oneshot, time::timeout};
 
-/// Names a transaction in the table.
+/// Identifies a transaction in the table.
 pub(crate) type OwnerId = u64;
 
 /// The table. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LockTable(Arc<Mutex<State>>);
 
-/// A transaction's place in the table; dropping it lets its keys go.
+/// A transaction's handle to the table. Dropping it releases its keys.
 #[derive(Debug)]
 pub(crate) struct Owner {
     id: OwnerId,
@@ -32,7 +32,7 @@ pub(crate) struct Owner {
 struct State {
     last_owner: OwnerId,
     keys: HashMap<Bytes, Holding>,
-    /// The keys of each owner, whether it has noticed yet that they passed to it or not.
+    /// The keys of each owner, including those passed to it that it has not noticed yet.
     owned: HashMap<OwnerId, Vec<Bytes>>,
     /// The key each waiting owner waits for.
     waiting: HashMap<OwnerId, Bytes>,
@@ -51,14 +51,14 @@ enum Attempt {
 }
 
 impl LockTable {
-    /// A new owner, which holds nothing.
+    /// Creates an owner that holds nothing.
     pub(crate) fn owner(&self) -> Owner {
         let mut state = self.0.lock();
         state.last_owner += 1;
         Owner { id: state.last_owner, table: self.clone() }
     }
 
-    /// One of `keys` that another owner holds.
+    /// Returns one of `keys` that another owner holds.
     pub(crate) fn held_by_other<'a>(
         &self,
         owner: &Owner,
@@ -73,7 +73,7 @@ impl LockTable {
 }
 
 impl Owner {
-    /// Holds `key`, waiting up to `wait` for others to let it go. What is held already is held.
+    /// Locks `key`, waiting up to `wait` for its release. Succeeds at once if this owner already holds it.
     pub(crate) async fn hold(&self, key: &[u8], wait: Duration) -> Result<(), KvError> {
         let key = Bytes::copy_from_slice(key);
         let attempt = self.table.0.lock().attempt(self.id, &key);
@@ -82,10 +82,10 @@ impl Owner {
             Attempt::Circle => return Err(KvError::Deadlock { key }),
             Attempt::Wait(passed_on) => passed_on,
         };
-        // Also runs when this future is dropped half way, so that no waiter is left behind.
+        // Also runs if this future is cancelled, so that no waiter is left behind.
         let waiting = Waiting { owner: self, key: key.clone() };
         let passed = timeout(wait, passed_on).await.is_ok();
-        // The key may have been passed on while the time ran out.
+        // The key may have been granted just as the timeout expired.
         if passed || waiting.stop() { Ok(()) } else { Err(KvError::LockTimeout { key, waited: wait }) }
     }
 }
@@ -102,7 +102,7 @@ struct Waiting<'a> {
 }
 
 impl Waiting<'_> {
-    /// Waits no longer; whether the key was got.
+    /// Stops waiting; returns whether the key was acquired.
     fn stop(&self) -> bool {
         self.owner.table.0.lock().stop_waiting(self.owner.id, &self.key)
     }
@@ -133,7 +133,7 @@ impl State {
         Attempt::Wait(passed_on)
     }
 
-    /// Whether `from` waits for `to`, directly or through others.
+    /// Returns whether `from` waits for `to`, directly or transitively.
     fn waits_for(&self, from: OwnerId, to: OwnerId) -> bool {
         let mut at = from;
         while let Some(key) = self.waiting.get(&at) {
@@ -167,7 +167,7 @@ impl State {
         holding.holder = next;
         self.waiting.remove(&next);
         self.owned.entry(next).or_default().push(key);
-        // A waiter that stopped at this moment finds itself the holder.
+        // A waiter that has just stopped waiting will see that it holds the key.
         let _ = pass.send(());
     }
 }

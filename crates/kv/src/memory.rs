@@ -1,6 +1,7 @@
-//! A store in memory, for tests only: a plain map of every version ever written, nothing forgotten, nothing durable.
+//! An in-memory store, for tests only: a plain map that keeps every version ever written and is not durable.
 //!
-//! It shares no deciding code with the embedded store: conflicts are read off the versions themselves.
+//! It shares no conflict detection with the embedded store: conflicts are derived from the versions
+//! themselves.
 
 use crate::{
     Conflict, ConflictReason, KeyRange, Kv, KvError, Limits, Mode, Outcome, ScanOptions, Snapshot, Timestamp,
@@ -17,14 +18,14 @@ use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// How a [`Memory`] store behaves.
+/// Settings of a [`Memory`] store.
 #[derive(Clone, Copy, Debug)]
 pub struct MemorySettings {
-    /// The largest transaction, and how many at once.
+    /// Limits on the size and number of transactions.
     pub limits: Limits,
     /// See [`Kv::max_snapshot_age`].
     pub max_snapshot_age: Duration,
-    /// How many states may be pinned.
+    /// Maximum number of pinned states.
     pub pins: usize,
     /// See [`Kv::lanes`].
     pub lanes: u16,
@@ -59,7 +60,7 @@ struct Data {
 }
 
 impl Memory {
-    /// An empty store.
+    /// Creates an empty store.
     pub fn new(settings: MemorySettings, clock: Arc<dyn Clock>) -> Self {
         Self(Arc::new(Shared {
             settings,
@@ -185,7 +186,7 @@ impl Data {
     }
 }
 
-/// What a reader at `timestamp` sees of a key.
+/// Returns the value of a key that is visible at `timestamp`.
 fn visible(versions: &[(Timestamp, Change)], timestamp: Timestamp) -> Option<&Bytes> {
     let seen = versions.iter().rev().filter(|(written, _)| *written <= timestamp);
     match seen.map(|(_, change)| change).find(|change| **change != Change::Lock) {

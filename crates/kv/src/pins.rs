@@ -1,4 +1,4 @@
-//! Old states kept reachable by their timestamp: a bounded number, each for a bounded time.
+//! Pins, which keep old states reachable by timestamp. Their number and lifetime are bounded.
 
 use crate::Timestamp;
 use braid_types::Time;
@@ -27,7 +27,7 @@ impl<S: Clone> Pins<S> {
         Self { capacity, max_age, pins: Mutex::default() }
     }
 
-    /// Keeps a state; the same one twice is one pin, as old as the younger.
+    /// Pins a state. Pinning it twice yields one pin with the younger age.
     pub(crate) fn add(&self, pin: Pin<S>) {
         let mut pins = self.pins.lock();
         if let Some(same) = pins.iter_mut().find(|other| other.timestamp == pin.timestamp) {
@@ -41,17 +41,17 @@ impl<S: Clone> Pins<S> {
         }
     }
 
-    /// The state of that timestamp, if it is not too old.
+    /// Returns the state at `timestamp`, unless it has expired.
     pub(crate) fn get(&self, timestamp: Timestamp, now: Time) -> Option<Pin<S>> {
         self.find(timestamp).filter(|pin| !self.is_over(pin.taken, now))
     }
 
-    /// The state of that timestamp, however old.
+    /// Returns the state at `timestamp`, even if it has expired.
     pub(crate) fn find(&self, timestamp: Timestamp) -> Option<Pin<S>> {
         self.pins.lock().iter().find(|pin| pin.timestamp == timestamp).cloned()
     }
 
-    /// Lets go of what is too old.
+    /// Releases expired pins.
     pub(crate) fn expire(&self, now: Time) {
         self.pins.lock().retain(|pin| !self.is_over(pin.taken, now));
     }
@@ -64,12 +64,12 @@ impl<S: Clone> Pins<S> {
         }
     }
 
-    /// Whether something taken then is too old now.
+    /// Returns whether a state taken at `taken` has expired.
     pub(crate) fn is_over(&self, taken: Time, now: Time) -> bool {
         now.since(taken) > self.max_age
     }
 
-    /// How many states are kept.
+    /// Returns the number of pinned states.
     #[cfg(test)]
     pub(crate) fn len(&self) -> usize {
         self.pins.lock().len()

@@ -1,17 +1,17 @@
 //! The port: an ordered, transactional, multi-version key-value store.
 //!
-//! Every backend keeps these rules, and `conformance` checks them:
+//! Every backend follows these rules, and `conformance` checks them:
 //!
-//! 1. **Snapshot isolation, exactly.** A transaction reads one state, that of [`Transaction::timestamp`], under its own
-//!    writes. It commits only if nobody has written or locked, since then, a key that it writes or locks. Keys that it
-//!    only read are not checked, so write skew is possible: whatever a decision relies on must be written or
-//!    [locked](Transaction::lock).
+//! 1. **Snapshot isolation, exactly.** A transaction reads one state, that of [`Transaction::timestamp`],
+//!    overlaid with its own writes. It commits only if no key that it writes or locks has been written or
+//!    locked by another since then. Keys that it only read are not checked, so write skew is possible: every
+//!    key that a decision relies on must be written or [locked](Transaction::lock).
 //! 2. **All or nothing.** A reader sees all writes of a transaction or none.
 //! 3. **Acknowledged is durable and visible.** After [`Outcome::Committed`], every later snapshot sees the writes, and
 //!    they survive a crash.
-//! 4. **Timestamps only grow**, also over restarts: of two transactions, one that began after the other was
-//!    acknowledged has the greater commit timestamp. Equal timestamps name equal states.
-//! 5. **Every failed write says whether it may have happened**: only [`Outcome::Unknown`] may have.
+//! 4. **Timestamps only grow**, also across restarts: a transaction that began after another was acknowledged
+//!    has the greater commit timestamp. Equal timestamps identify equal states.
+//! 5. **Every failed write reports whether it may have happened**: only [`Outcome::Unknown`] may have.
 //! 6. **Pessimistic locks exclude.** While a transaction holds a key for update, no other one commits a write or a lock
 //!    of that key: it waits, or conflicts.
 
@@ -21,7 +21,7 @@ use bytes::Bytes;
 use std::{fmt, sync::Arc, time::Duration};
 use tokio::time::Instant;
 
-/// The name of one state of the store: ordered, otherwise opaque. It fits in page tokens as a `u64`.
+/// Identifies one state of the store. Ordered, otherwise opaque; fits in page tokens as a `u64`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Timestamp(u64);
 
@@ -43,56 +43,57 @@ impl fmt::Display for Timestamp {
     }
 }
 
-/// How a scan walks its range.
+/// Options of a scan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ScanOptions {
-    /// At most so many pairs are returned; fewer only where the range ends.
+    /// Maximum number of pairs. Fewer are returned only at the end of the range.
     pub limit: usize,
-    /// From the greatest key down.
+    /// Scan in descending key order.
     pub reverse: bool,
     /// Return empty values.
     pub keys_only: bool,
 }
 
 impl ScanOptions {
-    /// The first `limit` pairs, in ascending order, with values.
+    /// Selects the first `limit` pairs, in ascending order, with values.
     pub fn first(limit: usize) -> Self {
         Self { limit, reverse: false, keys_only: false }
     }
 
-    /// The last `limit` pairs, in descending order, with values.
+    /// Selects the last `limit` pairs, in descending order, with values.
     pub fn last(limit: usize) -> Self {
         Self { limit, reverse: true, keys_only: false }
     }
 
-    /// The same without values.
+    /// Omits the values.
     #[must_use]
     pub fn keys_only(self) -> Self {
         Self { keys_only: true, ..self }
     }
 }
 
-/// When a transaction finds out that it is not alone.
+/// The concurrency control mode of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// At commit.
+    /// Conflicts are detected at commit.
     Optimistic,
-    /// At [`Transaction::lock_for_update`], by waiting. Keys not locked that way are checked at commit.
+    /// [`Transaction::lock_for_update`] waits for other transactions. Keys not locked that way are checked at
+    /// commit.
     Pessimistic,
 }
 
 /// A store. Cheap to share as `Arc<dyn Kv>`.
 #[async_trait]
 pub trait Kv: Send + Sync + 'static {
-    /// The newest state: it has everything that was acknowledged before the call.
+    /// Returns the newest state, which includes every commit acknowledged before the call.
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError>;
 
-    /// The state that [`Snapshot::timestamp`] named before, while it is [pinned](Snapshot::pin) and not older than
-    /// [`max_snapshot_age`](Kv::max_snapshot_age); afterwards [`KvError::SnapshotExpired`].
+    /// Returns the state at an earlier [`Snapshot::timestamp`] while it is [pinned](Snapshot::pin) and not
+    /// older than [`max_snapshot_age`](Kv::max_snapshot_age); afterwards [`KvError::SnapshotExpired`].
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError>;
 
-    /// A state that has everything up to `timestamp`, at which a transaction of this process has just read or was committed.
-    /// Takes no round trip where that state can be read itself.
+    /// Returns a state that includes everything up to `timestamp`, at which a transaction of this process has
+    /// just read or committed. Needs no round trip if that exact state can be read.
     async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         let _ = timestamp;
         self.snapshot().await
@@ -101,48 +102,49 @@ pub trait Kv: Send + Sync + 'static {
     /// Begins a transaction on the newest state.
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError>;
 
-    /// Removes every key of the range, outside transactions and history. The caller guarantees that nobody reads or
-    /// writes the range any more: old snapshots may or may not still see it. May be repeated, and must be after an
-    /// error.
+    /// Removes every key of the range, bypassing transactions and history. The caller guarantees that the
+    /// range is no longer read or written: old snapshots may or may not still see it. Idempotent; must be
+    /// retried after an error.
     async fn destroy(&self, range: KeyRange) -> Result<(), KvError>;
 
-    /// Lets the store forget what no state needs that is younger than its retention, which is longer than
-    /// [`max_snapshot_age`](Kv::max_snapshot_age). Every lock that a dead transaction left behind before then is resolved
-    /// first. May be called by several processes at once. A store that forgets by itself does nothing.
+    /// Lets the store discard versions that no state within its retention period needs. That period is longer
+    /// than [`max_snapshot_age`](Kv::max_snapshot_age). Older locks left by dead transactions are resolved
+    /// first. Several processes may call this concurrently. Does nothing on a store that discards old
+    /// versions by itself.
     async fn collect_garbage(&self) -> Result<(), KvError> {
         Ok(())
     }
 
-    /// Whether a read is a round trip, so that it pays to read keys ahead.
+    /// Returns whether a read costs a round trip, so that prefetching pays off.
     fn is_remote(&self) -> bool {
         true
     }
 
-    /// How many lanes a new [`Fence`](crate::Fence) should have on this store.
+    /// Returns the number of lanes that a new [`Fence`](crate::Fence) should have on this store.
     fn lanes(&self) -> u16;
 
-    /// How long a snapshot can be read after it was taken.
+    /// Returns how long a snapshot can be read after it was taken.
     fn max_snapshot_age(&self) -> Duration;
 
-    /// Lets commits that were handed in finish, then stops. Later calls give [`KvError::Closed`].
+    /// Waits for submitted commits, then stops. Later calls return [`KvError::Closed`].
     async fn close(&self);
 }
 
 /// One state of the store; it never changes.
 ///
-/// Reads give [`KvError::SnapshotExpired`] once the snapshot is older than [`Kv::max_snapshot_age`].
+/// Reads return [`KvError::SnapshotExpired`] once the snapshot is older than [`Kv::max_snapshot_age`].
 #[async_trait]
 pub trait Snapshot: Send + Sync {
-    /// The name of this state.
+    /// Returns the timestamp of this state.
     fn timestamp(&self) -> Timestamp;
 
-    /// The value of a key.
+    /// Returns the value of a key.
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
 
-    /// The values of many keys, in the order of the keys.
+    /// Returns the values of `keys`, in the same order.
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError>;
 
-    /// Keys and values of a range, in order.
+    /// Returns the keys and values of a range, in order.
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
 
     /// Keeps this state reachable by [`Kv::snapshot_at`] until it is [`Kv::max_snapshot_age`] old. A store holds a
@@ -150,22 +152,24 @@ pub trait Snapshot: Send + Sync {
     fn pin(&self);
 }
 
-/// Reads at one state under its own writes; the writes happen at [`commit`](Transaction::commit), together.
+/// A transaction. It reads one state overlaid with its own writes, which are applied atomically at
+/// [`commit`](Transaction::commit).
 ///
-/// Dropping a transaction rolls it back and frees its locks. A later write to a key replaces an earlier one, but the
-/// demands add up: a key once [inserted](Transaction::insert) must still be absent, whatever is written after.
+/// Dropping a transaction rolls it back and releases its locks. A later write to a key replaces an earlier
+/// one, but preconditions accumulate: a key once [inserted](Transaction::insert) must still be absent,
+/// whatever is written afterwards.
 #[async_trait]
 pub trait Transaction: Send + Sync {
-    /// The state that is read. It moves at [`lock_for_update`](Transaction::lock_for_update) only.
+    /// Returns the read timestamp. Only [`lock_for_update`](Transaction::lock_for_update) advances it.
     fn timestamp(&self) -> Timestamp;
 
-    /// The value of a key: what this transaction wrote, or else the state's.
+    /// Returns the value of a key, taking this transaction's writes into account.
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
 
-    /// The values of many keys, in the order of the keys.
+    /// Returns the values of `keys`, in the same order.
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError>;
 
-    /// Keys and values of a range in order, with this transaction's own writes in place.
+    /// Returns the keys and values of a range in order, taking this transaction's writes into account.
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
 
     /// Writes a value.
@@ -177,30 +181,30 @@ pub trait Transaction: Send + Sync {
     /// Writes a value under a key that must not exist: the commit conflicts ([`ConflictReason::Exists`]) if it does.
     fn insert(&mut self, key: Bytes, value: Bytes);
 
-    /// Relies on a key without writing it: the commit conflicts if anyone wrote or locked it since
-    /// [`timestamp`](Transaction::timestamp), and leaves a mark, so that a concurrent writer of the key that began
-    /// earlier conflicts too. Two transactions that lock one key conflict with each other. A key that is also written
-    /// needs no lock.
+    /// Declares a dependency on a key without writing it. The commit conflicts if the key was written or
+    /// locked since [`timestamp`](Transaction::timestamp). It also leaves a mark, so that a concurrent writer
+    /// of the key that began earlier conflicts too. Two transactions that lock the same key conflict with
+    /// each other. A key that is also written needs no lock.
     fn lock(&mut self, key: Bytes);
 
-    /// Holds a key until the transaction ends and returns its newest committed value; moves
-    /// [`timestamp`](Transaction::timestamp) to now, so that everything read from here on is read as of now. What was
-    /// read before must be read again; what was written before is still checked as of when it was written.
+    /// Holds a key until the transaction ends and returns its newest committed value. Advances
+    /// [`timestamp`](Transaction::timestamp) to now, for all later reads. Earlier reads must be repeated;
+    /// earlier writes are still checked as of when they were made.
     ///
-    /// The lock ends with the transaction and leaves no mark to count on: a key that others must not have written from an
-    /// older state has to be put or [locked](Transaction::lock) as well.
+    /// The lock ends with the transaction and is not guaranteed to leave a mark. To make writers from an
+    /// older state conflict, also put or [lock](Transaction::lock) the key.
     ///
     /// # Errors
-    /// [`KvError::LockTimeout`] when others held the key for `wait`, [`KvError::Deadlock`] when waiting would never
-    /// end. The transaction and its earlier locks stay usable after both.
+    /// [`KvError::LockTimeout`] if others held the key for `wait`, [`KvError::Deadlock`] if waiting would
+    /// never end. The transaction and its earlier locks stay usable after both.
     ///
     /// # Panics
-    /// In an optimistic transaction.
+    /// If the transaction is optimistic.
     async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError>;
 
-    /// Locks several keys as [`lock_for_update`](Transaction::lock_for_update) does, all within `wait`, and returns their
-    /// values in the order of the keys. After an error some of the keys are locked. A store may lock keys together that
-    /// nobody else is writing.
+    /// Locks several keys like [`lock_for_update`](Transaction::lock_for_update), all within `wait`, and
+    /// returns their values in the order of the keys. After an error, some of the keys may be locked. A store
+    /// may lock uncontended keys in a batch.
     async fn lock_all_for_update(
         &mut self,
         keys: &[Bytes],
@@ -215,47 +219,48 @@ pub trait Transaction: Send + Sync {
         Ok(values)
     }
 
-    /// Does the writes, together. Once this future has been polled the commit runs on to its end, even if the
-    /// future is dropped. A transaction that neither writes nor locks commits at once, at its own timestamp.
+    /// Applies the writes atomically. Once this future has been polled, the commit runs to completion even if
+    /// the future is dropped. A transaction that neither writes nor locks commits at once, at its own
+    /// timestamp.
     async fn commit(self: Box<Self>) -> Outcome;
 }
 
-/// How a commit ended.
+/// The outcome of a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "only `Committed` means that the writes were done"]
 pub enum Outcome {
     /// The writes are durable, and visible from this timestamp on.
     Committed(Timestamp),
-    /// Nothing happened: another transaction was there first. A new transaction may succeed.
+    /// Nothing was written, because of another transaction. A new transaction may succeed.
     Conflict(Conflict),
-    /// Nothing happened, and not because of another transaction: a limit, a closed store, a failed disk.
+    /// Nothing was written, for another reason: a limit, a closed store, a failed disk.
     Refused(KvError),
-    /// The writes may have happened, may still happen, or never will; the text says what was met.
+    /// The writes may have been applied, may still be, or may never be. The text gives the cause.
     Unknown(String),
 }
 
 impl Outcome {
-    /// Whether the writes may be there, now or later.
+    /// Returns whether the writes may be applied, now or later.
     pub fn may_have_happened(&self) -> bool {
         matches!(self, Self::Committed(_) | Self::Unknown(_))
     }
 }
 
-/// Where and why two transactions met.
+/// A conflict between two transactions.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the key '{}' {reason}", key.escape_ascii())]
 pub struct Conflict {
     /// One of the keys concerned.
     pub key: Bytes,
-    /// What stood in the way.
+    /// The reason.
     pub reason: ConflictReason,
 }
 
-/// What stands in the way of a commit.
+/// The reason for a conflict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConflictReason {
-    /// Someone wrote or locked the key since this transaction read. Where a store keeps marks longer than it must, also:
-    /// someone held the key, or failed to write it.
+    /// The key was written or locked since this transaction read. On a store that leaves extra marks, another
+    /// transaction may also just have held the key, or failed to write it.
     Written,
     /// The key was to be inserted and exists.
     Exists,

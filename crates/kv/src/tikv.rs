@@ -1,8 +1,8 @@
-//! The store in a TiKV cluster: any number of processes share it, and none keeps anything of it.
+//! The TiKV backend. Any number of processes can share the store; none holds any of its data.
 //!
-//! Reads, writes and locks are the client's (`braid_tikv`). What is added here: the keys' place among others, the largest
-//! age of a snapshot, how many transactions may be open, and the port's words for what can happen. A fence's stripes lie in
-//! the range of the token that they guard, as on every store.
+//! The client (`braid_tikv`) implements reads, writes and locks. This module adds the key prefix, the maximum
+//! snapshot age, the limit of open transactions, and the conversion of errors and outcomes. As on every
+//! store, a fence's stripes are in the key range of the token that they guard.
 
 mod age;
 mod convert;
@@ -41,11 +41,11 @@ pub struct Tikv {
 }
 
 impl Tikv {
-    /// Opens the store in the cluster that `uri` names. Needs one of its PD servers, and a Tokio runtime that outlives the
-    /// store.
+    /// Opens the store in the cluster at `uri`. Needs one reachable PD server, and a Tokio runtime that
+    /// outlives the store.
     ///
     /// # Errors
-    /// [`KvError::Unavailable`] when the cluster does not answer, [`KvError::Cluster`] when it is not one to work with: it
+    /// [`KvError::Unavailable`] if the cluster does not respond, [`KvError::Cluster`] if it is unsuitable: it
     /// has no such keyspace, or its servers belong to different clusters.
     pub async fn connect(
         uri: &TikvUri,
@@ -56,7 +56,7 @@ impl Tikv {
         Self::connect_as(uri, settings.client(uri), settings, clock, random).await
     }
 
-    /// The same with other settings of the client.
+    /// Opens the store with custom client settings.
     async fn connect_as(
         uri: &TikvUri,
         client: braid_tikv::Settings,
@@ -70,7 +70,7 @@ impl Tikv {
         Ok(Self::over(client, uri, settings, clock))
     }
 
-    /// The store that `client` reaches at `uri`.
+    /// Creates a store over `client`, which is connected to `uri`.
     fn over(client: Client, uri: &TikvUri, settings: TikvSettings, clock: Arc<dyn Clock>) -> Self {
         let part =
             |what, name: Option<&str>| name.map_or_else(String::new, |name| format!("{what} '{name}' of "));
@@ -81,7 +81,8 @@ impl Tikv {
         Self { shared, lanes: settings.lanes, home: home.into() }
     }
 
-    /// Which store this is, for people, and to compare: the cluster's id, the keyspace and the prefix.
+    /// Returns the store's identity, for display and comparison: the cluster's id, the keyspace and the
+    /// prefix.
     pub fn home(&self) -> &str {
         &self.home
     }

@@ -15,23 +15,23 @@ use tracing::{Instrument, debug_span};
 const MUTATIONS: &str = "kv_mutations_total";
 /// Counts commits, by `outcome`.
 const COMMITS: &str = "braid_kv_commits_total";
-/// How long commits took, in seconds.
+/// Duration of commits, in seconds.
 const COMMIT_SECONDS: &str = "braid_kv_commit_seconds";
 
-/// What a backend does for its transactions.
+/// The backend-specific part of a transaction.
 #[async_trait]
 pub(crate) trait Engine: Send + Sync + 'static {
-    /// What the backend keeps for a transaction from its beginning until its commit was decided.
+    /// Backend state of a transaction, held from its start until its commit is decided.
     type Open: Send + Sync + 'static;
 
-    /// The largest transaction accepted.
+    /// Returns the transaction limits.
     fn limits(&self) -> &Limits;
 
-    /// The newest state once every commit of `key` under way has ended. The caller holds the key.
+    /// Returns the newest state once no commit of `key` is in progress. The caller holds the key.
     async fn settled(self: Arc<Self>, key: &[u8]) -> Result<Arc<dyn Snapshot>, KvError>;
 
-    /// Does the writes if nobody was in the way, then drops `owner` and `open`. Runs on when dropped after its first
-    /// poll.
+    /// Applies the writes unless they conflict, then drops `owner` and `open`. Runs to completion if dropped
+    /// after its first poll.
     async fn commit(&self, writes: Writes, owner: Owner, open: Self::Open) -> Outcome;
 }
 

@@ -1,10 +1,10 @@
-//! What a transaction has written so far: kept in order, laid over the state it reads, checked at commit.
+//! The write buffer of a transaction: sorted by key, overlaid on its snapshot, and checked at commit.
 
 use crate::{KeyRange, KvError, Measure, ScanOptions, Timestamp};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 
-/// What becomes of a key.
+/// The change to a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     Put(Bytes),
@@ -19,7 +19,7 @@ pub(crate) struct Write {
     pub(crate) change: Change,
     /// The key must not exist at commit.
     pub(crate) insert: bool,
-    /// The state that was read when the key was first written: nobody may have written it since.
+    /// The read timestamp when the key was first written. Any later write by another transaction conflicts.
     pub(crate) since: Timestamp,
 }
 
@@ -29,7 +29,7 @@ pub(crate) struct Writes {
     keys: BTreeMap<Bytes, Write>,
 }
 
-/// The largest transaction that a store accepts, and how many it keeps open.
+/// Limits on the size and number of transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Keys written or locked in one transaction.
@@ -57,8 +57,8 @@ impl Default for Limits {
 }
 
 impl Writes {
-    /// Records a change made while the transaction read at `since`. A lock never replaces a write, and what was
-    /// demanded of the key before is still demanded.
+    /// Records a change made while the transaction read at `since`. A lock never replaces a write, and
+    /// earlier preconditions on the key remain.
     pub(crate) fn record(&mut self, key: Bytes, change: Change, insert: bool, since: Timestamp) {
         let Some(write) = self.keys.get_mut(&key) else {
             self.keys.insert(key, Write { change, insert, since });
@@ -78,7 +78,7 @@ impl Writes {
         self.keys.iter()
     }
 
-    /// The key's value as written here, or `None` if the state below decides.
+    /// Returns the buffered value of the key, or `None` if it must be read from the snapshot.
     pub(crate) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
         match &self.keys.get(key)?.change {
             Change::Put(value) => Some(Some(value.clone())),
@@ -87,14 +87,14 @@ impl Writes {
         }
     }
 
-    /// How many pairs of the state below a scan must have to be sure of its limit: each deletion may hide one.
+    /// Returns the number of snapshot pairs that a scan needs to reach its limit: each deletion may hide one.
     pub(crate) fn limit_below(&self, range: &KeyRange, options: ScanOptions) -> usize {
         let deleted = self.in_range(range).filter(|(_, write)| write.change == Change::Delete).count();
         options.limit.saturating_add(deleted)
     }
 
-    /// Lays the writes over `below`, which holds the range's pairs in scan order, at least
-    /// [`limit_below`](Self::limit_below) of them or all.
+    /// Overlays the writes on `below`, which holds the range's pairs in scan order: at least
+    /// [`limit_below`](Self::limit_below) of them, or all.
     pub(crate) fn merge(
         &self,
         range: &KeyRange,
@@ -125,7 +125,7 @@ impl Writes {
         merged
     }
 
-    /// Refuses what is too large.
+    /// Fails if a limit is exceeded.
     pub(crate) fn check(&self, limits: &Limits) -> Result<(), KvError> {
         within(Measure::Keys, self.keys.len(), limits.keys)?;
         let mut bytes = 0;

@@ -1,4 +1,4 @@
-//! A TiKV cluster in memory, started by hand: to try nodes together where there is no TiKV. Nothing outlives it.
+//! A standalone in-memory TiKV cluster, for trying several nodes without a real TiKV. Nothing is persisted.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -10,16 +10,17 @@ use clap::Parser;
 
 #[derive(Debug, Parser)]
 struct Flags {
-    /// Where PD listens. Stores take free ports. On loopback, unless clients must have certificates.
+    /// Listen address of PD. Stores use free ports. Must be on loopback unless client certificates are
+    /// required.
     #[arg(long, default_value_t = SocketAddr::from((Ipv4Addr::LOCALHOST, 2379)))]
     listen: SocketAddr,
-    /// Members of PD; all but the first take free ports.
+    /// Number of PD members; all but the first use free ports.
     #[arg(long, default_value_t = 1)]
     pd_members: usize,
-    /// Stores.
+    /// Number of stores.
     #[arg(long, default_value_t = 3)]
     stores: u64,
-    /// A key with which a region begins; may be given several times.
+    /// Start key of a region; may be given several times.
     #[arg(long)]
     split_at: Vec<String>,
     /// Split a region that holds more keys than this.
@@ -28,7 +29,7 @@ struct Flags {
     /// A keyspace, as "name=id"; may be given several times.
     #[arg(long, value_parser = keyspace)]
     keyspace: Vec<(String, u32)>,
-    /// File with the certificate of PD and all stores, PEM: answer by TLS only.
+    /// PEM file with the certificate of PD and all stores; serve TLS only.
     #[arg(long, requires = "tls_key")]
     tls_cert: Option<PathBuf>,
     /// File with the certificate's private key, PEM.

@@ -22,7 +22,8 @@ use crate::store::Sender;
 use crate::transaction::{Mode, Transaction};
 use crate::{Error, Settings, Timestamp};
 
-/// How long one attempt to connect to a cluster may take: whoever waits for it longer hears in between what is missing.
+/// Timeout of one attempt to connect to a cluster. A caller that waits longer learns the cause of the failure
+/// between attempts.
 const CONNECTING: Duration = Duration::from_secs(10);
 
 /// A client of a cluster. Clones share everything.
@@ -32,8 +33,8 @@ pub struct Client {
 }
 
 impl Client {
-    /// Connects to the cluster of the PDs at `addresses` (`host:port` each; one that answers is enough). `seed` spreads the
-    /// pauses between tries: clients should differ in it.
+    /// Connects to the cluster of the PDs at `addresses` (`host:port` each; one reachable PD is enough).
+    /// `seed` seeds the retry jitter and should differ between clients.
     ///
     /// # Errors
     /// [`Error::Setting`], [`Error::NoKeyspace`], and [`Error::Deadline`] when no PD could be reached.
@@ -45,7 +46,7 @@ impl Client {
         Self::connect_by(channels, addresses, settings, seed).await
     }
 
-    /// As [`connect`](Self::connect), over given connections.
+    /// Like [`connect`](Self::connect), over the given connections.
     pub(crate) async fn connect_by(
         channels: Channels,
         addresses: &[String],
@@ -90,28 +91,28 @@ impl Client {
         Ok(Self { core: Arc::new(core) })
     }
 
-    /// The id of the cluster, which it got when it was made.
+    /// Returns the id assigned to the cluster at its creation.
     pub fn cluster(&self) -> u64 {
         self.core.sender.cluster()
     }
 
-    /// A timestamp greater than all that were given before.
+    /// Returns a timestamp greater than all earlier ones.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when PD gave none in time.
+    /// [`Error::Deadline`] if PD returned none in time.
     pub async fn timestamp(&self) -> Result<Timestamp, Error> {
         self.core.timestamp().await
     }
 
-    /// The newest state: it has everything that was committed before the call.
+    /// Returns the newest state, which includes everything committed before the call.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when PD gave no timestamp in time.
+    /// [`Error::Deadline`] if PD returned no timestamp in time.
     pub async fn snapshot(&self) -> Result<Snapshot, Error> {
         Ok(self.snapshot_at(self.timestamp().await?))
     }
 
-    /// The state at a timestamp that this cluster gave.
+    /// Returns the state at a timestamp that this cluster issued.
     pub fn snapshot_at(&self, timestamp: Timestamp) -> Snapshot {
         Snapshot::new(Arc::clone(&self.core), timestamp)
     }
@@ -119,59 +120,60 @@ impl Client {
     /// Begins a transaction on the newest state.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when PD gave no timestamp in time.
+    /// [`Error::Deadline`] if PD returned no timestamp in time.
     pub async fn begin(&self, mode: Mode) -> Result<Transaction, Error> {
         let begun = Instant::now();
         let start = self.timestamp().await?;
         Ok(Transaction::new(Arc::clone(&self.core), mode, start, begun))
     }
 
-    /// Removes every key of a range on every store, outside transactions and history: no snapshot sees them any more. The
-    /// caller guarantees that nobody reads or writes the range any more, and that no transaction whose primary lies in it
-    /// has locks elsewhere ([`resolve_locks`](Self::resolve_locks)). After an error it may be half done, and must be done
-    /// again.
+    /// Removes every key of a range on every store, bypassing transactions and history: no snapshot sees them
+    /// afterwards. The caller guarantees that the range is no longer read or written, and that no transaction
+    /// whose primary is in it has locks elsewhere ([`resolve_locks`](Self::resolve_locks)). After an error it
+    /// may be partly done and must be retried.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when not every store has done it in time.
+    /// [`Error::Deadline`] if a store did not finish in time.
     pub async fn destroy_range(&self, range: &KeyRange) -> Result<(), Error> {
         self.core.check_open()?;
         garbage::destroy(&self.core, self.core.keyspace.enter_range(range)).await
     }
 
-    /// Ends every transaction of the cluster that began at `before` or earlier and still has a lock somewhere; those that
-    /// have not committed are rolled back, alive or not; one that only holds keys may still commit if nobody has written them
-    /// since. `before` should be older than
-    /// [`transaction_age`](Settings::transaction_age). Returns how many locks were found.
+    /// Ends every transaction of the cluster that began at or before `before` and still has a lock.
+    /// Uncommitted ones are rolled back, even if alive; one that has only pessimistic locks may still commit
+    /// if its keys have not been written since. `before` should be older than
+    /// [`transaction_age`](Settings::transaction_age). Returns the number of locks found.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when a region could not be reached; it may simply be done again.
+    /// [`Error::Deadline`] if a region could not be reached. The call can be retried.
     pub async fn resolve_locks(&self, before: Timestamp) -> Result<u64, Error> {
         self.core.check_open()?;
         garbage::resolve_locks(&self.core, self.core.keyspace.everybodys(), before).await
     }
 
-    /// The same for locks in one range of keys, for who knows that nobody else's transactions have locks there.
+    /// Resolves only the locks in one key range, for callers that know that no other user's transactions have
+    /// locks there.
     ///
     /// # Errors
-    /// As of [`resolve_locks`](Self::resolve_locks).
+    /// Same as [`resolve_locks`](Self::resolve_locks).
     pub async fn resolve_locks_in(&self, range: &KeyRange, before: Timestamp) -> Result<u64, Error> {
         self.core.check_open()?;
         garbage::resolve_locks(&self.core, self.core.keyspace.enter_range(range), before).await
     }
 
-    /// Has stores forget what no state of the last [`retention`](Settings::retention) needs, as far as every service of the
-    /// cluster agrees. Where others collect garbage (TiDB does), it only tells them which states are still needed here.
-    /// Returns the safe point: nothing older may be read. All keyspaces have the same one, but for those with
-    /// `gc_management_type = keyspace_level`.
+    /// Lets stores discard versions that no state within the [`retention`](Settings::retention) needs, as far
+    /// as all services of the cluster allow. If another service collects garbage (as TiDB does), this only
+    /// registers the states still needed here. Returns the safe point: nothing older may be read. All
+    /// keyspaces share one safe point, except those with `gc_management_type = keyspace_level`.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when a region could not be reached: the safe point has not moved then.
+    /// [`Error::Deadline`] if a region could not be reached. The safe point is then unchanged.
     pub async fn collect_garbage(&self) -> Result<Timestamp, Error> {
         self.core.check_open()?;
         garbage::collect(&self.core).await
     }
 
-    /// Refuses new work, and waits for the commits that were handed in, and for what cleans up after them.
+    /// Rejects new work, and waits for submitted commits and their clean-up.
     pub async fn close(&self) {
         self.core.closed.store(true, Ordering::Release);
         self.core.tasks.close();

@@ -13,12 +13,12 @@ use crate::retry::{Backoff, RetryBudget};
 use crate::store::Sender;
 use crate::{Error, Settings, Timestamp};
 
-/// The inside of a client.
+/// The shared state of a client.
 #[derive(Debug)]
 pub(crate) struct Core {
     pub(crate) settings: Settings,
     pub(crate) keyspace: Keyspace,
-    /// The safe points that hold for the keyspace, if it has its own.
+    /// The keyspace's safe point scope, if it has its own.
     pub(crate) own_safe_points: Scope,
     pub(crate) backoff: Backoff,
     pub(crate) pd: Arc<Pd>,
@@ -37,17 +37,17 @@ impl Core {
         if self.closed.load(Ordering::Acquire) { Err(Error::Closed) } else { Ok(()) }
     }
 
-    /// The budget of a read.
+    /// Returns the retry budget for a read.
     pub(crate) fn read_budget(&self, operation: &'static str) -> RetryBudget {
         self.backoff.budget(operation, self.settings.read_deadline)
     }
 
-    /// The budget of a clean-up.
+    /// Returns the retry budget for a clean-up.
     pub(crate) fn cleanup_budget(&self, operation: &'static str) -> RetryBudget {
         self.backoff.budget(operation, self.settings.cleanup_deadline)
     }
 
-    /// A timestamp greater than all that were given before.
+    /// Returns a timestamp greater than all earlier ones.
     pub(crate) async fn timestamp(&self) -> Result<Timestamp, Error> {
         self.check_open()?;
         self.pd.timestamp(&self.read_budget("timestamp")).await

@@ -1,4 +1,4 @@
-//! What can go wrong, and what is known to have happened then.
+//! Client errors.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,32 +8,32 @@ use bytes::Bytes;
 use crate::Timestamp;
 use crate::proto::kvrpcpb::KeyError;
 
-/// A failure. Whatever returns one has changed nothing that a reader could see; only
-/// [`Client::destroy_range`](crate::Client::destroy_range) may be half done, and is simply done again.
+/// A client error. The failed operation has changed nothing visible to readers, except for
+/// [`Client::destroy_range`](crate::Client::destroy_range), which may be partly done and can be retried.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The cluster did not answer, or did not answer usefully, for as long as the operation may take.
+    /// The cluster sent no usable response before the operation's deadline.
     #[error("'{operation}' was not done within {allowed:?}: {cause}")]
     Deadline {
-        /// What was to be done.
+        /// The operation.
         operation: &'static str,
-        /// How long it may take.
+        /// The time allowed.
         allowed: Duration,
-        /// What was met last.
+        /// The last failure.
         cause: String,
     },
-    /// Another transaction, still alive, held the key for as long as could be waited.
+    /// Another live transaction held the key for the whole wait.
     #[error("the key '{}' stayed locked by the transaction {holder} for {waited:?}", key.escape_ascii())]
     Locked {
         /// The key.
         key: Bytes,
         /// The start of the transaction that holds it.
         holder: Timestamp,
-        /// How long was waited.
+        /// Time spent waiting.
         waited: Duration,
     },
-    /// Waiting for the key would have closed a circle of transactions that wait for each other.
+    /// Waiting for the key would have created a cycle of waiting transactions.
     #[error("waiting for the key '{}' would never end: its holder waits for this transaction", key.escape_ascii())]
     Deadlock {
         /// The key.
@@ -42,69 +42,69 @@ pub enum Error {
     /// The transaction exceeds a limit.
     #[error("the {what} of the transaction is {size}, over the limit of {limit}")]
     TooLarge {
-        /// What was measured.
+        /// The measured quantity.
         what: Measure,
-        /// What it was.
+        /// The actual size.
         size: usize,
-        /// What it may be.
+        /// The maximum size.
         limit: usize,
     },
-    /// The transaction is older than a transaction may be when it writes.
+    /// The transaction is too old to write.
     #[error("the transaction {start} is {age:?} old, over the limit of {limit:?}")]
     TooOld {
         /// Its start.
         start: Timestamp,
-        /// How old it is.
+        /// Its age.
         age: Duration,
-        /// How old it may be.
+        /// The maximum age.
         limit: Duration,
     },
-    /// A store or PD refused to do it, for a reason that time does not cure.
+    /// A store or PD refused the request, and a retry would not help.
     #[error("'{call}' was refused: {reason}")]
     Refused {
-        /// Which call.
+        /// Name of the call.
         call: &'static str,
-        /// What was said.
+        /// The server's reason.
         reason: String,
     },
-    /// An answer is not one that the protocol allows.
+    /// A response violates the protocol.
     #[error("the answer to '{call}' makes no sense: {what}")]
     Malformed {
-        /// Which call.
+        /// Name of the call.
         call: &'static str,
-        /// What is wrong with it.
+        /// Description of the violation.
         what: String,
     },
     /// An address leads to another cluster.
     #[error("'{address}' belongs to the cluster {found}, not to the cluster {expected}")]
     WrongCluster {
-        /// Who answered.
+        /// The server's address.
         address: String,
-        /// The cluster that this client works with.
+        /// Id of this client's cluster.
         expected: u64,
-        /// The cluster of the answer.
+        /// The cluster id in the response.
         found: u64,
     },
     /// The cluster has no such keyspace, or it is not in use.
     #[error("the cluster has no keyspace '{name}': {reason}")]
     NoKeyspace {
-        /// Which one.
+        /// Name of the keyspace.
         name: String,
-        /// Why it cannot be used.
+        /// The reason it cannot be used.
         reason: String,
     },
     /// The client works without a keyspace, and the cluster stores keys in keyspaces only.
     #[error("the cluster stores keys in keyspaces (storage.api-version is 2): name one")]
     KeyspaceNeeded,
-    /// The client works in a keyspace, and the cluster's stores know none.
+    /// The client works in a keyspace, but the cluster's stores do not support keyspaces.
     #[error("the stores of the cluster have no keyspaces (storage.api-version is 1): name none")]
     KeyspacesUnsupported,
-    /// A setting cannot be used.
+    /// A setting is invalid.
     #[error("the setting '{setting}' cannot be used: {reason}")]
     Setting {
-        /// Which setting.
+        /// Name of the setting.
         setting: &'static str,
-        /// What is wrong with it.
+        /// The reason.
         reason: String,
     },
     /// The client was closed.
@@ -113,9 +113,9 @@ pub enum Error {
 }
 
 impl Error {
-    /// The error for a key error that a retry cannot cure.
+    /// Converts a non-retryable key error.
     pub(crate) fn refused(call: &'static str, error: &KeyError) -> Self {
-        // Stores name these two in debug output only.
+        // Stores report these two only as debug text.
         match &error.abort {
             words if words.contains("InvalidKeyMode") => Self::KeyspaceNeeded,
             words if words.contains("ApiVersionNotMatched") => Self::KeyspacesUnsupported,
@@ -126,10 +126,10 @@ impl Error {
     }
 }
 
-/// What of a transaction exceeds a limit.
+/// A limited quantity of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Measure {
-    /// How many keys it writes or locks.
+    /// Number of keys written or locked.
     Keys,
     /// Bytes of all its keys and values.
     Bytes,

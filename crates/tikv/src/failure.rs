@@ -1,4 +1,4 @@
-//! Failures of a single attempt, and whether to try again.
+//! Failures of a single attempt, and whether they are retryable.
 
 use crate::Error;
 use crate::retry::Pause;
@@ -12,7 +12,7 @@ pub(crate) enum Failure {
     Permanent(Error),
 }
 
-/// A failure after which the attempt may be repeated.
+/// A retryable failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TransientError {
     /// Delay before the next attempt.
@@ -26,19 +26,19 @@ pub(crate) struct TransientError {
 }
 
 impl Failure {
-    /// A transient failure without side effects.
+    /// Creates a transient failure without side effects.
     pub(crate) fn transient(cause: impl Into<String>) -> Self {
         Self::Transient(TransientError::new(Pause::Growing, cause))
     }
 
-    /// Whether the request may have been executed, or may still be.
+    /// Returns whether the request may have been executed, or may still be.
     pub(crate) fn is_unsure(&self) -> bool {
         matches!(self, Self::Transient(error) if error.unsure)
     }
 }
 
 impl TransientError {
-    /// An error without side effects.
+    /// Creates an error without side effects.
     pub(crate) fn new(pause: Pause, cause: impl Into<String>) -> Self {
         Self { pause, cause: cause.into(), unsure: false, oversized: false }
     }

@@ -1,4 +1,4 @@
-//! Single flight: who asks for what is already being fetched gets that answer.
+//! Single flight: concurrent requests for the same key share one fetch.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::failure::Failure;
 
 type Flight<T> = Shared<BoxFuture<'static, Result<T, Failure>>>;
 
-/// What is being fetched now. A fetch goes on when those who wait for it go away.
+/// Fetches in flight. A fetch continues even if all its callers are cancelled.
 #[derive(Clone, Debug)]
 pub(crate) struct Flights<K: Hash + Eq, T> {
     under_way: Arc<DashMap<K, Flight<T>>>,
@@ -29,7 +29,7 @@ where
     K: Hash + Eq + Clone + Send + Sync + 'static,
     T: Clone + Send + Sync + 'static,
 {
-    /// The answer of the fetch of `key` that is under way, or else of `fetch`, which begins now.
+    /// Returns the result of the fetch of `key` that is in flight, or starts `fetch` if there is none.
     pub(crate) async fn join<F>(&self, key: K, fetch: impl FnOnce() -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>> + Send + 'static,

@@ -18,16 +18,16 @@ use crate::retry::RetryBudget;
 use crate::store::Extras;
 use crate::{Error, Timestamp};
 
-/// How many locks one request finds.
+/// Maximum number of locks returned by one request.
 const LOCKS: u32 = 1024;
 
-/// Ends every transaction that began at `before` or earlier and still has a lock in a range of the cluster's keys: those
-/// that have not committed are rolled back. Returns how many locks were found.
+/// Ends every transaction that began at or before `before` and still has a lock in a range of cluster keys.
+/// Uncommitted ones are rolled back. Returns the number of locks found.
 pub(crate) async fn resolve_locks(core: &Core, range: KeyRange, before: Timestamp) -> Result<u64, Error> {
     let mut left = range;
     let mut found = 0;
     while !left.is_empty() {
-        // Each step has time of its own: the cluster may have any number of regions.
+        // Each step has its own budget: the cluster may have any number of regions.
         let mut budget = core.cleanup_budget("resolve_locks");
         let Found { part, locks } = find(core, &left, before, &mut budget).await?;
         found += locks.len() as u64;
@@ -43,7 +43,7 @@ pub(crate) async fn resolve_locks(core: &Core, range: KeyRange, before: Timestam
     Ok(found)
 }
 
-/// The first locks of a part that lies in one region.
+/// The first locks in the part of the range within one region.
 struct Found {
     part: KeyRange,
     locks: Vec<EncounteredLock>,
@@ -78,7 +78,7 @@ async fn find(
 fn read(reply: ScanLockResponse) -> Result<Vec<EncounteredLock>, Failure> {
     match reply.error {
         None => Ok(EncounteredLock::all(reply.locks)?),
-        // It is in the store's memory only, until its transaction is replicated.
+        // The lock is only in the store's memory until its transaction is replicated.
         Some(error) if error.locked.is_some() => Err(Failure::transient("a commit is being replicated")),
         Some(error) => Err(Error::refused("KvScanLock", &error).into()),
     }
@@ -98,13 +98,13 @@ async fn resolve(core: &Core, locks: Vec<EncounteredLock>, budget: &RetryBudget)
     }
 }
 
-/// Has every store drop what it holds of a range.
+/// Drops a range on every store.
 pub(crate) async fn destroy(core: &Arc<Core>, range: KeyRange) -> Result<(), Error> {
     if range.is_empty() {
         return Ok(());
     }
     if range.start.is_empty() || range.end.is_empty() {
-        // Stores end their process when they are sent such a range.
+        // Stores crash on such a range.
         let reason = "the range has no start or no end".to_owned();
         return Err(Error::Refused { call: "UnsafeDestroyRange", reason });
     }

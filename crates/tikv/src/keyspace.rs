@@ -1,4 +1,4 @@
-//! Which part of the cluster's keys a client works in, and how its keys look there.
+//! The keyspace of a client, and the mapping of its keys to cluster keys.
 
 use bytes::Bytes;
 
@@ -9,8 +9,8 @@ use crate::range::KeyRange;
 const MODE: u8 = b'x';
 const AFTER_MODE: u8 = MODE + 1;
 
-/// A part of the cluster's keys. Callers' keys become the cluster's on the way in, and theirs again on the way out; all
-/// code between the two knows the cluster's only.
+/// A part of the cluster's keys. Caller keys are converted to cluster keys on the way in and back on the way
+/// out; all code in between sees only cluster keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Keyspace {
     /// Mode and keyspace id; none: API version 1.
@@ -18,12 +18,12 @@ pub(crate) struct Keyspace {
 }
 
 impl Keyspace {
-    /// All keys of a cluster without keyspaces.
+    /// Returns the whole key space of a cluster without keyspaces.
     pub(crate) fn whole() -> Self {
         Self { prefix: None }
     }
 
-    /// The keyspace of an id; `None` if it has more than three bytes.
+    /// Returns the keyspace with this id; `None` if the id does not fit in three bytes.
     pub(crate) fn of_id(id: u32) -> Option<Self> {
         let [0, a, b, c] = id.to_be_bytes() else {
             return None;
@@ -35,7 +35,7 @@ impl Keyspace {
         if self.prefix.is_some() { ApiVersion::V2 } else { ApiVersion::V1 }
     }
 
-    /// The cluster's key of a caller's.
+    /// Converts a caller key to a cluster key.
     pub(crate) fn enter(&self, key: &Bytes) -> Bytes {
         match self.prefix {
             None => key.clone(),
@@ -43,13 +43,13 @@ impl Keyspace {
         }
     }
 
-    /// As [`enter`](Self::enter), of a borrowed key.
+    /// Like [`enter`](Self::enter), for a borrowed key.
     pub(crate) fn enter_slice(&self, key: &[u8]) -> Bytes {
         [self.prefix.as_ref().map_or(&[][..], |prefix| prefix), key].concat().into()
     }
 
-    /// A caller's key of the cluster's. A key of another keyspace, which only a conflict with strangers can name, stays as
-    /// it is.
+    /// Converts a cluster key to a caller key. A key of another keyspace, which can only appear in a conflict
+    /// with another user, is returned unchanged.
     pub(crate) fn leave(&self, key: &Bytes) -> Bytes {
         match self.prefix {
             Some(prefix) if key.starts_with(&prefix) => key.slice(prefix.len()..),
@@ -57,12 +57,12 @@ impl Keyspace {
         }
     }
 
-    /// The cluster's range of a caller's.
+    /// Converts a caller range to a cluster range.
     pub(crate) fn enter_range(&self, range: &KeyRange) -> KeyRange {
         let start = self.enter(&range.start);
         let end = match self.prefix {
             Some(prefix) if range.end.is_empty() => {
-                // The last keyspace ends where the mode does.
+                // The last keyspace ends at the next mode byte.
                 let after = u32::from_be_bytes(prefix) + 1;
                 after.to_be_bytes().to_vec().into()
             }
@@ -72,7 +72,7 @@ impl Keyspace {
         KeyRange { start, end }
     }
 
-    /// Every key that transactions of this and all other keyspaces may have.
+    /// Returns the range of the transactional keys of all keyspaces.
     pub(crate) fn everybodys(&self) -> KeyRange {
         match self.prefix {
             None => KeyRange::all(),

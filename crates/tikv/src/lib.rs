@@ -1,4 +1,4 @@
-//! A transaction client of our own for TiKV, and a protocol server to test it with.
+//! Braid's transactional TiKV client, and a protocol server to test it with.
 
 mod client;
 mod core;

@@ -1,4 +1,4 @@
-//! Locks of other transactions: finds out whether their holders have ended, and resolves them.
+//! Resolution of other transactions' locks.
 
 mod async_commit;
 mod encountered_lock;

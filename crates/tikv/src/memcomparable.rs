@@ -1,13 +1,13 @@
-//! The encoding of keys in PD's world: region bounds are encoded so, the keys in requests to stores are not.
+//! PD's key encoding. It is used for region bounds, but not for keys in requests to stores.
 //!
-//! A key is cut into groups of eight bytes; each is filled up with zeros and followed by a byte that says how full it is:
-//! 0xFF less the number of zeros. The last group is never full. So encoded keys compare as the keys do, and none is a
-//! prefix of another.
+//! A key is split into groups of eight bytes. Each is padded with zeros and followed by a marker byte: 0xFF
+//! minus the number of padding bytes. The last group is never full. Encoded keys thus sort like the original
+//! keys, and none is a prefix of another.
 
 const GROUP: usize = 8;
 const FULL: u8 = 0xFF;
 
-/// `key`, encoded.
+/// Encodes `key`.
 pub(crate) fn encode(key: &[u8]) -> Vec<u8> {
     let groups = key.len() / GROUP + 1;
     let mut encoded = Vec::with_capacity(groups * (GROUP + 1));
@@ -21,7 +21,7 @@ pub(crate) fn encode(key: &[u8]) -> Vec<u8> {
     encoded
 }
 
-/// The key that `encoded` encodes; `None` if it encodes none.
+/// Decodes a key; `None` if the encoding is invalid.
 pub(crate) fn decode(encoded: &[u8]) -> Option<Vec<u8>> {
     let mut key = Vec::with_capacity(encoded.len());
     let mut groups = encoded.chunks(GROUP + 1);

@@ -1,4 +1,4 @@
-//! How a commit ended.
+//! Commit outcomes.
 
 use std::fmt;
 
@@ -6,22 +6,22 @@ use bytes::Bytes;
 
 use crate::{Error, Timestamp};
 
-/// How a commit ended.
+/// The outcome of a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use = "only `Committed` means that the writes were done"]
 pub enum Outcome {
     /// The writes are durable, and visible from this timestamp on.
     Committed(Timestamp),
-    /// Nothing happened: another transaction was there first. A new transaction may succeed.
+    /// Nothing was written, because of another transaction. A new transaction may succeed.
     Conflict(Conflict),
-    /// Nothing happened, and not because of another transaction.
+    /// Nothing was written, for a reason other than a conflict.
     Refused(Error),
-    /// The writes may have happened, may still happen, or never will; the text says what was met.
+    /// The writes may have been applied, may still be, or may never be. The text gives the cause.
     Unknown(String),
 }
 
 impl Outcome {
-    /// The word for this outcome in metrics.
+    /// Returns the metric label of this outcome.
     pub(crate) fn word(&self) -> &'static str {
         match self {
             Self::Committed(_) => "committed",
@@ -32,26 +32,26 @@ impl Outcome {
     }
 }
 
-/// Where and why two transactions met.
+/// A conflict between two transactions.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the key '{}' {reason}", key.escape_ascii())]
 pub struct Conflict {
     /// One of the keys concerned.
     pub key: Bytes,
-    /// What stood in the way.
+    /// The reason.
     pub reason: ConflictReason,
 }
 
-/// What stands in the way of a commit.
+/// The reason for a conflict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConflictReason {
-    /// Someone wrote or locked the key since this transaction read.
+    /// The key was written or locked since this transaction read.
     Written,
     /// The key was to be inserted and exists.
     Exists,
-    /// A transaction that lives on holds the key.
+    /// A live transaction holds the key.
     Held,
-    /// Someone found this transaction dead, or its lock's time over, and rolled it back.
+    /// Another client considered this transaction dead or its lock expired, and rolled it back.
     RolledBack,
 }
 

@@ -1,4 +1,4 @@
-//! PD: who leads it, and what it is asked: timestamps, regions, stores, safe points, keyspaces.
+//! The PD client: leader discovery, timestamps, regions, stores, safe points and keyspaces.
 
 mod calls;
 mod members;

@@ -1,6 +1,6 @@
-//! The generated messages and services of TiKV and PD, one module a protobuf package.
+//! The generated messages and services of TiKV and PD, one module per protobuf package.
 //!
-//! What each message means is written in the contracts themselves, under `proto/`.
+//! The messages are documented in the files under `proto/`.
 
 #[expect(
     unreachable_pub,

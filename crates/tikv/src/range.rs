@@ -12,33 +12,33 @@ pub struct KeyRange {
 }
 
 impl KeyRange {
-    /// The range of these bounds.
+    /// Creates a range with these bounds.
     pub fn new(start: impl Into<Bytes>, end: impl Into<Bytes>) -> Self {
         Self { start: start.into(), end: end.into() }
     }
 
-    /// Every key.
+    /// Returns the range of all keys.
     pub fn all() -> Self {
         Self::new(Bytes::new(), Bytes::new())
     }
 
-    /// Whether no key lies in the range.
+    /// Returns whether the range is empty.
     pub fn is_empty(&self) -> bool {
         !self.end.is_empty() && self.start >= self.end
     }
 
-    /// Whether `key` lies in the range.
+    /// Returns whether `key` is in the range.
     pub fn contains(&self, key: &[u8]) -> bool {
         self.start <= key && ends_after(&self.end, key)
     }
 }
 
-/// Whether an upper bound (empty: none) lies above `key`.
+/// Returns whether an upper bound (empty: unbounded) is above `key`.
 pub(crate) fn ends_after(end: &[u8], key: &[u8]) -> bool {
     end.is_empty() || key < end
 }
 
-/// The lesser of two upper bounds.
+/// Returns the lesser of two upper bounds.
 pub(crate) fn lesser_end(a: &Bytes, b: &Bytes) -> Bytes {
     match (a.is_empty(), b.is_empty()) {
         (true, _) => b.clone(),
@@ -47,34 +47,34 @@ pub(crate) fn lesser_end(a: &Bytes, b: &Bytes) -> Bytes {
     }
 }
 
-/// The least key after `key`.
+/// Returns the smallest key after `key`.
 pub(crate) fn after(key: &[u8]) -> Bytes {
     [key, &[0]].concat().into()
 }
 
-/// How a scan walks its range.
+/// Options of a scan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ScanOptions {
-    /// At most so many pairs are returned; fewer only where the range ends.
+    /// Maximum number of pairs. Fewer are returned only at the end of the range.
     pub limit: usize,
-    /// From the greatest key down.
+    /// Scan in descending key order.
     pub reverse: bool,
     /// Return empty values.
     pub keys_only: bool,
 }
 
 impl ScanOptions {
-    /// The first `limit` pairs, in ascending order, with values.
+    /// Selects the first `limit` pairs, in ascending order, with values.
     pub fn first(limit: usize) -> Self {
         Self { limit, reverse: false, keys_only: false }
     }
 
-    /// The last `limit` pairs, in descending order, with values.
+    /// Selects the last `limit` pairs, in descending order, with values.
     pub fn last(limit: usize) -> Self {
         Self { limit, reverse: true, keys_only: false }
     }
 
-    /// The same without values.
+    /// Omits the values.
     #[must_use]
     pub fn keys_only(self) -> Self {
         Self { keys_only: true, ..self }

@@ -1,4 +1,4 @@
-//! Regions: which part of the keys lies where, as far as is known.
+//! Regions, and the client's knowledge of their locations.
 
 mod cache;
 mod directory;

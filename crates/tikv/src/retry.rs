@@ -1,4 +1,4 @@
-//! Retries: how long an operation may take, and the delays between its attempts.
+//! Retries: operation deadlines and the delays between attempts.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -24,7 +24,8 @@ impl Jitter {
         Self(AtomicU64::new(seed))
     }
 
-    /// The next number, by splitmix64 (Steele, Lea and Flood, "Fast splittable pseudorandom number generators").
+    /// Returns the next number, by splitmix64 (Steele, Lea and Flood, "Fast splittable pseudorandom number
+    /// generators").
     fn next(&self) -> u64 {
         const STEP: u64 = 0x9E37_79B9_7F4A_7C15;
         let state = self.0.fetch_add(STEP, Ordering::Relaxed).wrapping_add(STEP);
@@ -33,7 +34,7 @@ impl Jitter {
         mixed ^ mixed >> 31
     }
 
-    /// A delay between half of `pause` and all of it.
+    /// Returns a delay between half of `pause` and all of it.
     fn apply(&self, pause: Duration) -> Duration {
         let half = pause / 2;
         let nanos = u64::try_from(half.as_nanos()).unwrap_or(u64::MAX).max(1);
@@ -55,7 +56,7 @@ impl Backoff {
         Self { base: settings.backoff_base, cap: settings.backoff_cap, jitter }
     }
 
-    /// The budget of a new operation that may take `allowed`.
+    /// Returns the budget of a new operation that may take `allowed`.
     pub(crate) fn budget(&self, operation: &'static str, allowed: Duration) -> RetryBudget {
         let (backoff, deadline) = (self.clone(), Instant::now() + allowed);
         RetryBudget { backoff, operation, allowed, deadline, failures: 0, unpaused: 0 }
@@ -65,13 +66,13 @@ impl Backoff {
 /// Delay before the next attempt.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pause {
-    /// None: the failure said what to change.
+    /// No delay: the failure indicated what to change.
     None,
     /// Exponential backoff.
     Growing,
-    /// Exponential backoff that begins at a fifth of the longest delay: the server has too much to do.
+    /// Exponential backoff that begins at a fifth of the longest delay, for an overloaded server.
     Overload,
-    /// Exponential backoff, and at least this.
+    /// Exponential backoff with this minimum.
     AtLeast(Duration),
 }
 
@@ -87,17 +88,17 @@ pub(crate) struct RetryBudget {
 }
 
 impl RetryBudget {
-    /// A budget for a concurrent part of the operation, with the same deadline and a backoff of its own.
+    /// Returns a budget for a concurrent part of the operation, with the same deadline and its own backoff.
     pub(crate) fn part(&self) -> Self {
         Self { backoff: self.backoff.clone(), failures: 0, unpaused: 0, ..*self }
     }
 
-    /// Time left until the deadline.
+    /// Returns the time left until the deadline.
     pub(crate) fn left(&self) -> Duration {
         self.deadline.saturating_duration_since(Instant::now())
     }
 
-    /// Timeout for the next call, at most `most`.
+    /// Returns the timeout for the next call, at most `most`.
     pub(crate) fn call(&self, most: Duration) -> Duration {
         self.left().min(most)
     }
@@ -139,12 +140,12 @@ impl RetryBudget {
         pause < left
     }
 
-    /// The error for a missed deadline.
+    /// Returns the error for a missed deadline.
     pub(crate) fn exhausted(&self, cause: &str) -> Error {
         Error::Deadline { operation: self.operation, allowed: self.allowed, cause: cause.to_owned() }
     }
 
-    /// The error for a response that is too large and cannot be split.
+    /// Returns the error for a response that is too large and cannot be split.
     pub(crate) fn too_much(&self, cause: String) -> Error {
         Error::Refused { call: self.operation, reason: cause }
     }

@@ -1,4 +1,4 @@
-//! Sends items to the regions of their keys, in batches, and repeats failed batches.
+//! Batching of items by region, with retries of failed batches.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::{Error, Settings};
 pub(crate) trait Keyed: Clone {
     fn key(&self) -> &Bytes;
 
-    /// Size in a request, in bytes.
+    /// Returns the size in a request, in bytes.
     fn size(&self) -> usize {
         self.key().len()
     }
@@ -49,20 +49,20 @@ pub(crate) struct Batch<T> {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BatchLimits {
     pub(crate) items: usize,
-    /// Exceeded only by a single large item.
+    /// Maximum bytes per request. Exceeded only by a single large item.
     pub(crate) bytes: usize,
-    /// What each item adds to its own size.
+    /// Overhead per item, in bytes.
     pub(crate) item_bytes: usize,
     pub(crate) concurrency: usize,
 }
 
 impl BatchLimits {
-    /// Limits of requests whose items are small.
+    /// Returns the limits for requests with small items.
     pub(crate) fn of_items(items: usize, concurrency: usize) -> Self {
         Self { items, bytes: usize::MAX, item_bytes: 0, concurrency }
     }
 
-    /// Limits of a transaction's writes: each lock repeats the primary key.
+    /// Returns the limits for a transaction's writes: each lock repeats the primary key.
     pub(crate) fn of_writes(settings: &Settings, primary: &Bytes) -> Self {
         let (bytes, concurrency) = (settings.write_batch_bytes, settings.concurrency);
         Self { items: usize::MAX, bytes, item_bytes: primary.len(), concurrency }
@@ -122,12 +122,13 @@ where
     Ok(answers)
 }
 
-/// Batch size after the response for `count` items was too large; `None` after a single one.
+/// Returns the batch size to use after the response for `count` items was too large; `None` for a single
+/// item.
 fn fewer(count: usize) -> Option<usize> {
     (count > 1).then_some(count / 2)
 }
 
-/// The error that needs the longer delay.
+/// Returns the error that needs the longer delay.
 fn longer(a: TransientError, b: TransientError) -> TransientError {
     let rank = |error: &TransientError| match error.pause {
         Pause::None => None,

@@ -1,11 +1,11 @@
-//! What can be set, and what holds where nothing is: every default is written here and nowhere else.
+//! Client settings. All defaults are defined here.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::Error;
 
-/// How a client behaves. Every call and every operation has an end.
+/// Settings of a client. Every call and every operation has a time limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// The keyspace to work in (API version 2): several installations can share a cluster. None: the whole key space.
@@ -13,61 +13,64 @@ pub struct Settings {
     /// Encrypt connections. None: plain text.
     pub security: Option<Security>,
 
-    /// How long connecting to a PD or a store may take.
+    /// Timeout for connecting to a PD or a store.
     pub connect_timeout: Duration,
-    /// A connection on which nothing was heard for so long is asked whether it lives.
+    /// Idle time after which a connection is pinged.
     pub keep_alive_interval: Duration,
-    /// How long the answer to that may take.
+    /// Timeout of such a ping.
     pub keep_alive_timeout: Duration,
-    /// How long one call to a store may take.
+    /// Timeout of one call to a store.
     pub call_timeout: Duration,
-    /// How long one call to PD may take, and one answer with timestamps.
+    /// Timeout of one call to PD, and of one timestamp response.
     pub pd_timeout: Duration,
-    /// The longest answer accepted, in bytes.
+    /// Maximum size of a response, in bytes.
     pub answer_bytes: usize,
 
-    /// How long a read (a get, a batch of them, a scan) may take with all that it meets: failures, elections, locks.
+    /// Time limit of a read (get, batch get or scan), including retries, elections and lock waits.
     pub read_deadline: Duration,
-    /// How long a commit may take until it is decided, with all that it meets.
+    /// Time limit for deciding a commit, including retries and waits.
     pub commit_deadline: Duration,
-    /// How long it is tried to clean up after a commit: second phases, rollbacks. What is left then is resolved by whoever
-    /// meets it.
+    /// Time limit of the clean-up after a commit (second phase or rollback). Remaining locks are resolved by
+    /// the clients that encounter them.
     pub cleanup_deadline: Duration,
-    /// The pause after a failure; it doubles with each further one of the same operation, and half of it is random.
+    /// Initial retry delay. It doubles with each further failure of the same operation, and half of it is
+    /// random.
     pub backoff_base: Duration,
-    /// The longest such pause.
+    /// Maximum retry delay.
     pub backoff_cap: Duration,
 
-    /// How long a lock outlives the last sign of life of its transaction. The time of a new leader of PD may jump 5 seconds ahead.
+    /// Lifetime of a lock after its transaction's last heartbeat. The clock of a new PD leader may jump 5
+    /// seconds ahead.
     pub lock_ttl: Duration,
-    /// How long a commit waits for a living lock of another transaction before it gives up as a conflict.
+    /// Time that a commit waits for a lock of another live transaction before it fails with a conflict.
     pub commit_lock_wait: Duration,
     /// No write is sent for a transaction older than this.
     pub transaction_age: Duration,
-    /// How long stores keep what is no longer the newest, where this client collects garbage. `None`: it never does.
+    /// Retention of old versions when this client collects garbage. `None`: it never does.
     pub retention: Option<Duration>,
-    /// The oldest state that is read. Whoever collects garbage in the cluster is told to keep it.
+    /// Maximum age of a state that is read. It is registered with the cluster, so that any garbage collector
+    /// keeps such states.
     pub snapshot_age: Duration,
-    /// Commit in one phase where one request holds everything.
+    /// Commit in one phase if the transaction fits in one request.
     pub one_phase: bool,
-    /// Have one-phase commits ordered with all others by real time, at the price of one more timestamp. Without it the
-    /// order holds wherever one transaction began after the other was acknowledged.
+    /// Order one-phase commits with all others in real time, at the cost of one more timestamp. Otherwise the
+    /// order is guaranteed only if one transaction began after the other was acknowledged.
     pub one_phase_in_real_time: bool,
-    /// The largest transaction.
+    /// Limits on the size of a transaction.
     pub limits: Limits,
 
-    /// How many requests one operation has under way at once.
+    /// Maximum number of requests in flight per operation.
     pub concurrency: usize,
-    /// How many look-ups of regions are under way at once.
+    /// Maximum number of region look-ups in flight.
     pub region_lookups: usize,
-    /// How many regions are remembered.
+    /// Maximum number of cached regions.
     pub regions: usize,
-    /// How many keys one request of a scan asks for.
+    /// Maximum number of keys per scan request.
     pub scan_page: u32,
-    /// How many keys one request reads.
+    /// Maximum number of keys per batch get request.
     pub get_batch: usize,
-    /// How many bytes of keys and values one request writes, unless a single key has more. A transaction that fits in one
-    /// such request, and one region, is committed in one phase.
+    /// Maximum bytes of keys and values per write request, unless a single pair is larger. A transaction that
+    /// fits in one such request and one region is committed in one phase.
     pub write_batch_bytes: usize,
 }
 
@@ -82,8 +85,8 @@ impl Default for Settings {
             call_timeout: Duration::from_secs(5),
             pd_timeout: Duration::from_secs(3),
             answer_bytes: 64 << 20,
-            // The election after a store stops answering takes 10 to 21 seconds with TiKV's defaults, and its end may be
-            // noticed only after one more call timeout.
+            // With TiKV's defaults, an election after a store stops responding takes 10 to 21 seconds.
+            // Noticing its end may take one more call timeout.
             read_deadline: Duration::from_secs(35),
             commit_deadline: Duration::from_secs(40),
             cleanup_deadline: Duration::from_secs(30),
@@ -108,16 +111,16 @@ impl Default for Settings {
     }
 }
 
-/// The largest transaction that is accepted.
+/// Limits on the size of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Keys written or locked.
     pub keys: usize,
     /// Bytes of all keys and values.
     pub bytes: usize,
-    /// Bytes of one key. TiKV takes 8 KiB, counted as stored: nine bytes for each eight.
+    /// Bytes of one key. TiKV accepts 8 KiB as stored; the encoding takes nine bytes for every eight.
     pub key_length: usize,
-    /// Bytes of one value. TiKV takes 8 MiB for a whole request.
+    /// Bytes of one value. TiKV accepts 8 MiB for a whole request.
     pub value_length: usize,
 }
 
@@ -132,7 +135,7 @@ impl Default for Limits {
 pub struct Security {
     /// The authorities that may have signed the servers' certificates, as PEM.
     pub authorities: PathBuf,
-    /// Who this client is, where servers want to know.
+    /// The client's identity, for servers that require one.
     pub identity: Option<Identity>,
     /// The name to expect in the servers' certificates, in place of the host that was connected to.
     pub server_name: Option<String>,
@@ -141,14 +144,14 @@ pub struct Security {
 /// A client's certificate and key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// The certificate, with those that it rests on, as PEM.
+    /// The certificate and its chain, as PEM.
     pub certificate: PathBuf,
     /// Its private key, as PEM.
     pub key: PathBuf,
 }
 
 impl Settings {
-    /// Refuses what no client can work with.
+    /// Validates the settings.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let counts = [
             ("concurrency", self.concurrency),

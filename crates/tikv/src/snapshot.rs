@@ -16,8 +16,8 @@ use crate::{Error, Timestamp};
 
 /// One state of the cluster. It may be read from many tasks at once.
 ///
-/// Stores do not say when they have forgotten a state: nothing older than what
-/// [`Client::collect_garbage`](crate::Client::collect_garbage) returned may be read.
+/// Stores do not report that a state was garbage collected, so callers must not read anything older than the
+/// result of [`Client::collect_garbage`](crate::Client::collect_garbage).
 #[derive(Clone, Debug)]
 pub struct Snapshot {
     core: Arc<Core>,
@@ -29,24 +29,24 @@ impl Snapshot {
         Self { core, timestamp }
     }
 
-    /// Names this state.
+    /// Returns the timestamp of this state.
     pub fn timestamp(&self) -> Timestamp {
         self.timestamp
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
     ///
     /// # Errors
-    /// Those of the client.
+    /// Any error of the client.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, Error> {
         self.core.check_open()?;
         get::get(&self.core, self.timestamp, self.core.keyspace.enter_slice(key)).await
     }
 
-    /// The values of many keys, in the order of the keys.
+    /// Returns the values of `keys`, in the same order.
     ///
     /// # Errors
-    /// Those of the client.
+    /// Any error of the client.
     pub async fn batch_get(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, Error> {
         self.core.check_open()?;
         let keys: Vec<Bytes> = keys.iter().map(|key| self.core.keyspace.enter(key)).collect();
@@ -54,10 +54,10 @@ impl Snapshot {
         Ok(keys.iter().map(|key| values.get(key).cloned()).collect())
     }
 
-    /// Keys and values of a range, in order.
+    /// Returns the keys and values of a range, in order.
     ///
     /// # Errors
-    /// Those of the client.
+    /// Any error of the client.
     pub async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, Error> {
         self.core.check_open()?;
         let range = self.core.keyspace.enter_range(range);

@@ -1,4 +1,4 @@
-//! Calls to stores: one request to the peer that leads a region, and what follows when it cannot serve it.
+//! Calls to stores: sending a request to a region's leader, and handling region errors.
 
 mod calls;
 mod reaction;

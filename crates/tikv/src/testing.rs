@@ -1,10 +1,10 @@
-//! A TiKV cluster in memory, answering on loopback: for tests.
+//! An in-memory TiKV cluster on loopback, for tests.
 //!
-//! [`TestCluster`] starts PD and stores that speak the protocol of `proto/`. A cluster shares one engine (`mvcc`, which
-//! decides what a store does with keys) and one map (`regions`); a store serves the regions that it leads. What goes
-//! wrong is data: a [`Filter`] chooses calls, an [`Effect`] is done to them, a [`Stop`] holds them at a named place; the
-//! handle moves leaders, splits regions, takes servers down. Time passes with the runtime's clock, and by
-//! [`TestCluster::advance`].
+//! [`TestCluster`] starts PD and stores that speak the protocol of `proto/`. A cluster shares one storage
+//! engine (`mvcc`) and one region map (`regions`); each store serves the regions that it leads. Faults are
+//! described as data: a [`Filter`] selects calls, an [`Effect`] is applied to them, and a [`Stop`] pauses
+//! them at a named point. The handle moves leaders, splits regions and stops servers. Time advances with the
+//! runtime's clock and through [`TestCluster::advance`].
 
 mod api_version;
 #[cfg(any(test, feature = "testing-tls"))]

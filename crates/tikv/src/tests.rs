@@ -1,4 +1,4 @@
-//! What the client promises, against a cluster that speaks the protocol and can be broken.
+//! Tests of the client's guarantees against a protocol server with fault injection.
 
 mod bank;
 mod commits;

@@ -1,12 +1,12 @@
-//! Points in the cluster's time, which PD hands out.
+//! Cluster timestamps, which PD issues.
 
 use std::fmt;
 use std::time::Duration;
 
 const LOGICAL_BITS: u32 = 18;
 
-/// A point in the cluster's time: milliseconds since 1970, and a counter of 18 bits within each. Never the same twice,
-/// and always growing, whoever asks.
+/// A cluster timestamp: milliseconds since 1970, and an 18-bit counter within each. Timestamps are unique and
+/// increase across all clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Timestamp(u64);
 
@@ -14,41 +14,41 @@ impl Timestamp {
     /// After every real timestamp.
     pub const MAX: Self = Self(u64::MAX);
 
-    /// The timestamp of a millisecond and a count within it; `None` if either is out of range.
+    /// Creates a timestamp from a millisecond and a counter; `None` if either is out of range.
     pub(crate) fn from_parts(physical: i64, logical: i64) -> Option<Self> {
         let (physical, logical) = (u64::try_from(physical).ok()?, u64::try_from(logical).ok()?);
         let fits = physical < 1 << (u64::BITS - LOGICAL_BITS) && logical < 1 << LOGICAL_BITS;
         fits.then_some(Self(physical << LOGICAL_BITS | logical))
     }
 
-    /// Milliseconds since 1970, by PD's clock.
+    /// Returns the milliseconds since 1970, by PD's clock.
     pub fn physical(self) -> u64 {
         self.0 >> LOGICAL_BITS
     }
 
-    /// The least timestamp after this one.
+    /// Returns the smallest timestamp after this one.
     pub(crate) fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
 
-    /// The timestamp `count` before this one.
+    /// Returns the timestamp `count` before this one.
     pub(crate) fn back(self, count: u64) -> Self {
         Self(self.0.saturating_sub(count))
     }
 
-    /// The first timestamp of the millisecond that lies `age` before this one.
+    /// Returns the first timestamp of the millisecond `age` before this one.
     pub fn before(self, age: Duration) -> Self {
         let age = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
         Self(self.physical().saturating_sub(age) << LOGICAL_BITS)
     }
 
-    /// The time from `earlier` to this, in whole milliseconds; zero if `earlier` is later.
+    /// Returns the time since `earlier`, in whole milliseconds; zero if `earlier` is later.
     pub(crate) fn since(self, earlier: Self) -> Duration {
         Duration::from_millis(self.physical().saturating_sub(earlier.physical()))
     }
 
-    /// How long a lock taken at this timestamp, to live for `ttl` milliseconds, still lives at `now`; `None` when its
-    /// time is over.
+    /// Returns the remaining lifetime at `now` of a lock taken at this timestamp for `ttl` milliseconds;
+    /// `None` if it has expired.
     pub(crate) fn left_of(self, ttl: u64, now: Self) -> Option<Duration> {
         let end = self.physical().saturating_add(ttl);
         end.checked_sub(now.physical()).map(|left| Duration::from_millis(left + 1))

@@ -1,4 +1,4 @@
-//! Transactions: reads at one timestamp under buffered writes, and a commit that ends in one of three ways.
+//! Transactions: snapshot reads overlaid with buffered writes, and their commit.
 
 mod buffer;
 mod committer;
@@ -25,19 +25,22 @@ use crate::range::{KeyRange, ScanOptions};
 use crate::snapshot::Snapshot;
 use crate::{Error, Timestamp};
 
-/// When a transaction finds out that it is not alone.
+/// The concurrency control mode of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
-    /// At commit.
+    /// Conflicts are detected at commit.
     Optimistic,
-    /// At [`Transaction::lock_for_update`], by waiting. Keys not locked that way are checked at commit.
+    /// [`Transaction::lock_for_update`] waits for other transactions. Keys not locked that way are checked at
+    /// commit.
     Pessimistic,
 }
 
-/// Reads at one timestamp, under its own writes; the writes happen at [`commit`](Transaction::commit), together.
+/// A transaction. It reads at one timestamp, overlaid with its own writes, which are applied atomically at
+/// [`commit`](Transaction::commit).
 ///
-/// Dropping a transaction rolls it back. A later write to a key replaces an earlier one, but the demands add up: a key once
-/// [inserted](Transaction::insert) must still be absent, whatever is written after.
+/// Dropping a transaction rolls it back. A later write to a key replaces an earlier one, but preconditions
+/// accumulate: a key once [inserted](Transaction::insert) must still be absent, whatever is written
+/// afterwards.
 #[derive(Debug)]
 pub struct Transaction {
     core: Arc<Core>,
@@ -47,31 +50,31 @@ pub struct Transaction {
     reads_at: Timestamp,
     buffer: Buffer,
     holding: Option<Holding>,
-    /// A write found too late to be possible; the commit will say so.
+    /// A conflict detected after the write was buffered. The commit reports it.
     doomed: Option<Conflict>,
 }
 
 impl Transaction {
-    /// `begun` is no later than when `start` was given.
+    /// `begun` is no later than the time at which `start` was issued.
     pub(crate) fn new(core: Arc<Core>, mode: Mode, start: Timestamp, begun: Instant) -> Self {
         let buffer = Buffer::default();
         Self { core, mode, start, begun, reads_at: start, buffer, holding: None, doomed: None }
     }
 
-    /// Names the transaction: the timestamp at which it began.
+    /// Returns the start timestamp, which identifies the transaction.
     pub fn start(&self) -> Timestamp {
         self.start
     }
 
-    /// What is read now is the state at this timestamp. It moves at [`lock_for_update`](Self::lock_for_update) only.
+    /// Returns the read timestamp. Only [`lock_for_update`](Self::lock_for_update) advances it.
     pub fn timestamp(&self) -> Timestamp {
         self.reads_at
     }
 
-    /// The value of a key: what this transaction wrote, or else the state's.
+    /// Returns the value of a key, taking this transaction's writes into account.
     ///
     /// # Errors
-    /// Those of the client.
+    /// Any error of the client.
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, Error> {
         match self.buffer.get(key) {
             Some(own) => Ok(own),
@@ -79,10 +82,10 @@ impl Transaction {
         }
     }
 
-    /// The values of many keys, in the order of the keys.
+    /// Returns the values of `keys`, in the same order.
     ///
     /// # Errors
-    /// Those of the client.
+    /// Any error of the client.
     pub async fn batch_get(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, Error> {
         let foreign = keys.iter().filter(|key| self.buffer.get(key).is_none());
         let foreign: Vec<Bytes> = foreign.cloned().collect();
@@ -91,10 +94,10 @@ impl Transaction {
         Ok(keys.iter().map(value).collect())
     }
 
-    /// Keys and values of a range in order, with this transaction's own writes in place.
+    /// Returns the keys and values of a range in order, taking this transaction's writes into account.
     ///
     /// # Errors
-    /// Those of the client.
+    /// Any error of the client.
     pub async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, Error> {
         let wanted = ScanOptions { limit: self.buffer.limit_below(range, options), ..options };
         let below = self.state().scan(range, wanted).await?;
@@ -120,14 +123,16 @@ impl Transaction {
         self.buffer.record(key, Change::Put(value), true, self.reads_at);
     }
 
-    /// Relies on a key without writing it: the commit conflicts if anyone wrote or locked it since
-    /// [`timestamp`](Self::timestamp), and leaves a mark, so that a concurrent writer that began earlier conflicts too.
+    /// Declares a dependency on a key without writing it. The commit conflicts if the key was written or
+    /// locked since [`timestamp`](Self::timestamp). It also leaves a mark, so that a concurrent writer that
+    /// began earlier conflicts too.
     pub fn lock(&mut self, key: Bytes) {
         self.buffer.record(key, Change::Lock, false, self.reads_at);
     }
 
-    /// Does the writes, together. Once this future has been polled the commit runs on to its end, even if the future is
-    /// dropped. A transaction that neither writes nor locks is committed at once, at its own timestamp.
+    /// Applies the writes atomically. Once this future has been polled, the commit runs to completion even if
+    /// the future is dropped. A transaction that neither writes nor locks is committed at once, at its own
+    /// timestamp.
     pub async fn commit(mut self) -> Outcome {
         let mutations = self.buffer.len() as u64;
         let outcome = self.hand_over().await;
@@ -160,7 +165,7 @@ impl Transaction {
             .unwrap_or_else(|error| Outcome::Unknown(format!("the commit was broken off: {error}")))
     }
 
-    /// Gives everything up, and the locks back. Dropping does the same, without waiting for it.
+    /// Discards the writes and releases the locks. Dropping does the same without waiting.
     pub async fn rollback(mut self) {
         if let Some(holding) = self.holding.take() {
             holding.release().await;

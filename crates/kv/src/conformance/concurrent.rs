@@ -1,4 +1,4 @@
-//! Many at once, for real.
+//! Tests with truly concurrent transactions.
 
 use super::{
     Subject,

@@ -1,4 +1,4 @@
-//! Optimistic transactions: what conflicts, and what must not.
+//! Conflict detection in optimistic transactions.
 
 use super::{
     Subject,
@@ -197,7 +197,7 @@ pub async fn a_commit_runs_on_when_dropped(subject: Subject) {
     txn.put(b("b"), b("1"));
     let polled_once = txn.commit().now_or_never();
     assert!(!matches!(polled_once, Some(Outcome::Conflict(_) | Outcome::Refused(_))), "{polled_once:?}");
-    // Nothing tells when it has ended; if it never does, this test does not either.
+    // The commit's end cannot be awaited; if it never ends, this test hangs.
     while get(kv, "a").await.is_none() {
         tokio::task::yield_now().await;
     }

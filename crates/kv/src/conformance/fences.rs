@@ -1,4 +1,4 @@
-//! Fences on this store, and what happens without either half of one.
+//! Fences on this store, and the anomalies that occur if writers or sealers skip them.
 
 use super::{
     Subject,
@@ -9,7 +9,7 @@ use std::sync::Arc;
 use tokio::task::JoinSet;
 
 const LANES: u16 = 4;
-/// More turns than any writer needs to meet a seal.
+/// More iterations than any writer needs to encounter the seal.
 const MANY: usize = 20_000;
 
 fn fence() -> Fence {
@@ -96,7 +96,7 @@ pub async fn a_write_after_the_seal_is_impossible(subject: Subject) {
     assert_eq!(get(kv, "entry").await, None);
 }
 
-/// That the test above would fail if writers did not pass the fence.
+/// Shows that the test above would fail if writers did not pass the fence.
 pub async fn without_the_pass_a_write_after_the_seal_is_possible(subject: Subject) {
     let kv = &*subject.kv;
     let mut paused = optimistic(kv).await;
@@ -107,7 +107,7 @@ pub async fn without_the_pass_a_write_after_the_seal_is_possible(subject: Subjec
     assert_eq!(get(kv, "entry").await, Some(b("late")));
 }
 
-/// That the test above would fail if sealers did not take the fence.
+/// Shows that the test above would fail if sealers did not take the fence.
 pub async fn without_the_seal_a_write_after_it_is_possible(subject: Subject) {
     let kv = &*subject.kv;
     let mut paused = optimistic(kv).await;

@@ -117,7 +117,7 @@ pub async fn two_that_wait_for_each_other_do_not_wait_for_ever(subject: Subject)
     second.lock_for_update(b"b", LONG).await.unwrap();
     let barrier = Arc::new(tokio::sync::Barrier::new(2));
     let other_barrier = Arc::clone(&barrier);
-    // Whoever is refused is dropped, which lets the other go on.
+    // The rejected transaction is dropped, which unblocks the other.
     let one = tokio::spawn(async move {
         barrier.wait().await;
         first.lock_for_update(b"b", LONG).await

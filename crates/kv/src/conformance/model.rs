@@ -1,4 +1,5 @@
-//! Random interleavings of a few transactions over a few keys, beside a model that keeps every state there ever was.
+//! Random interleavings of a few transactions over a few keys, checked against a model that keeps every
+//! state.
 
 use super::{Subject, support::b};
 use crate::{KeyRange, Kv, Mode, Outcome, ScanOptions, Transaction};
@@ -18,7 +19,7 @@ use tokio::runtime::Handle;
 const SLOTS: usize = 3;
 const CASES: u32 = 96;
 
-/// One step of one of the transactions, which stand in slots.
+/// One step of a transaction, which is identified by its slot.
 #[derive(Clone, Debug)]
 enum Step {
     Begin(Mode),
@@ -69,19 +70,20 @@ fn step() -> impl Strategy<Value = Step> {
 
 type State = BTreeMap<u8, u8>;
 
-/// Every state there was, and what each commit after the first touched.
+/// All past states, and the keys that each commit after the first touched.
 struct Model {
     states: Vec<State>,
     touched: Vec<BTreeSet<u8>>,
-    /// Keys that a commit did not change, but may have marked: all that a failed one would have changed, and those held.
+    /// Keys that a commit did not change but may have marked: the write set of a failed commit, and keys held
+    /// for update.
     marks: Vec<BTreeSet<u8>>,
 }
 
-/// A transaction as the model has it.
+/// The model of a transaction.
 struct ModelTxn {
     mode: Mode,
     at: usize,
-    /// How many commits had left marks when it began.
+    /// Number of commits that had left marks when it began.
     marks: usize,
     /// Per key: the state at which it was first written, and whether it must be absent.
     keys: BTreeMap<u8, (usize, bool)>,
@@ -103,7 +105,7 @@ impl Model {
         })
     }
 
-    /// Whether a commit since this transaction began may have left a mark on one of its keys.
+    /// Returns whether a commit since this transaction began may have left a mark on one of its keys.
     fn marked(&self, txn: &ModelTxn) -> bool {
         self.marks[txn.marks..].iter().any(|marks| txn.keys.keys().any(|key| marks.contains(key)))
     }

@@ -1,4 +1,4 @@
-//! Reading: keys, ranges, own writes, one state.
+//! Reads: keys, ranges, own writes and snapshot consistency.
 
 use super::{
     Subject,

@@ -1,4 +1,4 @@
-//! States named by their timestamps, and how long they last.
+//! Snapshots by timestamp, and their expiry.
 
 use super::{
     Subject,

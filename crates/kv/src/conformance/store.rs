@@ -31,7 +31,8 @@ pub async fn a_large_range_is_destroyed(subject: Subject) {
     }
     commit(txn).await;
     put(kv, "c", "1").await;
-    // A commit may still be under way on most of its keys. Who reads them finishes it; a range is destroyed long after that.
+    // A commit may still be in progress on most of its keys. Reading them completes it; a range is destroyed
+    // long after that.
     assert_eq!(all(kv).await.len(), 10_001);
     kv.destroy(KeyRange::prefix(b"b")).await.unwrap();
     assert_eq!(all(kv).await, pairs(&[("c", "1")]));

@@ -1,4 +1,4 @@
-//! The store under test, and what the suite needs to know of it.
+//! The store under test and its properties.
 
 use crate::{Kv, Limits};
 use std::{fmt, sync::Arc, time::Duration};
@@ -15,26 +15,26 @@ pub struct Subject {
 }
 
 impl Subject {
-    /// A store of which nothing more is known: its limits and the end of its snapshots are not tested.
+    /// Creates a subject with no known properties: limits and snapshot expiry are not tested.
     pub fn new(kv: Arc<dyn Kv>) -> Self {
         Self { kv, limits: None, pass_time: None, leaves_marks: false }
     }
 
-    /// A store with these limits. They must allow 10,000 keys in a transaction and 64 open transactions, and should
-    /// be little more, since the suite goes one over each.
+    /// Declares the store's limits. They must allow 10,000 keys in a transaction and 64 open transactions,
+    /// and should not be much higher, since the suite exceeds each by one.
     #[must_use]
     pub fn with_limits(self, limits: Limits) -> Self {
         Self { limits: Some(limits), ..self }
     }
 
-    /// A store where a commit may leave marks on keys that it did not change, either because it failed or because it only
-    /// held them: a transaction that began earlier may then conflict there.
+    /// Declares that a commit may leave marks on keys that it did not change, because it failed or only held
+    /// them. A transaction that began earlier may then conflict on those keys.
     #[must_use]
     pub fn that_leaves_marks(self) -> Self {
         Self { leaves_marks: true, ..self }
     }
 
-    /// A store whose clock can be moved on.
+    /// Sets the function that advances the store's clock.
     #[must_use]
     pub fn with_clock(self, pass_time: impl Fn(Duration) + Send + Sync + 'static) -> Self {
         Self { pass_time: Some(Arc::new(pass_time)), ..self }

@@ -1,12 +1,12 @@
-//! Short words for what the tests do.
+//! Test helpers.
 
 use crate::{Conflict, ConflictReason, KeyRange, Kv, Mode, Outcome, ScanOptions, Timestamp, Transaction};
 use bytes::Bytes;
 use std::time::Duration;
 
-/// Longer than any wait that ends well.
+/// Longer than any successful wait.
 pub(super) const LONG: Duration = Duration::from_secs(20);
-/// Long enough to be a wait.
+/// A short but measurable wait.
 pub(super) const SHORT: Duration = Duration::from_millis(20);
 
 pub(super) fn b(text: impl AsRef<str>) -> Bytes {
@@ -25,7 +25,7 @@ pub(super) async fn pessimistic(kv: &dyn Kv) -> Box<dyn Transaction> {
     kv.begin(Mode::Pessimistic).await.unwrap()
 }
 
-/// Commits what must be committed.
+/// Commits a transaction that must succeed.
 pub(super) async fn commit(txn: Box<dyn Transaction>) -> Timestamp {
     match txn.commit().await {
         Outcome::Committed(timestamp) => timestamp,
@@ -33,7 +33,7 @@ pub(super) async fn commit(txn: Box<dyn Transaction>) -> Timestamp {
     }
 }
 
-/// Commits what must not be; returns the key and the reason.
+/// Commits a transaction that must conflict; returns the key and the reason.
 pub(super) async fn conflict(txn: Box<dyn Transaction>) -> (Bytes, ConflictReason) {
     match txn.commit().await {
         Outcome::Conflict(Conflict { key, reason }) => (key, reason),
@@ -57,13 +57,13 @@ pub(super) async fn get(kv: &dyn Kv, key: &str) -> Option<Bytes> {
     kv.snapshot().await.unwrap().get(key.as_bytes()).await.unwrap()
 }
 
-/// Everything in the store.
+/// Returns all pairs in the store.
 pub(super) async fn all(kv: &dyn Kv) -> Vec<(Bytes, Bytes)> {
     let snapshot = kv.snapshot().await.unwrap();
     snapshot.scan(&KeyRange::all(), ScanOptions::first(usize::MAX)).await.unwrap()
 }
 
-/// Whether it committed; otherwise it conflicted, and is to be done again.
+/// Returns `true` if the transaction committed, `false` if it conflicted and should be retried.
 pub(super) async fn committed(txn: Box<dyn Transaction>) -> bool {
     match txn.commit().await {
         Outcome::Committed(_) => true,

@@ -1,7 +1,7 @@
-//! The file itself: made whole or not at all.
+//! Atomic creation of the store's file.
 //!
-//! redb does not make a new database atomically: a crash meanwhile leaves a file that it refuses for ever. So a new
-//! store is made under another name, synced, and renamed.
+//! redb does not create a database atomically: a crash during creation leaves a file that it can never open.
+//! A new store is therefore created under another name, synced, and renamed.
 
 use super::format::{self, failure};
 use super::shared::Length;
@@ -15,25 +15,25 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Opens the store in the file `path`, after making one there if there is none.
+/// Opens the store in the file `path`, creating it if necessary.
 pub(super) fn open(path: &Path, random: &dyn Random) -> Result<FileBackend, KvError> {
     let directory = open_directory(path).map_err(|error| storage("open the directory", &error))?;
     if !exists(path).map_err(|error| storage("open the file", &error))? {
-        // Of two who make the same store one waits here, and finds it made.
+        // If two callers create the same store, one waits here and then finds it.
         directory.lock().map_err(|error| storage("lock the directory", &error))?;
         if !exists(path).map_err(|error| storage("open the file", &error))? {
             make(path, random)?;
         }
         directory.unlock().map_err(|error| storage("unlock the directory", &error))?;
     }
-    // Also where the file was there: whoever made it may have come to its end before this.
+    // Also if the file existed: its creator may have crashed before this sync.
     directory.sync_all().map_err(|error| storage("sync the directory", &error))?;
     let file = OpenOptions::new().read(true).write(true).open(path);
     let file = file.map_err(|error| storage("open the file", &error))?;
     FileBackend::new(file).map_err(|error| format::open_error(error, &path.display()))
 }
 
-/// How to find out the length of the file `path`; 0 where it cannot be.
+/// Returns a function that reads the length of the file `path`, or 0 on failure.
 pub(super) fn length_of(path: &Path) -> Length {
     let path = path.to_owned();
     Box::new(move || fs::metadata(&path).map_or(0, |metadata| metadata.len()))
@@ -44,7 +44,7 @@ fn open_directory(path: &Path) -> io::Result<File> {
     File::open(directory.unwrap_or(Path::new(".")))
 }
 
-/// An empty file is none: redb would begin to make a database in it.
+/// An empty file counts as missing: redb would start creating a database in it.
 fn exists(path: &Path) -> io::Result<bool> {
     match fs::metadata(path) {
         Ok(metadata) => Ok(metadata.len() > 0),
@@ -66,7 +66,7 @@ fn make(path: &Path, random: &dyn Random) -> Result<(), KvError> {
     fs::rename(&new, path).map_err(|error| storage("name the file", &error))
 }
 
-/// What the file is called until it is whole.
+/// Returns the file's temporary name during creation.
 pub(super) fn name_while_new(path: &Path) -> PathBuf {
     let mut name = OsString::from(path);
     name.push(".new");

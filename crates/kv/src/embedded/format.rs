@@ -1,4 +1,4 @@
-//! What lies in the file: a table of data, and one of facts about the store.
+//! The file format: a data table and a metadata table.
 
 use crate::{KvError, Timestamp};
 use braid_types::Random;
@@ -8,12 +8,12 @@ use redb::{
 };
 use std::fmt::Display;
 
-/// The keys of the store, as they are, and its values as in `record.rs`.
+/// The store's keys, unchanged, and its values, encoded as in `record.rs`.
 pub(super) const DATA: TableDefinition<'static, &[u8], &[u8]> = TableDefinition::new("data");
-/// Facts about the store.
+/// Metadata of the store.
 const FACTS: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("braid-kv");
 
-/// The newest format that is understood, and the one written: a `u32`, big endian.
+/// The newest supported format, which is also the one written: a `u32`, big endian.
 const FORMAT_FACT: &str = "format";
 pub(super) const FORMAT: u32 = 1;
 /// 16 random bytes.
@@ -21,7 +21,7 @@ const STORE_ID_FACT: &str = "store id";
 /// The greatest timestamp of a commit: a `u64`, big endian. Written with every commit.
 const LAST_FACT: &str = "last timestamp";
 
-/// Makes an empty file a store and checks any other; gives the store's id.
+/// Initializes an empty file, or validates an existing store; returns the store's id.
 pub(super) fn prepare(database: &Database, random: &dyn Random) -> Result<[u8; 16], KvError> {
     let read = database.begin_read().map_err(|error| failure("open the store", error))?;
     if read.list_tables().map_err(|error| failure("open the store", error))?.next().is_none() {
@@ -48,14 +48,14 @@ fn create(database: &Database, random: &dyn Random) -> Result<(), redb::Error> {
     Ok(write.commit()?)
 }
 
-/// A durable write transaction after which a crash needs no repair.
+/// Begins a durable write transaction after which a crash needs no repair.
 pub(super) fn begin(database: &Database) -> Result<WriteTransaction, redb::Error> {
     let mut write = database.begin_write()?;
     write.set_quick_repair(true);
     Ok(write)
 }
 
-/// The greatest timestamp committed in this state.
+/// Returns the greatest commit timestamp in this state.
 pub(super) fn last(read: &ReadTransaction) -> Result<Timestamp, KvError> {
     Ok(u64::from_be_bytes(fact(read, LAST_FACT)?).into())
 }
@@ -82,7 +82,7 @@ fn fact<const N: usize>(read: &ReadTransaction, name: &str) -> Result<[u8; N], K
     value.ok_or_else(|| KvError::Corrupted { what: format!("the fact '{name}' is not of {N} bytes") })
 }
 
-/// What redb met, in this crate's words.
+/// Converts a redb error.
 pub(super) fn failure(operation: &'static str, error: impl Into<redb::Error>) -> KvError {
     match error.into() {
         redb::Error::DatabaseClosed => KvError::Closed,
@@ -91,7 +91,7 @@ pub(super) fn failure(operation: &'static str, error: impl Into<redb::Error>) ->
     }
 }
 
-/// Why `store` cannot be opened.
+/// Converts an error from opening `store`.
 pub(super) fn open_error(error: DatabaseError, store: &dyn Display) -> KvError {
     match error {
         DatabaseError::DatabaseAlreadyOpen => KvError::InUse { store: store.to_string() },

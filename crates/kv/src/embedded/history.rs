@@ -1,26 +1,27 @@
-//! Which keys were committed when, as far back as anyone open needs to know: what a commit is checked against.
+//! Recent commit timestamps by key, for conflict checks. They are kept as long as an open transaction needs
+//! them.
 
 use crate::{Conflict, ConflictReason, Timestamp, writes::Writes};
 use bytes::Bytes;
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-/// The recent past of the store.
+/// Recent commits of the store.
 ///
-/// A commit's timestamp is *given* when it passes the check and *applied* when its writes are durable and visible.
-/// A key stays known while its commit is not applied, or while a transaction is open that reads an older state.
+/// A commit's timestamp is *given* when it passes the check and *applied* when its writes are durable and
+/// visible. A key is retained until its commit is applied and no open transaction reads an older state.
 #[derive(Debug)]
 pub(super) struct History {
     given: Timestamp,
     applied: Timestamp,
     keys: HashMap<Bytes, Timestamp>,
-    /// The same in order of time, with keys committed again standing more than once.
+    /// The same entries in timestamp order; a key committed repeatedly appears more than once.
     order: VecDeque<(Timestamp, Bytes)>,
-    /// How many open transactions began at each state.
+    /// Number of open transactions by start timestamp.
     open: BTreeMap<Timestamp, usize>,
 }
 
 impl History {
-    /// A past in which everything up to `last` is applied.
+    /// Creates a history in which everything up to `last` is applied.
     pub(super) fn new(last: Timestamp) -> Self {
         Self {
             given: last,
@@ -31,13 +32,13 @@ impl History {
         }
     }
 
-    /// A transaction begins to read the state of `at`, the newest applied.
+    /// Registers a transaction that reads at `at`, the newest applied timestamp.
     pub(super) fn open(&mut self, at: Timestamp) {
         assert_eq!(at, self.applied, "a transaction begins at the newest state");
         *self.open.entry(at).or_default() += 1;
     }
 
-    /// A transaction that began at `at` is over.
+    /// Unregisters a transaction that began at `at`.
     pub(super) fn close(&mut self, at: Timestamp) {
         let count = self.open.get_mut(&at).expect("an open transaction is counted");
         *count -= 1;
@@ -47,14 +48,14 @@ impl History {
         }
     }
 
-    /// The first key that was committed since the transaction read it.
+    /// Returns a conflict for the first key that was committed since the transaction read it.
     pub(super) fn conflict(&self, writes: &Writes) -> Option<Conflict> {
         let newer = |key: &Bytes, since| self.keys.get(key).is_some_and(|committed| *committed > since);
         let (key, _) = writes.iter().find(|(key, write)| newer(key, write.since))?;
         Some(Conflict { key: key.clone(), reason: ConflictReason::Written })
     }
 
-    /// Gives a commit its timestamp.
+    /// Assigns a timestamp to a commit.
     pub(super) fn give(&mut self, writes: &Writes) -> Timestamp {
         self.given = (u64::from(self.given) + 1).into();
         for (key, _) in writes.iter() {
@@ -64,18 +65,18 @@ impl History {
         self.given
     }
 
-    /// The greatest timestamp given.
+    /// Returns the greatest assigned timestamp.
     pub(super) fn given(&self) -> Timestamp {
         self.given
     }
 
-    /// Everything given is durable and visible.
+    /// Marks all assigned timestamps as durable and visible.
     pub(super) fn apply(&mut self) {
         self.applied = self.given;
         self.forget();
     }
 
-    /// Whether a commit of the key is given and not applied.
+    /// Returns whether a commit of the key has a timestamp but is not yet applied.
     pub(super) fn is_under_way(&self, key: &[u8]) -> bool {
         self.keys.get(key).is_some_and(|committed| *committed > self.applied)
     }

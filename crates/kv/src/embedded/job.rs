@@ -1,14 +1,14 @@
-//! What is handed to the writer, and how it answers.
+//! Jobs for the writer, and their replies.
 
 use super::shared::Open;
 use crate::{KeyRange, KvError, Outcome, locks::Owner, writes::Writes};
 use tokio::sync::oneshot;
 
-/// One thing for the writer to do.
+/// A job for the writer.
 pub(super) enum Job {
     Commit(CommitJob),
     Destroy(DestroyJob),
-    /// Finish what was handed in before, let the file go, and say so.
+    /// Finish the earlier jobs, close the file, and reply.
     Stop(Option<oneshot::Sender<()>>),
 }
 
@@ -21,7 +21,7 @@ pub(super) struct CommitJob {
 }
 
 impl CommitJob {
-    /// Ends the transaction. Its locks are free before the answer is there.
+    /// Ends the transaction. Its locks are released before the reply is sent.
     pub(super) fn finish(self, outcome: Outcome) {
         drop(self.owner);
         drop(self.open);
@@ -32,11 +32,12 @@ impl CommitJob {
 /// Some keys of a range to be removed.
 pub(super) struct DestroyJob {
     pub(super) range: KeyRange,
-    /// Whether there may be more keys in the range.
+    /// Receives whether more keys may remain in the range.
     pub(super) reply: oneshot::Sender<Result<bool, KvError>>,
 }
 
-/// Answers a commit, whatever happens: one that the writer never took up was certainly not done.
+/// The reply to a commit, sent in every case. A commit that the writer never started was certainly not
+/// applied.
 pub(super) struct Reply {
     answer: Option<oneshot::Sender<Outcome>>,
     taken_up: bool,
@@ -48,7 +49,7 @@ impl Reply {
         (Self { answer: Some(answer), taken_up: false }, receiver)
     }
 
-    /// From here on, silence means that nobody knows.
+    /// Marks the commit as started: dropping the reply now reports an unknown outcome.
     pub(super) fn take_up(&mut self) {
         self.taken_up = true;
     }
@@ -59,7 +60,7 @@ impl Reply {
 
     fn answer(&mut self, outcome: Outcome) {
         if let Some(answer) = self.answer.take() {
-            // Nobody may be waiting any more.
+            // The caller may have stopped waiting.
             let _ = answer.send(outcome);
         }
     }

@@ -1,12 +1,12 @@
 //! The stored form of a value: `CRC-32C of key and value (4, big endian) | value`.
 //!
-//! redb checks its pages only when it repairs a file, so a byte that the disk changed would be read as written.
+//! redb verifies its pages only when it repairs a file, so disk corruption would otherwise go unnoticed.
 
 use crate::KvError;
 
 const LENGTH: usize = 4;
 
-/// What is stored for a value.
+/// Encodes a value with its checksum.
 pub(super) fn seal(key: &[u8], value: &[u8]) -> Vec<u8> {
     let mut stored = Vec::with_capacity(LENGTH + value.len());
     stored.extend_from_slice(&checksum(key, value).to_be_bytes());
@@ -14,7 +14,7 @@ pub(super) fn seal(key: &[u8], value: &[u8]) -> Vec<u8> {
     stored
 }
 
-/// The value, if it and its key are as they were written.
+/// Returns the value after verifying the checksum of key and value.
 pub(super) fn open<'a>(key: &[u8], stored: &'a [u8]) -> Result<&'a [u8], KvError> {
     let parts = stored.split_first_chunk::<LENGTH>();
     let intact = parts.filter(|(sum, value)| u32::from_be_bytes(**sum) == checksum(key, value));

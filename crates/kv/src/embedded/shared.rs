@@ -1,4 +1,4 @@
-//! What the callers and the writer share: the newest view, the history, the locks, the pins.
+//! State shared by callers and the writer: the newest view, the history, the locks and the pins.
 
 use super::{
     EmbeddedSettings,
@@ -25,10 +25,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 pub(super) struct Shared {
     settings: EmbeddedSettings,
     clock: Arc<dyn Clock>,
-    /// Nothing is to begin any more. Beside the state, so that reads take no lock.
+    /// Whether new operations are rejected. Outside the state, so that reads take no lock.
     closed: AtomicBool,
     state: Mutex<State>,
-    /// Changes whenever commits under way have ended, well or not.
+    /// Notified whenever commits in progress have ended, successfully or not.
     ended: watch::Sender<()>,
     locks: LockTable,
     pins: Pins<Pinned>,
@@ -36,10 +36,10 @@ pub(super) struct Shared {
     slots: Arc<Semaphore>,
 }
 
-/// Gives the file's length in bytes; 0 if it is not known.
+/// Returns the file's length in bytes; 0 if it is unknown.
 pub(super) type Length = Box<dyn Fn() -> u64 + Send + Sync>;
 
-/// A pinned state, and how long the file was then.
+/// A pinned state, and the file's length when it was pinned.
 #[derive(Clone)]
 struct Pinned {
     view: Arc<View>,
@@ -47,14 +47,14 @@ struct Pinned {
 }
 
 struct State {
-    /// The write that failed; what was committed before it can be read.
+    /// Cause of the failed write. Earlier commits remain readable.
     halted: Option<String>,
     /// The newest state; an error when commits were acknowledged that cannot be read.
     view: Result<Arc<View>, KvError>,
     history: History,
 }
 
-/// An open transaction's part in the history, until dropped.
+/// An open transaction's registration in the history, removed on drop.
 pub(super) struct Open {
     shared: Arc<Shared>,
     at: Timestamp,
@@ -100,14 +100,14 @@ impl Shared {
         &self.locks
     }
 
-    /// The newest state.
+    /// Returns the newest state.
     pub(super) fn newest(self: &Arc<Self>) -> Result<Arc<dyn Snapshot>, KvError> {
         self.not_closed()?;
         let view = self.state.lock().view.clone()?;
         Ok(self.snapshot(view, self.clock.now()))
     }
 
-    /// The state of that timestamp, if it is the newest or pinned.
+    /// Returns the state at `timestamp`, if it is the newest or pinned.
     pub(super) fn at(self: &Arc<Self>, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         let newest = self.newest()?;
         if newest.timestamp() == timestamp {
@@ -133,7 +133,7 @@ impl Shared {
         Ok((self.snapshot(view, self.clock.now()), open))
     }
 
-    /// The newest state, once no commit of the key is under way.
+    /// Returns the newest state once no commit of the key is in progress.
     pub(super) async fn settled(self: &Arc<Self>, key: &[u8]) -> Result<Arc<dyn Snapshot>, KvError> {
         let mut ended = self.ended.subscribe();
         loop {
@@ -145,8 +145,8 @@ impl Shared {
         }
     }
 
-    /// Checks a commit and gives it its timestamp. The locks are looked at within the same critical section: whoever
-    /// takes a lock afterwards finds this commit under way, and waits for it.
+    /// Checks a commit and assigns its timestamp. Locks are checked in the same critical section, so a
+    /// transaction that locks a key afterwards sees this commit in progress and waits for it.
     pub(super) fn admit(&self, writes: &Writes, owner: &Owner) -> Result<Timestamp, Conflict> {
         let mut state = self.state.lock();
         if let Some(conflict) = state.history.conflict(writes) {
@@ -158,19 +158,19 @@ impl Shared {
         Ok(state.history.give(writes))
     }
 
-    /// The greatest timestamp given to a commit.
+    /// Returns the greatest timestamp assigned to a commit.
     pub(super) fn given(&self) -> Timestamp {
         self.state.lock().history.given()
     }
 
-    /// Everything admitted is durable; `view` shows it.
+    /// Publishes `view` once all admitted commits are durable.
     pub(super) fn publish(&self, view: Result<Arc<View>, KvError>) {
         {
             let mut state = self.state.lock();
             if let Err(error) = &view {
                 state.halted = Some(error.to_string());
             }
-            // The old view ends after the lock is free: ending it is redb's work.
+            // Drop the old view after releasing the lock, because dropping it calls into redb.
             let _old = std::mem::replace(&mut state.view, view);
             state.history.apply();
             drop(state);
@@ -179,26 +179,27 @@ impl Shared {
         self.ended.send_replace(());
     }
 
-    /// Pages that a pinned state reads are not used again, nor is any page that became free since: the file grows.
+    /// Releases pins that are too old or have let the file grow too much. While a state is pinned, neither
+    /// its pages nor pages freed since can be reused.
     fn let_go_of_pins(&self) {
         self.pins.expire(self.clock.now());
         let (length, growth) = ((self.length)(), self.settings.pinned_growth);
         self.pins.release_while(|pin| length - length.min(pin.length) > growth.max(pin.length));
     }
 
-    /// A write failed.
+    /// Records a failed write, after which writes are rejected.
     pub(super) fn halt(&self, cause: String) {
         tracing::error!(cause, "the embedded store takes no more writes until it is opened again");
         self.state.lock().halted = Some(cause);
         self.ended.send_replace(());
     }
 
-    /// Refuses what begins from here on.
+    /// Rejects new operations from now on.
     pub(super) fn close(&self) {
         self.closed.store(true, Ordering::Release);
     }
 
-    /// Whether a view taken then may still be read.
+    /// Checks that a view taken at `taken` may still be read.
     pub(super) fn readable(&self, timestamp: Timestamp, taken: Time) -> Result<(), KvError> {
         if self.pins.is_over(taken, self.clock.now()) {
             return Err(KvError::SnapshotExpired { timestamp });
@@ -206,13 +207,13 @@ impl Shared {
         self.not_closed()
     }
 
-    /// Whether writes are taken.
+    /// Checks that writes are accepted.
     pub(super) fn writable(&self) -> Result<(), KvError> {
         self.not_closed()?;
         self.not_halted()
     }
 
-    /// Whether no write has failed.
+    /// Checks that no write has failed.
     pub(super) fn not_halted(&self) -> Result<(), KvError> {
         self.state.lock().not_halted()
     }

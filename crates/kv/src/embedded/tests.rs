@@ -33,7 +33,7 @@ async fn a_sealer_gets_its_turn_under_64_busy_lanes() {
     let mut busy = crate::fence::tests::busy_lanes([Arc::clone(&store), store]).await;
     let open = busy.held().await;
     drop(open);
-    // One that gives up is no harm to the writers, and the next one has its turn as well.
+    // An abandoned seal does not harm the writers, and the next sealer also gets the fence.
     busy.go_on().await;
     let held = busy.held().await;
     busy.seal(held).await;

@@ -12,7 +12,7 @@ use bytes::{Bytes, BytesMut};
 use redb::{AccessGuard, Database, ReadOnlyTable, ReadableDatabase, StorageError};
 use std::sync::Arc;
 
-/// A redb read transaction and the timestamp of what it reads.
+/// A redb read transaction and its timestamp.
 pub(super) struct View {
     timestamp: Timestamp,
     data: ReadOnlyTable<&'static [u8], &'static [u8]>,
@@ -21,7 +21,7 @@ pub(super) struct View {
 type Pair<'a> = (AccessGuard<'a, &'static [u8]>, AccessGuard<'a, &'static [u8]>);
 
 impl View {
-    /// The newest committed state.
+    /// Returns the newest committed state.
     pub(super) fn newest(database: &Database) -> Result<Arc<Self>, KvError> {
         let read = database.begin_read().map_err(|error| failure("begin to read", error))?;
         let data = read.open_table(DATA).map_err(|error| failure("begin to read", error))?;
@@ -46,7 +46,7 @@ impl View {
     }
 }
 
-/// Copies the pairs into one piece of memory, which they share: an allocation for each would take longer than the scan.
+/// Copies the pairs into one shared buffer: an allocation for each would take longer than the scan.
 fn collect<'a>(
     pairs: impl Iterator<Item = Result<Pair<'a>, StorageError>>,
     options: ScanOptions,
@@ -64,7 +64,7 @@ fn collect<'a>(
     Ok(lengths.into_iter().map(|(key, value)| (memory.split_to(key), memory.split_to(value))).collect())
 }
 
-/// A view as the port shows it.
+/// A view exposed as a snapshot of the port.
 pub(super) struct EmbeddedSnapshot {
     pub(super) shared: Arc<Shared>,
     pub(super) view: Arc<View>,

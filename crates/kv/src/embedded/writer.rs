@@ -1,4 +1,4 @@
-//! The one thread that writes: takes all that waits, writes it together, syncs once, answers.
+//! The writer thread: it batches waiting jobs, writes them together, syncs once and replies.
 
 use super::{
     format::{self, DATA, failure},
@@ -15,9 +15,9 @@ use redb::{Database, ReadableTable, StorageError, Table};
 use std::sync::{Arc, mpsc};
 use tokio::sync::oneshot;
 
-/// At most so many jobs share a sync, so that the first is not kept waiting for the last.
+/// Maximum number of jobs per sync, which bounds the wait of the first job.
 const BATCH: usize = 1024;
-/// At most so many keys of a destroyed range go with one sync, so that commits are not kept waiting.
+/// Maximum number of keys destroyed per sync, so that commits are not delayed.
 const DESTROYED_AT_ONCE: usize = 4096;
 
 type Data<'a> = Table<'a, &'static [u8], &'static [u8]>;
@@ -28,7 +28,7 @@ pub(super) struct Writer {
     queue: mpsc::Receiver<Job>,
 }
 
-/// A commit or a destruction.
+/// A commit or a range deletion.
 enum Work {
     Commit(CommitJob),
     Destroy(DestroyJob),
@@ -41,11 +41,11 @@ enum WriteResult {
     Destroyed { more: bool },
 }
 
-/// Why a batch was not written.
+/// Failure to write a batch.
 enum Failure {
-    /// Before anything could count: nothing of it is there, nor will be.
+    /// Failed before the commit: nothing was or will be written.
     Certain(KvError),
-    /// In the commit itself: it may be there.
+    /// Failed during the commit: the batch may have been written.
     Uncertain(KvError),
 }
 
@@ -54,7 +54,7 @@ impl Writer {
         Self { database, shared, queue }
     }
 
-    /// Works until told to stop, or until nobody is left who could.
+    /// Runs until it receives a stop job or all senders are dropped.
     pub(super) fn run(self) {
         let _halting = HaltOnPanic(&self.shared);
         let mut stop = None;
@@ -71,12 +71,12 @@ impl Writer {
         self.shared.close();
         drop(self.database);
         if let Some(Some(stopped)) = stop {
-            // Nobody may be waiting any more.
+            // The caller may have stopped waiting.
             let _ = stopped.send(());
         }
     }
 
-    /// Takes all that waits; returns the order to stop if it came to that.
+    /// Collects all waiting jobs; returns the stop request if there is one.
     fn gather(&self, first: Job, batch: &mut Vec<Work>) -> Option<Option<oneshot::Sender<()>>> {
         let mut next = Some(first);
         while let Some(job) = next {
@@ -111,7 +111,8 @@ impl Writer {
         }
     }
 
-    /// Writes what passes, durably, and publishes it. Fills in `fates`, one for each work as far as it came.
+    /// Durably writes and publishes the work that passes its checks. Appends to `results` one entry for each
+    /// item processed.
     fn write(&self, batch: &[Work], results: &mut Vec<WriteResult>) -> Result<(), Failure> {
         let certain = |error: redb::Error| Failure::Certain(failure("write", error));
         let write = format::begin(&self.database).map_err(certain)?;
@@ -135,7 +136,7 @@ impl Writer {
             Work::Commit(commit) => commit,
             Work::Destroy(destroy) => return remove_some(destroy, data),
         };
-        // Whoever inserts the same key in this batch is found here as well: only this thread writes.
+        // This also finds an insert of the same key earlier in the batch: only this thread writes.
         if let Some(conflict) = existing(&commit.writes, data)? {
             return Ok(WriteResult::Conflict(conflict));
         }
@@ -149,7 +150,7 @@ impl Writer {
     }
 }
 
-/// The first key that was to be inserted and exists.
+/// Returns a conflict for the first inserted key that already exists.
 fn existing(writes: &Writes, data: &Data<'_>) -> Result<Option<Conflict>, StorageError> {
     for (key, _) in writes.iter().filter(|(_, write)| write.insert) {
         if data.get(&key[..])?.is_some() {
@@ -200,14 +201,14 @@ impl Work {
                 commit.finish(Outcome::Conflict(conflict));
             }
             (Self::Destroy(destroy), WriteResult::Destroyed { more }) => {
-                // Nobody may be waiting any more.
+                // The caller may have stopped waiting.
                 let _ = destroy.reply.send(Ok(more));
             }
             _ => unreachable!("a result is of its work's kind"),
         }
     }
 
-    /// Nothing of it happened.
+    /// Replies that the work was not applied.
     fn refuse(self, error: &KvError) {
         match self {
             Self::Commit(commit) => commit.finish(Outcome::Refused(error.clone())),
@@ -217,7 +218,8 @@ impl Work {
         }
     }
 
-    /// Nobody knows whether it happened, unless it was to be nothing.
+    /// Replies after a commit of the batch failed: admitted transactions get an unknown outcome, and
+    /// conflicts stay conflicts.
     fn leave_open(self, result: WriteResult, error: &KvError) {
         match (self, result) {
             (Self::Commit(commit), WriteResult::Given(_)) => {

@@ -1,32 +1,32 @@
-//! Which lane a transaction of this process takes.
+//! Assignment of lanes to the transactions of this process.
 
 use parking_lot::Mutex;
 use std::{collections::VecDeque, sync::Arc};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The lanes of one fence as this process uses them: one transaction at a time in each, so that transactions of this
-/// process never conflict over a stripe. Clones share the lanes.
+/// This process's pool of the lanes of one fence. A lane serves one transaction at a time, so that
+/// transactions of this process never conflict over a stripe. Clones share the lanes.
 #[derive(Clone, Debug)]
 pub struct LanePool {
     permits: Arc<Semaphore>,
     free: Arc<Mutex<VecDeque<u16>>>,
 }
 
-/// One lane, until dropped.
+/// A lane, held until dropped.
 #[derive(Debug)]
 pub struct LaneGuard {
     lane: u16,
     free: Arc<Mutex<VecDeque<u16>>>,
-    // Dropped after `drop` has put the lane back, so that whoever gets the permit finds a lane.
+    // Dropped after `drop` has returned the lane, so that the next holder of the permit finds one.
     _permit: OwnedSemaphorePermit,
 }
 
 impl LanePool {
-    /// The lanes `0..lanes`, of which `first % lanes` is handed out first: processes that share a fence should start
-    /// at different places.
+    /// Creates a pool of the lanes `0..lanes` that hands out `first % lanes` first. Processes that share a
+    /// fence should start at different lanes.
     ///
     /// # Panics
-    /// Without lanes.
+    /// If `lanes` is 0.
     pub fn new(lanes: u16, first: u16) -> Self {
         assert!(lanes > 0, "a fence has at least one lane");
         let mut free: VecDeque<u16> = (0..lanes).collect();
@@ -34,7 +34,7 @@ impl LanePool {
         Self { permits: Arc::new(Semaphore::new(usize::from(lanes))), free: Arc::new(Mutex::new(free)) }
     }
 
-    /// Waits for a lane; whoever asked first gets one first.
+    /// Waits for a lane. Callers are served in order of arrival.
     pub async fn acquire(&self) -> LaneGuard {
         let permit = Arc::clone(&self.permits).acquire_owned().await.expect("the semaphore is never closed");
         let lane = self.free.lock().pop_front().expect("a permit stands for a free lane");
@@ -43,13 +43,13 @@ impl LanePool {
 }
 
 impl LaneGuard {
-    /// The lane held.
+    /// Returns the lane held.
     pub fn lane(&self) -> u16 {
         self.lane
     }
 
-    /// Takes the lane that was free longest instead, after a conflict over this one. Stays where it is if none is
-    /// free.
+    /// Switches to the lane that has been free longest, after a conflict on this one. Does nothing if no lane
+    /// is free.
     pub fn move_on(&mut self) {
         let mut free = self.free.lock();
         if let Some(other) = free.pop_front() {

@@ -5,14 +5,14 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 const VERSION: u8 = 1;
 const LENGTH: usize = 18;
 
-/// What a lane's key holds; the default is that of a key that is not there.
+/// The value of a lane's key. The default represents a missing key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Stripe {
-    /// No writer passes any more.
+    /// Whether writers are rejected.
     pub(super) sealed: bool,
-    /// The number that the next writer is given.
+    /// The number for the next writer.
     pub(super) next: u64,
-    /// How often the fence was held and left open.
+    /// Number of times the fence was held and left open.
     pub(super) epoch: u64,
 }
 
@@ -26,7 +26,7 @@ impl Stripe {
         out.freeze()
     }
 
-    /// The stripe, or nothing if the bytes are not one of this version.
+    /// Decodes a stripe; `None` if the bytes are not a stripe of this version.
     pub(super) fn decode(mut bytes: &[u8]) -> Option<Self> {
         if bytes.len() != LENGTH || bytes.get_u8() != VERSION {
             return None;

@@ -1,4 +1,4 @@
-//! A fence of which every lane is busy, for the tests of stores that share one.
+//! A fence with all lanes busy, for the tests of stores that share one.
 
 use super::{Fence, FenceError, Held};
 use crate::{Kv, Mode, Outcome, Transaction};
@@ -20,7 +20,7 @@ fn fence() -> Fence {
     Fence::new(Bytes::from_static(b"fence/"), LANES)
 }
 
-/// 64 writers over two nodes that share a store, each of which has passed more than once.
+/// Starts 64 writers on two nodes that share a store, and waits until each has passed more than once.
 pub(crate) async fn busy_lanes(nodes: [Arc<dyn Kv>; 2]) -> Busy {
     let (mut writers, mut passes) = (Vec::new(), Vec::new());
     for lane in 0..LANES {
@@ -59,14 +59,14 @@ impl Busy {
         }
     }
 
-    /// The fence, held while all lanes are busy: got by the first transaction that asks for it.
+    /// Takes the fence while all lanes are busy. The first transaction that tries must succeed.
     pub(crate) async fn held(&self) -> (Box<dyn Transaction>, Held) {
         let mut txn = self.nodes[0].begin(Mode::Pessimistic).await.unwrap();
         let held = fence().exclusive(&mut *txn, Duration::from_secs(60)).await.unwrap();
         (txn, held)
     }
 
-    /// Seals the fence: its transaction conflicts with nobody, and every writer ends.
+    /// Seals the fence. The transaction must not conflict, and every writer must end.
     pub(crate) async fn seal(self, (mut txn, held): (Box<dyn Transaction>, Held)) {
         let given = held.numbers_given();
         held.seal(&mut *txn);

@@ -1,7 +1,8 @@
-//! How old a snapshot is. Stores do not say when they have forgotten a state, so this process does.
+//! Snapshot ages. TiKV does not report that a state was garbage collected, so this process enforces expiry
+//! itself.
 //!
-//! A snapshot taken here is as old as this process's clock says. One that came with a timestamp from elsewhere is as old
-//! as the cluster's clock says, which timestamps carry: this process needs no clock that agrees with it.
+//! A snapshot taken here is aged by this process's clock. One whose timestamp came from elsewhere is aged by
+//! the cluster's clock, which timestamps contain, so the two clocks need not agree.
 
 use crate::{
     KvError,
@@ -12,12 +13,12 @@ use braid_types::{Clock, Time};
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
 
-/// When a snapshot was taken.
+/// The age of a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Age {
-    /// This process has known it since.
+    /// Time at which this process first saw the snapshot.
     since: Time,
-    /// How old it was then.
+    /// Its age at that time.
     before: Duration,
 }
 
@@ -26,7 +27,7 @@ pub(super) struct Age {
 pub(super) struct Ages {
     max: Duration,
     clock: Arc<dyn Clock>,
-    /// The greatest timestamp that the cluster has given to this process, and when.
+    /// The greatest timestamp received from the cluster, with its local time.
     newest: Mutex<Option<(Timestamp, Time)>>,
     pins: Pins<()>,
 }
@@ -36,17 +37,17 @@ impl Ages {
         Self { max, clock, newest: Mutex::default(), pins: Pins::new(pins, max) }
     }
 
-    /// How old a snapshot may be.
+    /// Returns the maximum age of a snapshot.
     pub(super) fn max(&self) -> Duration {
         self.max
     }
 
-    /// The age of what is asked for now.
+    /// Returns the age of a snapshot requested now.
     pub(super) fn young(&self) -> Age {
         Age { since: self.clock.now(), before: Duration::ZERO }
     }
 
-    /// Notes a timestamp that the cluster gave after `age` was begun.
+    /// Records a timestamp that the cluster issued after `age` began.
     pub(super) fn note(&self, timestamp: Timestamp, age: Age) {
         let mut newest = self.newest.lock();
         if newest.is_none_or(|(known, _)| known < timestamp) {
@@ -61,7 +62,7 @@ impl Ages {
         }
     }
 
-    /// The age of the state at `timestamp`; `None` if the cluster has not given it yet, as far as is known.
+    /// Returns the age of the state at `timestamp`; `None` if the cluster is not known to have issued it yet.
     pub(super) fn of(&self, timestamp: Timestamp) -> Option<Age> {
         if let Some(pin) = self.pins.find(u64::from(timestamp).into()) {
             return Some(Age { since: pin.taken, before: Duration::ZERO });
@@ -71,7 +72,7 @@ impl Ages {
         (timestamp <= newest).then_some(Age { since, before: Duration::from_millis(before) })
     }
 
-    /// Refuses what is too old.
+    /// Fails if the snapshot has expired.
     pub(super) fn check(&self, timestamp: Timestamp, age: Age) -> Result<(), KvError> {
         if self.clock.now().since(age.since) + age.before > self.max {
             return Err(KvError::SnapshotExpired { timestamp: u64::from(timestamp).into() });
@@ -87,7 +88,7 @@ mod tests {
 
     const MAX: Duration = Duration::from_secs(600);
 
-    /// The timestamp of a second of the cluster's time.
+    /// Returns the timestamp of a second of cluster time.
     fn at(second: u64) -> Timestamp {
         ((second * 1000) << 18).into()
     }

@@ -1,4 +1,4 @@
-//! The client's words in the port's.
+//! Conversion of the client's types to the port's.
 
 use super::keys::Keys;
 use crate::{Conflict, ConflictReason, KvError, Measure, Mode, Outcome, ScanOptions};
@@ -10,7 +10,7 @@ pub(super) fn error(error: braid_tikv::Error, keys: &Keys) -> KvError {
         Error::Deadlock { key } => KvError::Deadlock { key: keys.leave(&key) },
         Error::TooLarge { what, size, limit } => KvError::TooLarge { what: measure(what), size, limit },
         Error::Closed => KvError::Closed,
-        // Done again as a whole, it is young again.
+        // A retry of the whole transaction starts with a fresh timestamp.
         Error::Deadline { .. } | Error::TooOld { .. } => KvError::Unavailable { cause: error.to_string() },
         Error::KeyspaceNeeded => KvError::Cluster {
             cause: "it stores keys in keyspaces: add '?keyspace=NAME' to its address".to_owned(),

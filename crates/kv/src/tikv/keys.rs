@@ -1,4 +1,4 @@
-//! Where the store's keys lie among those of the cluster or keyspace: under one prefix.
+//! The prefix of the store's keys within the cluster or keyspace.
 
 use crate::KeyRange;
 use bytes::{BufMut, Bytes, BytesMut};
@@ -14,7 +14,7 @@ impl Keys {
         Self { prefix }
     }
 
-    /// The cluster's key of a caller's.
+    /// Adds the prefix to a key.
     pub(super) fn enter(&self, key: &[u8]) -> Bytes {
         let mut entered = BytesMut::with_capacity(self.prefix.len() + key.len());
         entered.put_slice(&self.prefix);
@@ -22,24 +22,24 @@ impl Keys {
         entered.freeze()
     }
 
-    /// The cluster's key of a caller's, which is copied only if it has to be.
+    /// Adds the prefix to a key, copying it only if necessary.
     pub(super) fn enter_owned(&self, key: Bytes) -> Bytes {
         if self.prefix.is_empty() { key } else { self.enter(&key) }
     }
 
-    /// A caller's key of the cluster's. A stranger's key, which only an error can name, stays as it is.
+    /// Strips the prefix from a key. A foreign key, which can only appear in an error, is returned unchanged.
     pub(super) fn leave(&self, key: &Bytes) -> Bytes {
         if key.starts_with(&self.prefix) { key.slice(self.prefix.len()..) } else { key.clone() }
     }
 
-    /// The cluster's range of a caller's.
+    /// Adds the prefix to a range.
     pub(super) fn enter_range(&self, range: &KeyRange) -> braid_tikv::KeyRange {
         let all = KeyRange::prefix(&self.prefix);
         let end = if range.end.is_empty() { all.end } else { self.enter(&range.end) };
         braid_tikv::KeyRange::new(self.enter(&range.start), end)
     }
 
-    /// How many bytes a key grows by.
+    /// Returns the length of the prefix in bytes.
     pub(super) fn growth(&self) -> usize {
         self.prefix.len()
     }

@@ -1,33 +1,35 @@
-//! What can be set.
+//! Settings of the TiKV backend.
 
 use super::{TikvUri, keys::Keys};
 use crate::Limits;
 use bytes::Bytes;
 use std::time::Duration;
 
-/// All keys of a cluster without keyspaces begin so, unless a prefix is given: it tells them from TiDB's.
+/// Default key prefix in a cluster without keyspaces. It separates Braid's keys from TiDB's.
 const PREFIX: &[u8] = b"B";
 
-/// How a [`Tikv`](super::Tikv) store behaves.
+/// Settings of a [`Tikv`](super::Tikv) store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TikvSettings {
-    /// The largest transaction, and how many at once.
+    /// Limits on the size and number of transactions.
     pub limits: Limits,
-    /// See [`Kv::max_snapshot_age`](crate::Kv::max_snapshot_age); less than what the cluster's garbage collection keeps.
+    /// See [`Kv::max_snapshot_age`](crate::Kv::max_snapshot_age). Must be less than the retention of the
+    /// cluster's garbage collection.
     pub max_snapshot_age: Duration,
-    /// How long the cluster keeps what is no longer the newest, where [`Kv::collect_garbage`](crate::Kv::collect_garbage) is
-    /// called; more than the age of any snapshot. It holds for all of the cluster. `None`: others collect its garbage.
+    /// Retention of old versions when [`Kv::collect_garbage`](crate::Kv::collect_garbage) is called. Must
+    /// exceed the age of any snapshot, and applies to the whole cluster. `None`: another service collects
+    /// garbage.
     pub retention: Option<Duration>,
-    /// How many states are remembered with the time at which they were taken here.
+    /// Number of states whose local creation time is remembered.
     pub pins: usize,
-    /// See [`Kv::lanes`](crate::Kv::lanes). On a busy branch, sealing takes a round trip for each lane. Writers meet where
-    /// there are fewer lanes than nodes that write to one branch.
+    /// See [`Kv::lanes`](crate::Kv::lanes). On a busy branch, sealing takes one round trip per lane. Writers
+    /// conflict if there are fewer lanes than nodes that write to one branch.
     pub lanes: u16,
 }
 
 impl Default for TikvSettings {
     fn default() -> Self {
-        // TiKV takes keys of 8 KiB, counted as stored: nine bytes for each eight.
+        // TiKV accepts keys of up to 8 KiB as stored; the encoding takes nine bytes for every eight.
         let limits = Limits { key_length: 6 << 10, ..Limits::default() };
         let (max_snapshot_age, retention) = (Duration::from_secs(600), Some(Duration::from_secs(24 * 3600)));
         Self { limits, max_snapshot_age, retention, pins: 1024, lanes: 16 }
@@ -35,7 +37,7 @@ impl Default for TikvSettings {
 }
 
 impl TikvSettings {
-    /// What the client is told.
+    /// Returns the client's settings.
     pub(super) fn client(&self, uri: &TikvUri) -> braid_tikv::Settings {
         let security = uri.tls().map(|tls| braid_tikv::Security {
             authorities: tls.authorities.clone(),
@@ -49,8 +51,8 @@ impl TikvSettings {
         let key_length = key_length + keys(uri).growth();
         let limits = braid_tikv::Limits { keys: count, bytes, key_length, value_length };
         let keyspace = uri.keyspace().map(str::to_owned);
-        // A one-phase commit could else take the very timestamp at which another transaction began before it: the port
-        // wants those two to conflict.
+        // Otherwise a one-phase commit could take the start timestamp of a transaction that began before it.
+        // The port requires those two to conflict.
         let one_phase_in_real_time = true;
         braid_tikv::Settings {
             keyspace,
@@ -64,10 +66,10 @@ impl TikvSettings {
     }
 }
 
-/// Where the keys lie: under the prefix that was given; else a keyspace is Braid's alone.
+/// Returns the key prefix: the configured one, if any. Without one, a keyspace belongs to Braid alone.
 pub(super) fn keys(uri: &TikvUri) -> Keys {
     Keys::under(match (uri.prefix(), uri.keyspace()) {
-        // No key of an installation without a prefix begins so, nor one of TiDB's.
+        // Cannot collide with the keys of TiDB or of an installation without a prefix.
         (Some(name), _) => format!("~{name}/").into(),
         (None, Some(_)) => Bytes::new(),
         (None, None) => Bytes::from_static(PREFIX),

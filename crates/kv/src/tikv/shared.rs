@@ -1,4 +1,4 @@
-//! What a store, its snapshots and its transactions share.
+//! State shared by a store, its snapshots and its transactions.
 
 use super::{
     age::{Age, Ages},
@@ -19,13 +19,13 @@ use tokio::{
     time::Instant,
 };
 
-/// Transactions younger than this are left alone when locks are cleared away; the client lets none live longer.
+/// Lock resolution skips transactions younger than this. The client lets none live longer.
 const LIVING: Duration = Duration::from_secs(120);
 
-/// For how long cleared locks count as cleared: many ranges are destroyed one after another.
+/// Period for which one lock resolution is reused, since many ranges are destroyed in a row.
 const CLEARED: Duration = Duration::from_secs(60);
 
-/// The inside of a store.
+/// The shared state of a store.
 pub(super) struct Shared {
     pub(super) client: Client,
     pub(super) keys: Keys,
@@ -33,7 +33,7 @@ pub(super) struct Shared {
     limits: Limits,
     slots: Arc<Semaphore>,
     closed: AtomicBool,
-    /// When all locks of transactions that had ended by then were cleared away.
+    /// Time of the last resolution of all locks of ended transactions.
     cleared: Mutex<Option<Instant>>,
 }
 
@@ -51,19 +51,19 @@ impl Shared {
         if self.closed.load(Ordering::Acquire) { Err(KvError::Closed) } else { Ok(()) }
     }
 
-    /// Lets commits under way finish, and nothing else begin.
+    /// Waits for commits in progress and rejects new operations.
     pub(super) async fn close(&self) {
         self.closed.store(true, Ordering::Release);
         self.client.close().await;
     }
 
-    /// A place for one more transaction.
+    /// Reserves a slot for a transaction.
     pub(super) fn slot(&self) -> Result<OwnedSemaphorePermit, KvError> {
         let limit = self.limits.transactions;
         Arc::clone(&self.slots).try_acquire_owned().map_err(|_| KvError::Busy { limit })
     }
 
-    /// A timestamp of now, and its age.
+    /// Returns a current timestamp and its age.
     pub(super) async fn now(&self) -> Result<(Timestamp, Age), KvError> {
         let age = self.ages.young();
         let timestamp = self.client.timestamp().await.map_err(|error| self.failed(error))?;
@@ -71,11 +71,11 @@ impl Shared {
         Ok((timestamp, age))
     }
 
-    /// The age of a state of which only the timestamp is known.
+    /// Returns the age of a state given only its timestamp.
     pub(super) async fn age_of(&self, timestamp: Timestamp) -> Result<Age, KvError> {
         let mut age = self.ages.of(timestamp);
         if age.is_none() {
-            // Given by the cluster to another process, perhaps.
+            // The cluster may have issued it to another process.
             self.now().await?;
             age = self.ages.of(timestamp);
         }
@@ -83,8 +83,9 @@ impl Shared {
         self.ages.check(timestamp, age).map(|()| age)
     }
 
-    /// Ends every transaction that died with locks behind it. One of them may have its decisive key in a range that is to
-    /// be destroyed and others elsewhere: destroyed first, these would be rolled back although it had committed.
+    /// Resolves the locks of all dead transactions. One of them may have its primary key in a range about to
+    /// be destroyed and secondary keys elsewhere. If the range were destroyed first, those would be rolled
+    /// back even though the transaction had committed.
     pub(super) async fn clear_locks(&self) -> Result<(), KvError> {
         let mut cleared = self.cleared.lock().await;
         if cleared.is_some_and(|at| at.elapsed() < CLEARED) {

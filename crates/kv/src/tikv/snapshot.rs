@@ -1,4 +1,4 @@
-//! One state of a cluster.
+//! Snapshots of a TiKV store.
 
 use super::{age::Age, convert, shared::Shared};
 use crate::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
@@ -14,8 +14,8 @@ pub(super) struct TikvSnapshot {
 }
 
 impl TikvSnapshot {
-    /// What was read, if the state was still young when it had been: a store that has forgotten versions answers wrongly
-    /// without an error.
+    /// Returns the result of a read, unless the snapshot expired before the read finished. After garbage
+    /// collection, TiKV returns wrong data without an error.
     fn answer<T>(&self, read: Result<T, braid_tikv::Error>) -> Result<T, KvError> {
         let read = read.map_err(|error| self.shared.failed(error))?;
         self.shared.ages.check(self.inner.timestamp(), self.age)?;

@@ -10,30 +10,30 @@ use std::{
 };
 use tokio::runtime::Runtime;
 
-/// Names a real cluster, `HOST[:PORT][,HOST[:PORT]]…[?SETTINGS]` as a [`TikvUri`] has it: tests then run in key ranges
-/// of their own there.
+/// Environment variable that names a real cluster as in a [`TikvUri`]:
+/// `HOST[:PORT][,HOST[:PORT]]…[?SETTINGS]`. Tests then run there, each in its own key range.
 const REAL_CLUSTER: &str = "BRAID_TEST_PD";
 
-/// Names a run of tests on a real cluster, after which their keys are removed together.
+/// Environment variable that names a test run on a real cluster, so that its keys can be removed together.
 const RUN: &str = "BRAID_TEST_RUN";
 
-/// With what the prefixes of this run begin, if it has a name.
+/// Returns the common start of this run's prefixes, if the run has a name.
 pub(super) fn run() -> Option<String> {
     std::env::var(RUN).ok().map(|name| format!("test-{name}-"))
 }
 
-/// A server that outlives the runtimes of single tests, on one of its own.
+/// A server on its own runtime, so that it outlives the runtimes of single tests.
 static SHARED: LazyLock<(Runtime, TestPlace)> = LazyLock::new(|| {
     let threads = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = threads.expect("a thread can be had");
-    // A test may ask from within its runtime, which lets no other be waited for.
+    // A test may call this from its runtime, where blocking on another runtime is not allowed.
     let started = std::thread::scope(|scope| {
         scope.spawn(|| runtime.block_on(TestPlace::started(Options::default()))).join()
     });
     (runtime, started.expect("the server starts"))
 });
 
-/// An empty cluster, or a new place in a shared one. Stores opened on it share their keys.
+/// An empty cluster, or a new key prefix in a shared one. Stores opened on it share their keys.
 #[derive(Clone)]
 pub struct TestPlace {
     uri: TikvUri,
@@ -41,7 +41,7 @@ pub struct TestPlace {
 }
 
 impl TestPlace {
-    /// A new place.
+    /// Creates an empty place.
     ///
     /// # Panics
     /// If the server cannot be started, or the variable names no cluster.
@@ -52,10 +52,10 @@ impl TestPlace {
         }
     }
 
-    /// A new place beside those of this process's other tests, which costs nothing to make.
+    /// Creates a place in the cluster shared by this process's tests, which is cheap.
     ///
     /// # Panics
-    /// As [`new`](Self::new).
+    /// Same as [`new`](Self::new).
     pub fn shared() -> Self {
         match std::env::var(REAL_CLUSTER) {
             Ok(hosts) => Self::real(&hosts),
@@ -63,7 +63,8 @@ impl TestPlace {
         }
     }
 
-    /// A new place in a protocol server that begins so, whatever the variable says: for tests of faults and of counts.
+    /// Creates a place in a new protocol server with these options, ignoring the environment variable. For
+    /// tests of faults and call counts.
     ///
     /// # Panics
     /// If the server cannot be started.
@@ -79,23 +80,23 @@ impl TestPlace {
         Self { uri: apart(&uri), server: None }
     }
 
-    /// How the cluster is reached.
+    /// Returns the cluster's URI.
     pub fn uri(&self) -> &TikvUri {
         &self.uri
     }
 
-    /// The server, unless this is a real cluster.
+    /// Returns the server, unless this is a real cluster.
     pub fn server(&self) -> Option<&TestCluster> {
         self.server.as_deref()
     }
 
-    /// Opens a store that does not wait long for others, on this runtime.
+    /// Opens a store with short lock waits, on this runtime.
     ///
     /// # Panics
-    /// If the cluster does not answer.
+    /// If the cluster does not respond.
     pub async fn open(&self, settings: TikvSettings, clock: Arc<dyn Clock>) -> Tikv {
         let client = settings.client(&self.uri);
-        // The history of a real cluster is others' too.
+        // A real cluster's history is shared with other users.
         let retention = client.retention.filter(|_| self.server.is_some());
         let client =
             braid_tikv::Settings { commit_lock_wait: Duration::from_millis(20), retention, ..client };
@@ -103,11 +104,11 @@ impl TestPlace {
         opened.expect("the cluster answers")
     }
 
-    /// Opens a store as a process of its own would, with what `adjust` makes of its client's settings: cutting the lifeline
-    /// is the death of the process, where connections are in memory.
+    /// Opens a store as a separate process would, with client settings changed by `adjust`. With in-memory
+    /// connections, cutting the lifeline simulates a crash of that process.
     ///
     /// # Errors
-    /// As of [`Tikv::connect`].
+    /// Same as [`Tikv::connect`].
     ///
     /// # Panics
     /// If this is a real cluster.
@@ -126,7 +127,7 @@ impl TestPlace {
     }
 }
 
-/// The same cluster with keys that nobody else has.
+/// Returns the URI of the same cluster with a unique prefix.
 fn apart(uri: &TikvUri) -> TikvUri {
     let random: &dyn Random = &SystemRandom;
     uri.with_prefix(format!("{}{:032x}", run().unwrap_or_default(), u128::from_be_bytes(random.bytes())))

@@ -74,7 +74,8 @@ async fn a_sealer_gets_its_turn_under_64_busy_lanes_with_a_few_requests_a_lane()
     server.take_counts();
     let sealed = busy.held().await;
     let asked = server.take_counts().of(Call::KvPessimisticLock);
-    // One for all stripes; unless it found every one free, one for each, and again where a writer came first.
+    // One request for all stripes. If any was locked, one more for each, plus retries where a writer came
+    // first.
     assert!((1..=4 * 64 + 1).contains(&asked), "{asked} requests for 64 stripes");
     busy.seal(sealed).await;
 }
@@ -122,7 +123,7 @@ async fn a_transaction_whose_decisive_key_goes_with_a_destroyed_range_stays_comm
     assert_eq!(snapshot.get(b"z").await.unwrap().as_deref(), Some(&b"1"[..]), "it was not rolled back");
 }
 
-/// Takes away what the tests of a run have left in a real cluster: `make test-tikv` does so last.
+/// Removes the keys that a test run left in a real cluster. `make test-tikv` runs this last.
 #[tokio::test]
 #[ignore = "only for runs that have a name"]
 async fn keys_of_this_run_are_removed() {

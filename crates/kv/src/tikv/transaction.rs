@@ -1,4 +1,4 @@
-//! A transaction of a cluster.
+//! Transactions of a TiKV store.
 
 use super::{age::Age, convert, shared::Shared};
 use crate::{KeyRange, KvError, Outcome, ScanOptions, Timestamp, Transaction};
@@ -8,7 +8,7 @@ use std::{sync::Arc, time::Duration};
 use tokio::sync::OwnedSemaphorePermit;
 use tracing::{Instrument, debug_span};
 
-/// A transaction, the age of what it reads, and its place among those that may be open.
+/// A transaction, the age of its snapshot, and its slot among the open transactions.
 pub(super) struct TikvTransaction {
     pub(super) shared: Arc<Shared>,
     pub(super) inner: braid_tikv::Transaction,
@@ -17,14 +17,14 @@ pub(super) struct TikvTransaction {
 }
 
 impl TikvTransaction {
-    /// As of [`TikvSnapshot`](super::snapshot::TikvSnapshot).
+    /// Checks the snapshot's age after a read, like [`TikvSnapshot`](super::snapshot::TikvSnapshot).
     fn answer<T>(&self, read: Result<T, braid_tikv::Error>) -> Result<T, KvError> {
         let read = read.map_err(|error| self.shared.failed(error))?;
         self.shared.ages.check(self.inner.timestamp(), self.age)?;
         Ok(read)
     }
 
-    /// Takes the result of a lock that was asked for at `age`: everything read from here on is as young.
+    /// Handles the result of a lock requested at `age`, which becomes the age of all later reads.
     fn locked<T>(
         &mut self,
         locked: Result<T, braid_tikv::Error>,

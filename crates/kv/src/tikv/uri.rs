@@ -1,25 +1,25 @@
-//! How a cluster is named: `tikv://pd1:2379,pd2:2379?keyspace=lake&ca=/etc/braid/ca.pem`.
+//! Cluster URIs, such as `tikv://pd1:2379,pd2:2379?keyspace=lake&ca=/etc/braid/ca.pem`.
 
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-/// The port of PD where none is given.
+/// The default port of PD.
 const PD_PORT: u16 = 2379;
 
-/// Longest name of a keyspace or a prefix. PD may allow less for keyspaces, and says so.
+/// Maximum length of a keyspace or prefix name. PD may enforce a lower limit for keyspaces.
 const NAME_BYTES: usize = 64;
 
-/// A cluster and how it is reached, as one text:
+/// The address and connection settings of a cluster:
 ///
 /// ```text
 /// tikv://HOST[:PORT][,HOST[:PORT]]…[?NAME=VALUE[&NAME=VALUE]…]
 /// ```
 ///
-/// The hosts are those of PD. What can be set: `keyspace`; `prefix`, a name with which all keys begin; for encrypted
-/// connections `ca` (a file of certificate authorities, PEM), `cert` and `key` (this process's own certificate and key,
-/// PEM) and `server-name` (the name that the cluster's certificates are for, where it is not the host). A value is
-/// taken as it stands, up to the next `&`.
+/// The hosts are PD servers. The settings are `keyspace`; `prefix`, a name with which all keys begin; and for
+/// TLS `ca` (a PEM file of certificate authorities), `cert` and `key` (this process's certificate and key,
+/// PEM) and `server-name` (the name in the cluster's certificates, if it differs from the host). Values are
+/// taken literally, up to the next `&`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TikvUri {
     endpoints: Vec<String>,
@@ -28,7 +28,7 @@ pub struct TikvUri {
     tls: Option<TikvTls>,
 }
 
-/// What encrypted connections to a cluster need.
+/// TLS settings for connections to a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TikvTls {
     /// File of certificate authorities, PEM.
@@ -39,10 +39,10 @@ pub struct TikvTls {
     pub server_name: Option<String>,
 }
 
-/// Why a text names no cluster.
+/// An error from parsing a cluster URI.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidTikvUri {
-    /// It is something else.
+    /// The text is not a TiKV URI.
     #[error("'{text}' does not start with 'tikv://'")]
     Scheme {
         /// The text.
@@ -54,20 +54,20 @@ pub enum InvalidTikvUri {
         /// The text.
         text: String,
     },
-    /// A host is none.
+    /// A host is invalid.
     #[error(
         "'{host}' is not a host: it has letters, digits, '.', '-' and '_', or is an IPv6 address in brackets"
     )]
     Host {
-        /// What stands in its place.
+        /// The invalid host.
         host: String,
     },
-    /// A port is none.
+    /// A port is invalid.
     #[error("'{port}' of '{endpoint}' is not a port: it is 1 to 65535")]
     Port {
         /// The host and its port.
         endpoint: String,
-        /// What stands in its place.
+        /// The invalid port.
         port: String,
     },
     /// There is no such setting.
@@ -78,7 +78,7 @@ pub enum InvalidTikvUri {
         /// Its name.
         name: String,
     },
-    /// A setting is there twice.
+    /// A setting is given twice.
     #[error("the setting '{name}' is given twice")]
     Twice {
         /// Its name.
@@ -90,15 +90,15 @@ pub enum InvalidTikvUri {
         /// Its name.
         name: String,
     },
-    /// A keyspace or a prefix cannot have this name.
+    /// The name of a keyspace or prefix is invalid.
     #[error("'{name}' is not {what}: that has 1 to {NAME_BYTES} letters, digits, '-' and '_'")]
     Name {
         /// The name.
         name: String,
-        /// What it was to be the name of.
+        /// The expected kind of name.
         what: &'static str,
     },
-    /// A setting is of no use without another.
+    /// A setting requires another.
     #[error("the setting '{name}' needs the setting '{needs}' beside it")]
     Lacks {
         /// The setting given.
@@ -109,29 +109,29 @@ pub enum InvalidTikvUri {
 }
 
 impl TikvUri {
-    /// The PD servers, each `host:port`; at least one.
+    /// Returns the PD servers, each `host:port`; at least one.
     pub fn endpoints(&self) -> &[String] {
         &self.endpoints
     }
 
-    /// The keyspace; `None` is a cluster without keyspaces.
+    /// Returns the keyspace; `None` for a cluster without keyspaces.
     pub fn keyspace(&self) -> Option<&str> {
         self.keyspace.as_deref()
     }
 
-    /// The name with which all keys begin.
+    /// Returns the name with which all keys begin.
     pub fn prefix(&self) -> Option<&str> {
         self.prefix.as_deref()
     }
 
-    /// The same cluster with keys that begin with another name.
+    /// Returns the same URI with another prefix.
     #[cfg(any(test, feature = "testing"))]
     #[must_use]
     pub fn with_prefix(&self, name: String) -> Self {
         Self { prefix: Some(name), ..self.clone() }
     }
 
-    /// How connections are encrypted; `None` is not at all.
+    /// Returns the TLS settings; `None` for plain text.
     pub fn tls(&self) -> Option<&TikvTls> {
         self.tls.as_ref()
     }
@@ -164,9 +164,9 @@ impl fmt::Display for TikvUri {
     }
 }
 
-/// One PD server as `host:port`.
+/// Parses a PD server into `host:port`.
 fn endpoint(text: &str, endpoint: &str) -> Result<String, InvalidTikvUri> {
-    // The colons of an IPv6 address stand in brackets.
+    // The colons of an IPv6 address are inside brackets.
     let after_host = endpoint.rfind(']').map_or(0, |bracket| bracket + 1);
     let (host, port) = match endpoint[after_host..].split_once(':') {
         Some((rest, port)) => (&endpoint[..after_host + rest.len()], Some(port)),
@@ -193,7 +193,7 @@ fn is_host(host: &str) -> bool {
     host.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_'))
 }
 
-/// The settings as they stand.
+/// The settings in the query string, not yet validated.
 #[derive(Default)]
 struct Query {
     keyspace: Option<String>,

@@ -1,4 +1,4 @@
-//! Braid's share of the transfers between accounts that others use at the same time.
+//! Braid's part of the bank transfer test, on accounts that other clients use concurrently.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use rand::{RngExt, SeedableRng};
 use crate::Answer;
 use crate::client::Way;
 
-/// One client that transfers.
+/// A client that runs transfers.
 struct Teller {
     client: Client,
     way: Way,
@@ -20,10 +20,10 @@ struct Teller {
     rng: StdRng,
 }
 
-/// `transfer SEED ACCOUNTS BALANCE TRANSFERS`: each way to commit does so many at the same time, each until it is committed,
-/// while all accounts together have so much on average. Answers their names: each leaves a record `transfer/NAME` of what it
-/// moved. Meanwhile the cluster's clock runs fast, so
-/// that the locks of the dead are soon over.
+/// `transfer SEED ACCOUNTS BALANCE TRANSFERS`: runs `TRANSFERS` transfers in each commit mode concurrently,
+/// retrying each until it commits. `BALANCE` is the average balance of the accounts. Returns the transfers'
+/// names; each leaves a record `transfer/NAME` of what it moved. The cluster's clock runs fast meanwhile, so
+/// that the locks of dead clients expire soon.
 pub(crate) async fn transfer(cluster: &TestCluster, rest: &str) -> Answer {
     let numbers: Vec<u64> = rest.split(' ').map(str::parse).collect::<Result<_, _>>()?;
     let [seed, accounts, balance, transfers] = numbers[..] else {
@@ -63,7 +63,7 @@ impl Teller {
         Ok(names)
     }
 
-    /// No state of the cluster has more or less money.
+    /// Checks that the total balance is unchanged.
     async fn audit(&self) -> Result<(), String> {
         let snapshot = self.client.snapshot().await.map_err(|error| error.to_string())?;
         let accounts = KeyRange::new("account/", "account0");
@@ -73,7 +73,7 @@ impl Teller {
         if found == self.money { Ok(()) } else { Err(format!("there is {found} in {read:?}")) }
     }
 
-    /// `false`: somebody else was first.
+    /// Attempts a transfer; returns `false` on a conflict.
     async fn attempt(&mut self, name: &str) -> Result<bool, String> {
         let from = self.rng.random_range(0..self.accounts);
         let to = (from + self.rng.random_range(1..self.accounts)) % self.accounts;

@@ -1,4 +1,4 @@
-//! What Braid's client does for a command.
+//! Commands executed by Braid's client.
 
 use std::io;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use tokio::runtime::{Builder, Runtime};
 use crate::Answer;
 use crate::words::{self, Pair};
 
-/// How a transaction commits.
+/// The commit mode of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     OnePhase,
@@ -49,14 +49,14 @@ pub(crate) async fn put(client: &Client, way: Way, pairs: Vec<Pair>) -> Answer {
     Ok(words::outcome(&txn.commit().await))
 }
 
-/// `insert PAIR...`: under keys that must have no value.
+/// `insert PAIR...`: writes keys that must not exist.
 pub(crate) async fn insert(client: &Client, pairs: &str) -> Answer {
     let mut txn = client.begin(Mode::Optimistic).await?;
     words::pairs(pairs)?.into_iter().for_each(|(key, value)| txn.insert(key, value));
     Ok(words::outcome(&txn.commit().await))
 }
 
-/// `get KEY...`: those that have a value, at the newest state.
+/// `get KEY...`: returns the keys that exist in the newest state, with their values.
 pub(crate) async fn get(client: &Client, keys: &str) -> Answer {
     let values = client.snapshot().await?.batch_get(&words::keys(keys)).await?;
     Ok(words::found(keys, &values))
@@ -69,7 +69,7 @@ pub(crate) async fn scan(client: &Client, direction: &str) -> Answer {
     Ok(words::show(&pairs))
 }
 
-/// A runtime that ends at once with all that runs in it, as a process would.
+/// A runtime that stops all its tasks at once, like a killed process.
 pub(crate) struct Process(Runtime);
 
 impl Process {
@@ -77,7 +77,7 @@ impl Process {
         Ok(Self(Builder::new_multi_thread().worker_threads(1).enable_all().build()?))
     }
 
-    /// Connects a client, and has it write the pairs.
+    /// Connects a client and commits the pairs.
     pub(crate) fn commit(&self, endpoints: Vec<String>, way: Way, settings: Settings, pairs: Vec<Pair>) {
         drop(self.0.spawn(async move {
             let client = Client::connect(&endpoints, settings, 3).await.map_err(|error| error.to_string())?;

@@ -1,8 +1,8 @@
-//! A TiKV cluster in memory, and Braid's client of it, which do what the lines of the input say: so that clients in other
-//! languages can be tried beside ours (`tests/tikv-go`).
+//! An in-memory TiKV cluster and Braid's client, driven by commands on standard input. Used to test clients
+//! in other languages together with ours (`tests/tikv-go`).
 //!
-//! The first line of the output has PD's address. Then each line of the input is a command with its words, and has one line
-//! of output. Keys and values have no blanks; pairs are written `key=value`.
+//! The first output line has PD's address. After that, each input line is a command with its arguments and
+//! produces one output line. Keys and values contain no spaces; pairs are written `key=value`.
 
 mod bank;
 mod client;
@@ -28,7 +28,7 @@ struct Flags {
     /// Work in a keyspace of this name.
     #[arg(long)]
     keyspace: Option<String>,
-    /// Keys with which regions begin, beside the first.
+    /// Start keys of the regions after the first.
     split_at: Vec<String>,
 }
 
@@ -47,7 +47,7 @@ impl Flags {
     }
 }
 
-/// The cluster, and what is under way on it.
+/// The cluster and the operations in progress on it.
 struct Peer {
     cluster: TestCluster,
     settings: Settings,
@@ -118,7 +118,7 @@ impl Peer {
         Ok(words::outcome(&txn.commit().await))
     }
 
-    /// `die WAY KEY PAIR...`: a client that is killed when it is about to commit the key.
+    /// `die WAY KEY PAIR...`: kills a client just before it commits the key.
     async fn die(&self, rest: &str) -> Answer {
         let mut parts = rest.splitn(3, ' ');
         let (Some(way), Some(key), Some(pairs)) = (parts.next(), parts.next(), parts.next()) else {
@@ -136,18 +136,18 @@ impl Peer {
         Ok("dead".to_owned())
     }
 
-    /// `sweep`: ends all transactions that have begun, and says how many locks they had.
+    /// `sweep`: ends all started transactions and returns the number of their locks.
     async fn sweep(&self) -> Answer {
         Ok(self.client.resolve_locks(self.client.timestamp().await?).await?.to_string())
     }
 
-    /// `advance SECONDS`: puts the cluster's clock forward.
+    /// `advance SECONDS`: advances the cluster's clock.
     fn advance(&self, seconds: &str) -> Answer {
         self.cluster.advance(Duration::from_secs(seconds.parse()?));
         Ok(String::new())
     }
 
-    /// `calls`: how often each kind of call came in since the last time.
+    /// `calls`: returns the number of calls of each kind since the last `calls`.
     fn calls(&self) -> String {
         let counts = self.cluster.take_counts();
         words::join(counts.iter().map(|(call, count)| format!("{call:?}={count}")))

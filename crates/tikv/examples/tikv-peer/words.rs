@@ -1,4 +1,4 @@
-//! Words of commands and answers.
+//! Parsing of commands and formatting of responses.
 
 use std::fmt::Write;
 
@@ -36,7 +36,7 @@ pub(crate) fn show(pairs: &[Pair]) -> String {
     join(pairs.iter().map(|(key, value)| [&key[..], &value[..]].join(&b'=')))
 }
 
-/// Keys with their values; those without one are left out.
+/// Formats keys with their values, omitting missing keys.
 pub(crate) fn found(asked: &str, values: &[Option<Bytes>]) -> String {
     let found = keys(asked).into_iter().zip(values).filter_map(|(key, value)| Some((key, value.clone()?)));
     show(&found.collect::<Vec<_>>())

@@ -1,7 +1,7 @@
-//! Moves the cluster's safe point, behind which stores forget old versions.
+//! Advancing the cluster's safe point, before which stores discard old versions.
 //!
-//! The safe point is everybody's, unless the keyspace has one of its own. Where TiDB uses the cluster, its own
-//! collector decides how long history is kept, and this client only registers what it still needs.
+//! The safe point applies to the whole cluster, unless the keyspace has its own. If TiDB uses the cluster,
+//! its collector decides how long history is kept, and this client only registers what it still needs.
 
 use super::resolve_locks;
 use crate::core::Core;
@@ -14,20 +14,20 @@ use crate::{Error, Timestamp};
 /// Every TiDB that has started once has a key in this range: `m` and the first eight bytes of `BootstrapKey`.
 const TIDB: (&[u8], &[u8]) = (b"mBootstra", b"mBootstrb");
 
-/// Has stores forget what no state of the last [`retention`](crate::Settings::retention) needs, if that is this client's to
-/// decide. Returns the safe point: nothing older may be read.
+/// Lets stores discard versions that no state within the [`retention`](crate::Settings::retention) needs, if
+/// this client is the collector. Returns the safe point: nothing older may be read.
 pub(crate) async fn collect(core: &Core) -> Result<Timestamp, Error> {
     let mut budget = core.cleanup_budget("collect_garbage");
     let now = core.timestamp().await?;
     let scope = core.own_safe_points;
     let needed = now.before(core.settings.snapshot_age);
     if scope.is_some() {
-        // Stores that know no safe points of keyspaces go by the cluster's.
+        // Stores without support for keyspace safe points use the cluster's.
         core.pd.protect(None, needed, &mut budget).await?;
     }
     let reached = core.pd.protect(scope, needed, &mut budget).await?;
     let target = target(core, now, &mut budget).await?;
-    // Somebody who keeps less may have gone further.
+    // A collector with a shorter retention may have advanced further.
     let Some(target) = target.filter(|target| *target > reached) else {
         return core.pd.safe_point(scope, &mut budget).await;
     };
@@ -40,7 +40,7 @@ pub(crate) async fn collect(core: &Core) -> Result<Timestamp, Error> {
     core.pd.move_safe_point(scope, agreed, &mut core.cleanup_budget("collect_garbage")).await
 }
 
-/// Where the safe point should be; `None`: others decide.
+/// Returns the target safe point; `None` if another service decides.
 async fn target(core: &Core, now: Timestamp, budget: &mut RetryBudget) -> Result<Option<Timestamp>, Error> {
     let Some(retention) = core.settings.retention else {
         return Ok(None);
@@ -52,7 +52,7 @@ async fn target(core: &Core, now: Timestamp, budget: &mut RetryBudget) -> Result
     Ok(Some(now.before(retention)))
 }
 
-/// Whether TiDB has data in the cluster.
+/// Returns whether TiDB has data in the cluster.
 async fn has_tidb(core: &Core, now: Timestamp, budget: &mut RetryBudget) -> Result<bool, Error> {
     let KeyRange { start, end } = KeyRange::new(TIDB.0, TIDB.1);
     loop {
@@ -65,7 +65,7 @@ async fn has_tidb(core: &Core, now: Timestamp, budget: &mut RetryBudget) -> Resu
             key_only: true,
             ..ScanRequest::default()
         };
-        // A locked key is there, too.
+        // A locked key counts as present.
         match core.sender.send(&region, request, budget, Extras { tidb: true, ..Extras::default() }).await {
             Ok(reply) if reply.error.as_ref().is_some_and(|error| error.locked.is_none()) => {
                 return Err(Error::refused("KvScan", &reply.error.unwrap_or_default()));

@@ -1,6 +1,7 @@
-//! Async commits of other clients: committed once every key is locked, so whoever finds one abandoned asks every key.
+//! Recovery of other clients' async commits. They are committed once every key is locked, so recovering an
+//! abandoned one checks every key.
 //!
-//! This client writes none; it shares clusters with clients that do.
+//! This client does not use async commit, but shares clusters with clients that do.
 
 use crate::proto::kvrpcpb::{CheckSecondaryLocksRequest, CheckSecondaryLocksResponse, LockInfo};
 use crate::retry::RetryBudget;
@@ -8,17 +9,17 @@ use crate::send_by_region::{Batch, BatchLimits, send_by_region};
 use crate::store::{Extras, Sender};
 use crate::{Error, Timestamp};
 
-/// What the keys of an abandoned async commit say together.
+/// The state of an abandoned async commit, according to all its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Found {
-    /// It was committed then, or never will be.
+    /// It was committed at this timestamp, or never will be.
     Ended(Option<Timestamp>),
-    /// A store has turned it into an ordinary commit: the primary decides alone.
+    /// A store fell back to an ordinary commit: the primary alone decides.
     Ordinary,
 }
 
-/// Asks every secondary key of the transaction of a primary's lock. A key that was never locked can not be any more after
-/// that.
+/// Checks every secondary key of the transaction that owns a primary lock. A key that was never locked can no
+/// longer be locked afterwards.
 pub(super) async fn recover(
     sender: &Sender,
     primary: &LockInfo,
@@ -46,7 +47,7 @@ pub(super) async fn recover(
     Ok(conclude(primary, &replies))
 }
 
-/// Concludes from the answers of all secondaries: how many keys each was asked for, and what was said.
+/// Derives the state from the responses for all secondaries, each paired with the number of keys requested.
 fn conclude(primary: &LockInfo, replies: &[(usize, CheckSecondaryLocksResponse)]) -> Found {
     let committed = replies.iter().map(|(_, reply)| reply.commit_ts).find(|&commit| commit != 0);
     if let Some(commit) = committed {

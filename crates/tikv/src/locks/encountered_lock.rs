@@ -10,7 +10,7 @@ use crate::{Error, Timestamp};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EncounteredLock {
     pub(crate) key: Bytes,
-    /// The key whose state decides about the transaction.
+    /// The transaction's primary key.
     pub(crate) primary: Bytes,
     /// Start timestamp of the transaction.
     pub(crate) start: Timestamp,
@@ -22,10 +22,11 @@ pub(crate) struct EncounteredLock {
 }
 
 impl EncounteredLock {
-    /// The locks that stores describe. A shared lock belongs to several transactions, which are described within it.
+    /// Converts the locks reported by stores. A shared lock belongs to several transactions, whose locks are
+    /// nested in it.
     ///
     /// # Errors
-    /// [`Error::Malformed`] for a lock without a transaction: stores end their process when they are asked to resolve it.
+    /// [`Error::Malformed`] for a lock without a transaction: stores crash when asked to resolve it.
     pub(crate) fn all(locks: impl IntoIterator<Item = LockInfo>) -> Result<Vec<Self>, Error> {
         let of_one = |mut lock: LockInfo| match lock.lock_type() {
             Op::SharedLock => std::mem::take(&mut lock.shared_lock_infos),

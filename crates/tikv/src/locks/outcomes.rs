@@ -1,4 +1,4 @@
-//! What is known of transactions that have ended: it never changes, so no primary is asked twice.
+//! A cache of the outcomes of ended transactions. Outcomes never change, so no primary is checked twice.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -6,10 +6,10 @@ use parking_lot::Mutex;
 
 use crate::Timestamp;
 
-/// How many transactions are remembered.
+/// Maximum number of cached outcomes.
 const REMEMBERED: usize = 4096;
 
-/// Ended transactions by their start; the value is when each was committed, `None` if it was rolled back.
+/// Commit timestamps of ended transactions by start timestamp; `None` if rolled back.
 #[derive(Debug, Default)]
 pub(super) struct Outcomes(Mutex<Memory>);
 

@@ -1,4 +1,5 @@
-//! Resolves the locks of ended transactions, and tells which other locks must be waited for.
+//! The lock resolver: it resolves the locks of ended transactions and reports which others must be waited
+//! for.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -37,7 +38,7 @@ pub(crate) enum Seeker {
 pub(crate) struct Resolution {
     /// Transactions whose locks the reader may ignore: they commit after its timestamp.
     pub(crate) read_past: Vec<u64>,
-    /// Of the locks to wait for, the one that expires first.
+    /// The first to expire of the locks to wait for.
     pub(crate) held: Option<Held>,
 }
 
@@ -101,7 +102,7 @@ impl Resolver {
         now: Timestamp,
         mut budget: RetryBudget,
     ) -> Result<Left, Error> {
-        // A prewritten lock tells more than a pessimistic one.
+        // A prewrite lock has more information than a pessimistic one.
         let lock = locks.iter().find(|lock| !lock.pessimistic).unwrap_or(&locks[0]);
         let commit = match self.look(lock, seeker, now, &mut budget).await? {
             State::Committed(commit) => Some(commit),
@@ -129,7 +130,7 @@ impl Resolver {
         Ok(Left::Nothing)
     }
 
-    /// The state of the transaction of `lock`, according to its primary.
+    /// Returns the state of the transaction of `lock`, according to its primary.
     async fn look(
         &self,
         lock: &EncounteredLock,
@@ -271,7 +272,7 @@ impl Resolver {
     }
 }
 
-/// What is left of one transaction's locks.
+/// The unresolved remainder of one transaction's locks.
 enum Left {
     Nothing,
     Pushed(Timestamp),

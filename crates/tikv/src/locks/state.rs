@@ -1,4 +1,4 @@
-//! What the key that decides about a transaction says of it.
+//! The state of a transaction according to its primary key.
 
 use std::time::Duration;
 
@@ -6,28 +6,28 @@ use super::EncounteredLock;
 use crate::proto::kvrpcpb::{CheckTxnStatusResponse, KeyError, LockInfo};
 use crate::{Error, Timestamp};
 
-/// A transaction, seen from one of its locks.
+/// The state of the transaction that owns a lock.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum State {
     Committed(Timestamp),
     RolledBack,
     /// It may still commit.
     Alive {
-        /// When it will be dead, unless it is heard of.
+        /// Time until it expires, unless a heartbeat extends it.
         left: Duration,
         /// It will not commit at or before this.
         floor: Timestamp,
     },
-    /// An async commit whose client is dead: all its keys decide together.
+    /// An async commit whose client is dead: its outcome depends on all its keys.
     Abandoned(Box<LockInfo>),
 }
 
-/// The call that tells, for errors.
+/// Name of the status call, for errors.
 pub(super) const CALL: &str = "KvCheckTxnStatus";
-/// How long a transaction is left alone whose lock does not tell when it ends.
+/// Time to wait for a transaction whose lock has no known expiry.
 const SHORTLY: Duration = Duration::from_millis(5);
 
-/// Reads the answer to a question asked at `now` about the transaction of `lock`.
+/// Parses the response to a status check, made at `now`, of the transaction of `lock`.
 pub(super) fn read(
     reply: CheckTxnStatusResponse,
     lock: &EncounteredLock,
@@ -53,7 +53,7 @@ pub(super) fn read(
     Ok(alive(left, primary.min_commit_ts))
 }
 
-/// `min_commit_ts` is the first timestamp at which the transaction may commit; 0: it does not tell.
+/// `min_commit_ts` is the earliest possible commit timestamp; 0: unknown.
 fn alive(left: Option<Duration>, min_commit_ts: u64) -> State {
     State::Alive { left: left.unwrap_or(SHORTLY), floor: min_commit_ts.saturating_sub(1).into() }
 }
@@ -64,7 +64,7 @@ fn read_error(error: &KeyError, lock: &EncounteredLock, now: Timestamp) -> Resul
     if error.txn_not_found.is_some() {
         return Ok(alive(left, 0));
     }
-    // A lock left over from when another key was to decide.
+    // A stale lock from when the transaction had another primary.
     if error.primary_mismatch.is_some() && lock.pessimistic {
         return Ok(if left.is_none() { State::RolledBack } else { alive(left, 0) });
     }

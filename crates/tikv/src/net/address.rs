@@ -1,19 +1,19 @@
-//! Where a PD or a store answers.
+//! Addresses of PD members and stores.
 
 use std::fmt;
 use std::sync::Arc;
 
 use crate::Error;
 
-/// `host:port`; whether it is spoken to in plain text or not is a setting, not part of it.
+/// A `host:port` address. It has no scheme: the use of TLS is a setting.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Address(Arc<str>);
 
 impl Address {
-    /// The address in a URL or of a bare `host:port`.
+    /// Parses a URL or a bare `host:port`.
     ///
     /// # Errors
-    /// [`Error::Setting`] where there is no host or no port.
+    /// [`Error::Setting`] if the host or the port is missing.
     pub(crate) fn parse(text: &str) -> Result<Self, Error> {
         let bare = text.strip_prefix("http://").or_else(|| text.strip_prefix("https://")).unwrap_or(text);
         let bare = bare.strip_suffix('/').unwrap_or(bare);

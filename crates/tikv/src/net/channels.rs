@@ -1,4 +1,4 @@
-//! One connection an address, made when it is needed and made anew after a failure.
+//! A pool with one connection per address, opened on demand and reopened after a failure.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub(crate) struct Channels {
 
 type Slot = Arc<OnceCell<Channel>>;
 
-/// A connection that was made.
+/// An established connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection {
     pub(crate) address: Address,
@@ -49,7 +49,8 @@ impl Channels {
         }
     }
 
-    /// The same without connections yet, for PD: it cuts those that are pinged while no call is under way.
+    /// Returns an empty pool that sends no idle pings. PD closes connections that are pinged while no call is
+    /// in flight.
     pub(crate) fn without_idle_pings(&self) -> Self {
         Self {
             security: self.security.clone(),
@@ -61,13 +62,13 @@ impl Channels {
         }
     }
 
-    /// Connections over another network.
+    /// Creates a pool that connects through `dialer`.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn over(settings: &Settings, dialer: super::Dialer) -> Self {
         Self { dialer: Some(dialer), ..Self::new(settings) }
     }
 
-    /// The connection to an address; those who ask at once share one. An error is in words, and means that nothing was
+    /// Returns the connection to an address; concurrent callers share one. An error means that nothing was
     /// sent.
     pub(crate) async fn get(&self, address: &Address) -> Result<Connection, String> {
         let slot = Arc::clone(&self.open.entry(address.clone()).or_default());
@@ -75,7 +76,8 @@ impl Channels {
         Ok(Connection { address: address.clone(), channel, slot })
     }
 
-    /// Has the next call use a new connection, unless that has been arranged already. Certificates are read anew then.
+    /// Discards a connection, unless it was already replaced. The next call reconnects and rereads the
+    /// certificates.
     pub(crate) fn forget(&self, connection: &Connection) {
         self.open.remove_if(&connection.address, |_, slot| Arc::ptr_eq(slot, &connection.slot));
     }

@@ -1,4 +1,4 @@
-//! Connections that do not run over the machine's network: for tests in which time is not the machine's either.
+//! Connections over a simulated network, for tests with simulated time.
 
 use std::future::{Ready, ready};
 use std::io;
@@ -13,11 +13,11 @@ use crate::testing::Line;
 
 /// A network.
 pub(crate) trait Dial: std::fmt::Debug + Send + Sync {
-    /// A new connection to `host:port`.
+    /// Opens a connection to `host:port`.
     fn dial(&self, address: &str) -> io::Result<Line>;
 }
 
-/// Makes connections over such a network.
+/// Opens connections over such a network.
 #[derive(Clone, Debug)]
 pub(crate) struct Dialer(Arc<dyn Dial>);
 

@@ -1,10 +1,10 @@
-//! Why something failed, in words.
+//! Descriptions of transport failures.
 
 use std::error::Error;
 
 use tonic::Status;
 
-/// The innermost error: the outer ones only say that it was about transport.
+/// Returns the innermost error's message; the outer ones only say "transport error".
 pub(crate) fn root_cause(error: &dyn Error) -> String {
     let mut inner = error;
     while let Some(source) = inner.source() {
@@ -13,7 +13,7 @@ pub(crate) fn root_cause(error: &dyn Error) -> String {
     inner.to_string()
 }
 
-/// Why a call failed: what the other side said, or what broke on the way.
+/// Returns the reason for a failed call: the server's message or the transport failure.
 pub(crate) fn reason(status: &Status) -> String {
     match status.source() {
         Some(cause) => root_cause(cause),

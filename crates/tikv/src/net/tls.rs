@@ -1,4 +1,4 @@
-//! Certificates, read anew for each connection.
+//! TLS certificates, reread for each connection.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
 use crate::settings::Security;
 
-/// What a new connection needs to be encrypted; an error says which file cannot be read.
+/// Loads the TLS configuration for a new connection. An error names the unreadable file.
 pub(crate) async fn config(security: &Security) -> Result<ClientTlsConfig, String> {
     let authorities = Certificate::from_pem(read(&security.authorities).await?);
     let mut config = ClientTlsConfig::new().ca_certificate(authorities);

@@ -1,4 +1,4 @@
-//! What PD is asked, beside timestamps.
+//! Calls to PD, other than the timestamp stream.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,12 +43,12 @@ impl Pd {
         Self { members, timestamps, timeout: settings.pd_timeout }
     }
 
-    /// A timestamp greater than all that were given before this call.
+    /// Returns a timestamp greater than all issued before this call.
     pub(crate) async fn timestamp(&self, budget: &RetryBudget) -> Result<Timestamp, Error> {
         self.timestamps.next(budget).await
     }
 
-    /// The cluster's id, once PD has been reached.
+    /// Returns the cluster's id, once PD has been reached.
     pub(crate) async fn cluster(&self, budget: &mut RetryBudget) -> Result<u64, Error> {
         loop {
             match self.members.leader().await {
@@ -58,7 +58,7 @@ impl Pd {
         }
     }
 
-    /// The region that holds an encoded key. One try.
+    /// Returns the region that holds an encoded key. Does not retry.
     pub(crate) async fn region(&self, key: Vec<u8>) -> Result<GetRegionResponse, Failure> {
         metrics::counter!(meters::REGION_LOOKUPS).increment(1);
         self.once("GetRegion", |channel, header| {
@@ -68,7 +68,7 @@ impl Pd {
         .await
     }
 
-    /// The region before the one that holds an encoded key. One try.
+    /// Returns the region before the one that holds an encoded key. Does not retry.
     pub(crate) async fn region_before(&self, key: Vec<u8>) -> Result<GetRegionResponse, Failure> {
         metrics::counter!(meters::REGION_LOOKUPS).increment(1);
         self.once("GetPrevRegion", |channel, header| {
@@ -78,7 +78,7 @@ impl Pd {
         .await
     }
 
-    /// Where a store answers. One try.
+    /// Returns the address of a store. Does not retry.
     pub(crate) async fn store(&self, id: u64) -> Result<Address, Failure> {
         let answer: GetStoreResponse = self
             .once("GetStore", |channel, header| {
@@ -92,7 +92,7 @@ impl Pd {
         }
     }
 
-    /// Where every store answers that may hold data.
+    /// Returns the addresses of all stores that may hold data.
     pub(crate) async fn stores(&self, budget: &mut RetryBudget) -> Result<Vec<Address>, Error> {
         loop {
             match self.stores_once().await {
@@ -118,7 +118,7 @@ impl Pd {
         Ok(addresses)
     }
 
-    /// A keyspace that is in use.
+    /// Loads a keyspace, which must be in use.
     pub(crate) async fn keyspace(&self, name: &str, budget: &mut RetryBudget) -> Result<KeyspaceMeta, Error> {
         let load = |channel, header| {
             let request = LoadKeyspaceRequest { header: Some(header), name: name.to_owned() };
@@ -157,7 +157,8 @@ impl Pd {
         }
     }
 
-    /// One attempt. A leader that does not answer, or does not lead any more, is looked for anew; one that refuses is not.
+    /// Makes one attempt. The leader is rediscovered if it does not respond or no longer leads, but not if it
+    /// refuses the request.
     async fn once<R, F, S>(&self, call: &'static str, send: F) -> Result<R, Failure>
     where
         R: Reply,
@@ -188,7 +189,8 @@ impl Pd {
     }
 }
 
-/// Whether PD's leader has refused a request. A broken connection has a source here, and a follower says "unavailable".
+/// Returns whether PD's leader refused a request. A transport error has a source, and a follower returns
+/// "unavailable".
 fn is_refusal(status: &Status) -> bool {
     status.code() == Code::Unknown && std::error::Error::source(status).is_none()
 }
@@ -199,13 +201,13 @@ fn address_of(store: &Store) -> Result<Address, Failure> {
     })
 }
 
-/// Whether a store is a column store that takes part in nothing but analytical reads.
+/// Returns whether a store is a column store that serves only analytical reads.
 fn is_analytical(store: &Store) -> bool {
     let mut labels = store.labels.iter();
     labels.any(|label| label.key == "engine" && label.value.starts_with("tiflash"))
 }
 
-/// PD says only in words that there is no such keyspace; no other try would find it.
+/// Makes the failure permanent if the keyspace does not exist, which PD reports only as text.
 fn no_keyspace(name: &str, failure: Failure) -> Failure {
     match failure {
         Failure::Transient(TransientError { cause, .. }) if cause.contains("not exist") => {
@@ -215,11 +217,11 @@ fn no_keyspace(name: &str, failure: Failure) -> Failure {
     }
 }
 
-/// An answer of PD.
+/// A response of PD.
 pub(super) trait Reply {
     fn header(&self) -> Option<&ResponseHeader>;
 
-    /// What is wrong with the answer, if anything, and whether another member may answer better: a leader that refuses a
+    /// Returns the response's error, if any, and whether to try another member. A leader that refuses a
     /// request is still the leader.
     fn trouble(&self, cluster: u64) -> Option<(String, bool)> {
         let Some(header) = self.header() else {

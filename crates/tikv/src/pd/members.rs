@@ -1,4 +1,4 @@
-//! Which of PD's members leads, found out again whenever it is in doubt.
+//! Discovery of PD's leader, repeated whenever the leader is in doubt.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,14 +26,14 @@ pub(crate) struct Members {
 
 #[derive(Debug)]
 struct State {
-    /// Where members answer: as set, and as members said.
+    /// Addresses of the members, both configured and discovered.
     addresses: Vec<Address>,
-    /// The cluster of the first answer.
+    /// The cluster id of the first response.
     cluster: Option<u64>,
     leader: Option<Arc<Leader>>,
 }
 
-/// A member that led when it was asked.
+/// A member that was the leader when it was discovered.
 #[derive(Debug)]
 pub(crate) struct Leader {
     cluster: u64,
@@ -64,7 +64,7 @@ impl Members {
         Self { channels, timeout, state, search: Flights::default() }
     }
 
-    /// The leader, as far as is known.
+    /// Returns the last known leader, discovering it if necessary.
     pub(crate) async fn leader(self: &Arc<Self>) -> Result<Arc<Leader>, Failure> {
         let known = self.state.lock().leader.clone();
         match known {
@@ -73,7 +73,7 @@ impl Members {
         }
     }
 
-    /// Doubts a leader: whoever needs one next looks for it, over a new connection.
+    /// Invalidates a leader: the next caller rediscovers it over a new connection.
     pub(crate) fn doubt(&self, leader: &Arc<Leader>) {
         let mut state = self.state.lock();
         if state.leader.as_ref().is_some_and(|current| Arc::ptr_eq(current, leader)) {
@@ -82,7 +82,7 @@ impl Members {
         }
     }
 
-    /// Asks all members at once; the first that names a leader that can be reached is believed.
+    /// Asks all members concurrently, and accepts the first response that names a reachable leader.
     async fn search(self: Arc<Self>) -> Result<Arc<Leader>, Failure> {
         let addresses = self.state.lock().addresses.clone();
         let mut asked: FuturesUnordered<_> = addresses.iter().map(|address| self.ask(address)).collect();
@@ -125,7 +125,7 @@ impl Members {
         Ok(Arc::new(Leader { cluster, connection }))
     }
 
-    /// Remembers the members of an answer, and returns the cluster's id.
+    /// Records the members listed in a response, and returns the cluster's id.
     fn learn(&self, address: &Address, answer: &GetMembersResponse) -> Result<u64, Failure> {
         let header = answer.header.as_ref();
         let header = header

@@ -1,4 +1,5 @@
-//! Safe points: how far stores may forget old versions, and which states services still need.
+//! Safe points, which bound the versions that stores may discard and protect the states that services still
+//! need.
 //!
 //! There is one set of them for the cluster, and one for each keyspace that has safe points of its own.
 
@@ -17,14 +18,15 @@ use crate::{Error, Timestamp};
 const COLLECTOR: &str = "gc_worker";
 /// The service whose safe point protects the states that this client may still read.
 const READERS: &str = "braid";
-/// How long it does: longer than the time between two collections.
+/// Lifetime of that safe point: longer than the interval between two collections.
 const PROTECTED_SECONDS: i64 = 3600;
 
-/// Whose safe points: the cluster's, or those of the keyspace with this id.
+/// The scope of safe points: the cluster, or the keyspace with this id.
 pub(crate) type Scope = Option<u32>;
 
 impl Pd {
-    /// Protects the states from `from` on for an hour, whoever collects garbage. Returns how far that may have gone already.
+    /// Protects the states since `from` against any collector for an hour. Returns how far collection may
+    /// already have advanced.
     pub(crate) async fn protect(
         &self,
         scope: Scope,
@@ -33,14 +35,14 @@ impl Pd {
     ) -> Result<Timestamp, Error> {
         let reached = self.update_service(scope, READERS, PROTECTED_SECONDS, from, budget).await?;
         if reached > from {
-            // PD takes no entry behind that; the younger states can still be protected.
+            // PD rejects an entry older than that, but newer states can still be protected.
             self.update_service(scope, READERS, PROTECTED_SECONDS, reached, budget).await?;
         }
         Ok(reached)
     }
 
-    /// How far garbage may be collected if this client, as its collector, wants to go to `safe_point`: other
-    /// services may need older states.
+    /// Returns how far this client, as the collector, may advance towards `safe_point`. Other services may
+    /// need older states.
     pub(crate) async fn agreed_safe_point(
         &self,
         scope: Scope,
@@ -50,7 +52,7 @@ impl Pd {
         Ok(self.update_service(scope, COLLECTOR, i64::MAX, safe_point, budget).await?.min(safe_point))
     }
 
-    /// Sets the safe point of a service, and returns the least one of all.
+    /// Sets the safe point of a service, and returns the minimum of all services.
     async fn update_service(
         &self,
         scope: Scope,
@@ -81,7 +83,7 @@ impl Pd {
         Ok(Timestamp::from(answer.min_safe_point))
     }
 
-    /// The safe point.
+    /// Returns the safe point.
     pub(crate) async fn safe_point(
         &self,
         scope: Scope,
@@ -105,7 +107,8 @@ impl Pd {
         Ok(Timestamp::from(answer.safe_point))
     }
 
-    /// Has stores forget versions that no state from `safe_point` on needs. Returns the safe point, which may be further.
+    /// Lets stores discard versions that no state since `safe_point` needs. Returns the resulting safe point,
+    /// which may be later.
     pub(crate) async fn move_safe_point(
         &self,
         scope: Scope,

@@ -1,7 +1,8 @@
-//! Timestamps: one stream to PD's leader, one request under way; who asks meanwhile shares the next.
+//! Timestamps from one stream to PD's leader. One request is in flight at a time; callers that arrive
+//! meanwhile share the next.
 //!
-//! A request is sent after all its askers asked, so each gets a timestamp greater than any that was given before it
-//! asked.
+//! A request is sent after all its callers arrived, so each gets a timestamp greater than any issued before
+//! its call.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +21,10 @@ use crate::proto::pdpb::{TsoRequest, TsoResponse};
 use crate::retry::{Backoff, Pause, RetryBudget};
 use crate::{Error, Timestamp, meters};
 
-/// The most askers of one request. PD has 18 bits for a millisecond's.
+/// Maximum number of callers per request. PD's counter within a millisecond has 18 bits.
 const BATCH: usize = 4096;
 
-/// Those who ask have deadlines of their own.
+/// Callers have their own deadlines.
 const FOREVER: Duration = Duration::from_secs(1 << 32);
 
 type Asker = oneshot::Sender<Timestamp>;
@@ -32,12 +33,12 @@ type Asker = oneshot::Sender<Timestamp>;
 #[derive(Debug)]
 pub(crate) struct Timestamps {
     askers: mpsc::Sender<Asker>,
-    /// What the last request met, if it failed.
+    /// The error of the last request, if it failed.
     trouble: Arc<Mutex<String>>,
 }
 
 impl Timestamps {
-    /// Starts the task that asks PD; it ends with this.
+    /// Starts the task that requests timestamps from PD. It ends when this value is dropped.
     pub(crate) fn start(members: Arc<Members>, backoff: Backoff, timeout: Duration) -> Self {
         let (askers, asked) = mpsc::channel(BATCH);
         let trouble = Arc::new(Mutex::new(String::from("PD has not answered")));
@@ -46,10 +47,10 @@ impl Timestamps {
         Self { askers, trouble }
     }
 
-    /// A timestamp greater than all that were given before this call.
+    /// Returns a timestamp greater than all issued before this call.
     ///
     /// # Errors
-    /// [`Error::Deadline`] when PD gave none in time.
+    /// [`Error::Deadline`] if PD returned none in time.
     pub(crate) async fn next(&self, budget: &RetryBudget) -> Result<Timestamp, Error> {
         let (asker, answer) = oneshot::channel();
         let asking = async {
@@ -98,12 +99,12 @@ fn hand_out(batch: &mut Vec<Asker>, first: Timestamp) {
     }
 }
 
-/// Where timestamps come from.
+/// The source of timestamps.
 struct Source {
     members: Arc<Members>,
     timeout: Duration,
     open: Option<Open>,
-    /// The last one that was fetched.
+    /// The last timestamp fetched.
     last: Timestamp,
 }
 
@@ -116,7 +117,8 @@ struct Open {
 }
 
 impl Source {
-    /// The first of `count` new timestamps in a row. After an error the next call asks whoever leads then.
+    /// Fetches `count` consecutive timestamps and returns the first. After an error, the next call goes to
+    /// the current leader.
     async fn fetch(&mut self, count: usize) -> Result<Timestamp, String> {
         metrics::histogram!(meters::TIMESTAMP_BATCH).record(u32::try_from(count).unwrap_or(u32::MAX));
         let count = u32::try_from(count).expect("a batch is small");
@@ -147,7 +149,7 @@ impl Source {
         Ok(Open { leader, requests, answers: None, first: Some(first) })
     }
 
-    /// Time never goes back, whatever a new leader says.
+    /// Rejects timestamps that go backwards, even from a new leader.
     fn accept(&mut self, last: Timestamp, count: u32) -> Result<Timestamp, String> {
         let first = last.back(u64::from(count) - 1);
         if first.physical() != last.physical() || first <= self.last {
@@ -159,7 +161,7 @@ impl Source {
 }
 
 impl Open {
-    /// Asks for `count` timestamps; the answer is the last of them.
+    /// Requests `count` timestamps and returns the last.
     async fn exchange(&mut self, count: u32) -> Result<Timestamp, String> {
         let header = Some(self.leader.header());
         let request = TsoRequest { header, count, dc_location: String::new() };
@@ -180,7 +182,8 @@ impl Open {
             .ok_or_else(|| format!("{timestamp:?} is no timestamp"))
     }
 
-    /// The stream of answers. It is opened with the first request in it: PD says nothing before that.
+    /// Returns the response stream. It is opened with the first request already queued, because PD sends
+    /// nothing before that.
     async fn answers(&mut self) -> Result<&mut Streaming<TsoResponse>, String> {
         if let Some(first) = self.first.take() {
             let opened = PdClient::new(self.leader.channel()).tso(first).await;

@@ -1,4 +1,4 @@
-//! The regions that are known. They never overlap, and an older one never replaces a newer.
+//! The region cache. Cached regions never overlap, and an older one never replaces a newer one.
 
 use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Included, Unbounded};
@@ -13,9 +13,9 @@ use crate::range::ends_after;
 #[derive(Debug)]
 pub(crate) struct RegionMap {
     regions: BTreeMap<Bytes, Arc<Region>>,
-    /// How many regions are kept.
+    /// Maximum number of cached regions.
     limit: usize,
-    /// Where the next region to be dropped is looked for, when there are too many.
+    /// The key at which the next eviction starts.
     hand: Bytes,
 }
 
@@ -24,26 +24,26 @@ impl RegionMap {
         Self { regions: BTreeMap::new(), limit, hand: Bytes::new() }
     }
 
-    /// The region that holds `key`.
+    /// Returns the region that holds `key`.
     pub(crate) fn get(&self, key: &[u8]) -> Option<&Arc<Region>> {
         let (_, region) = self.regions.range::<[u8], _>((Unbounded, Included(key))).next_back()?;
         region.contains(key).then_some(region)
     }
 
-    /// The region that holds the keys right below `bound`; empty: the last of all keys.
+    /// Returns the region that holds the keys just below `bound`; the last region if `bound` is empty.
     pub(crate) fn get_below(&self, bound: &[u8]) -> Option<&Arc<Region>> {
         let below = if bound.is_empty() { (Unbounded, Unbounded) } else { (Unbounded, Excluded(bound)) };
         let (_, region) = self.regions.range::<[u8], _>(below).next_back()?;
         region.reaches(bound).then_some(region)
     }
 
-    /// What names the gap in which `key` lies: the end of the last known region below it.
+    /// Identifies the gap that contains `key` by the end of the last cached region below it.
     pub(crate) fn gap(&self, key: &[u8]) -> Bytes {
         let below = self.regions.range::<[u8], _>((Unbounded, Included(key))).next_back();
         below.map_or_else(Bytes::new, |(_, region)| region.end.clone())
     }
 
-    /// Learns a region. `false`: what is known of some of its keys is newer, so nothing was changed.
+    /// Inserts a region. Returns `false` and changes nothing if an overlapping cached region is newer.
     pub(crate) fn insert(&mut self, region: Arc<Region>) -> bool {
         let overlapping = self.overlapping(&region);
         if overlapping.iter().any(|known| region.is_older_than(known)) {
@@ -57,7 +57,8 @@ impl RegionMap {
         true
     }
 
-    /// Puts `new` in place of `old`, if that is still what is known: who asked longer ago knows no better.
+    /// Replaces `old` with `new` if `old` is still cached, so that a stale response cannot overwrite newer
+    /// information.
     pub(crate) fn replace(&mut self, old: &Region, new: Region) {
         match self.regions.get_mut(&old.start) {
             Some(known) if known.is_asked_as(old) => *known = Arc::new(new),
@@ -65,7 +66,7 @@ impl RegionMap {
         }
     }
 
-    /// Forgets a region, if it is still known so.
+    /// Removes a region if its entry is unchanged.
     pub(crate) fn remove(&mut self, region: &Region) {
         if self.regions.get(&region.start).is_some_and(|known| known.is_asked_as(region)) {
             self.regions.remove(&region.start);
@@ -80,7 +81,7 @@ impl RegionMap {
         below.into_iter().chain(within).map(|(_, known)| Arc::clone(known)).collect()
     }
 
-    /// Drops regions, going round, until the limit is kept.
+    /// Evicts regions round-robin until the limit is met.
     fn shrink(&mut self) {
         while self.regions.len() > self.limit {
             let next = self.regions.range::<[u8], _>((Excluded(&self.hand[..]), Unbounded)).next();
@@ -167,7 +168,7 @@ mod tests {
         }
     }
 
-    /// A region with bounds among ten keys.
+    /// Generates a region with bounds among ten keys.
     fn any_region() -> impl Strategy<Value = Region> {
         (1..4u64, 1..5u64, 0..9u8, 1..10u8).prop_map(|(id, version, start, length)| {
             let bound = |at: u8| if at == 0 || at > 9 { Vec::new() } else { vec![at] };
@@ -176,7 +177,8 @@ mod tests {
     }
 
     proptest! {
-        /// For each key the model keeps what covered it last; a region enters only if it is older than nobody.
+        /// The model keeps the last region that covered each key. A region is inserted only if no overlapping
+        /// one is newer.
         #[test]
         fn the_map_is_what_was_learnt_last_and_never_overlaps(learnt in vec(any_region(), 0..20)) {
             let mut map = RegionMap::new(100);

@@ -1,4 +1,4 @@
-//! Finds the region of a key and the address of a store: from memory, or from PD, which is asked once for all who wait.
+//! Look-up of regions and store addresses, from the cache or from PD. Concurrent callers share one request.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::{Error, Settings};
 /// Above the encoding of every key that is not all 0xFF for hundreds of bytes; see [`Look::Below`].
 const FAR: [u8; 512] = [0xFF; 512];
 
-/// What is known of regions and stores. A failed look-up is an error, never an empty answer.
+/// Cached regions and store addresses. A failed look-up is an error, never an empty result.
 #[derive(Debug)]
 pub(crate) struct Directory {
     pd: Arc<Pd>,
@@ -32,11 +32,12 @@ pub(crate) struct Directory {
     store_look_ups: Flights<u64, Address>,
 }
 
-/// A look-up under way. All keys of one gap between known regions share it: they are likely in one region.
+/// A look-up in flight. All keys in one gap between cached regions share it, since they are likely in one
+/// region.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Look {
     At(Bytes),
-    /// Of the region right below a bound.
+    /// A look-up of the region just below a bound.
     Below(Bytes),
 }
 
@@ -52,7 +53,7 @@ impl Directory {
         }
     }
 
-    /// The region that holds `key`.
+    /// Returns the region that holds `key`.
     pub(crate) async fn region(
         self: &Arc<Self>,
         key: &Bytes,
@@ -71,7 +72,7 @@ impl Directory {
         }
     }
 
-    /// The region that holds the keys right below `bound`; empty: the last of all keys.
+    /// Returns the region that holds the keys just below `bound`; the last region if `bound` is empty.
     pub(crate) async fn region_below(
         self: &Arc<Self>,
         bound: &Bytes,
@@ -101,7 +102,7 @@ impl Directory {
 
     async fn look_up(self: Arc<Self>, key: Bytes) -> Result<(), Failure> {
         let _permit = self.permits.acquire().await.expect("the semaphore is never closed");
-        // Another look-up may have brought it while this one waited.
+        // Another look-up may have cached it while this one waited.
         if self.regions.lock().get(&key).is_some() {
             return Ok(());
         }
@@ -109,7 +110,7 @@ impl Directory {
         self.learn(region)
     }
 
-    /// PD's region of `key`, which need not be what is known here.
+    /// Fetches the region of `key` from PD. It may differ from the cached one.
     async fn ask(&self, key: &[u8]) -> Result<Region, Failure> {
         let region = read(self.pd.region(memcomparable::encode(key)).await?)?;
         match region.contains(key) {
@@ -136,7 +137,8 @@ impl Directory {
         }
     }
 
-    /// PD has no question for the last region: the one of a key far out is, or some after it.
+    /// Looks up the last region. PD has no call for that, so this starts at the region of a very large key
+    /// and follows any after it.
     async fn look_up_last(&self) -> Result<(), Failure> {
         let mut region = read(self.pd.region(FAR.to_vec()).await?)?;
         while !region.end.is_empty() {
@@ -156,7 +158,8 @@ impl Directory {
         )))
     }
 
-    /// Learns what a store says lies where `region` was. The asked store answers for the regions that it has a peer of.
+    /// Caches the regions that a store reports in place of `region`. That store is tried for the regions of
+    /// which it has a peer.
     pub(crate) fn learn_current(&self, region: &Region, current: &[metapb::Region]) {
         let store = region.peer().store_id;
         let mut regions = self.regions.lock();
@@ -170,7 +173,7 @@ impl Directory {
         }
     }
 
-    /// Learns who leads a region; a peer that the region did not have makes it forgotten.
+    /// Updates a region's leader. The region is evicted if the leader is not one of its cached peers.
     pub(crate) fn learn_leader(&self, region: &Region, leader: &Peer) {
         match region.led_by(leader) {
             Some(led) => self.regions.lock().replace(region, led),
@@ -178,18 +181,18 @@ impl Directory {
         }
     }
 
-    /// Forgets a region: PD is asked about its keys next time.
+    /// Evicts a region, so that its keys are looked up at PD next time.
     pub(crate) fn forget(&self, region: &Region) {
         self.regions.lock().remove(region);
     }
 
-    /// Forgets where a store answers: PD is asked next time.
+    /// Evicts a store's address, so that it is looked up at PD next time.
     pub(crate) fn forget_store(&self, id: u64) {
         self.stores.remove(&id);
     }
 
-    /// Has the region's next peer asked, since the store of this one cannot be reached; after the last one PD is asked.
-    /// The store may also have moved, so its address is forgotten.
+    /// Switches to the region's next peer because this one's store is unreachable; after the last peer, falls
+    /// back to PD. Also evicts the store's address, since the store may have moved.
     pub(crate) fn pass_on(&self, region: &Region) {
         self.forget_store(region.peer().store_id);
         self.ask_next(region);
@@ -203,7 +206,7 @@ impl Directory {
         }
     }
 
-    /// Where a store answers. One try.
+    /// Returns the address of a store. Does not retry.
     pub(crate) async fn store(self: &Arc<Self>, id: u64) -> Result<Address, Failure> {
         if let Some(address) = self.stores.get(&id) {
             return Ok(address.clone());

@@ -6,36 +6,37 @@ use crate::memcomparable;
 use crate::proto::metapb::{self, Peer, PeerRole, RegionEpoch};
 use crate::range::ends_after;
 
-/// How often a region has changed shape; a request by an old epoch is refused.
+/// The version of a region's bounds and peers. A request with an old epoch is refused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Epoch {
-    /// Counts splits and merges. Whatever overlaps a region and came later has a greater one.
+    /// Counts splits and merges. Any later region that overlaps this one has a greater version.
     pub(crate) version: u64,
     /// Counts changes of peers.
     pub(crate) conf_ver: u64,
 }
 
-/// A region as it was at one epoch, and the peer to ask.
+/// A region at one epoch, and the peer to send requests to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Region {
     pub(crate) id: u64,
     pub(crate) epoch: Epoch,
-    /// The first key, as requests name keys.
+    /// The first key, unencoded as in requests.
     pub(crate) start: Bytes,
     /// The first key after the region; empty: the region has no end.
     pub(crate) end: Bytes,
     peers: Vec<Peer>,
-    /// The place in `peers` of the one to ask.
+    /// Index in `peers` of the target peer.
     asked: usize,
-    /// How many peers in a row could not be reached.
+    /// Number of consecutive unreachable peers.
     unreachable: usize,
 }
 
 impl Region {
-    /// A region as PD and stores describe it. `leader` is asked, or else the first peer that could lead.
+    /// Converts a region described by PD or a store. The target peer is `leader`, or else the first peer that
+    /// could lead.
     ///
     /// # Errors
-    /// In words, where the description makes no sense.
+    /// A message if the description is invalid.
     pub(crate) fn read(region: metapb::Region, leader: Option<&Peer>) -> Result<Self, String> {
         let bound = |encoded: &Bytes| match encoded.is_empty() {
             true => Ok(Bytes::new()),
@@ -60,18 +61,19 @@ impl Region {
         Ok(Self { id: region.id, epoch, start, end, peers, asked, unreachable: 0 })
     }
 
-    /// The peer to ask.
+    /// Returns the target peer.
     pub(crate) fn peer(&self) -> &Peer {
         &self.peers[self.asked]
     }
 
-    /// The same region at the same epoch, asking the peer that is said to lead; `None` if it has no such peer.
+    /// Returns this region with `leader` as the target peer; `None` if it has no such peer.
     pub(crate) fn led_by(&self, leader: &Peer) -> Option<Self> {
         let asked = self.peers.iter().position(|peer| peer.id == leader.id)?;
         Some(Self { asked, unreachable: 0, ..self.clone() })
     }
 
-    /// The same region, asking the next peer that could lead: the one asked cannot be reached. `None` when none could.
+    /// Returns this region targeting the next peer that could lead, because the current one is unreachable.
+    /// `None` once all were tried.
     pub(crate) fn passed_on(&self) -> Option<Self> {
         let unreachable = self.unreachable + 1;
         let count = self.peers.len();
@@ -85,7 +87,7 @@ impl Region {
         self.start <= key && ends_after(&self.end, key)
     }
 
-    /// Whether the keys right below `bound` (empty: the last of all keys) lie in the region.
+    /// Returns whether the keys just below `bound` (empty: the last keys) are in the region.
     pub(crate) fn reaches(&self, bound: &[u8]) -> bool {
         if bound.is_empty() {
             return self.end.is_empty();
@@ -93,12 +95,12 @@ impl Region {
         self.start < bound && (self.end.is_empty() || bound <= self.end)
     }
 
-    /// Whether this is the same region at the same epoch, and asks the same peer.
+    /// Returns whether `other` is the same region at the same epoch with the same target peer.
     pub(crate) fn is_asked_as(&self, other: &Self) -> bool {
         (self.id, self.epoch, self.asked) == (other.id, other.epoch, other.asked)
     }
 
-    /// Whether `self` is known to be older than `other`, which overlaps it.
+    /// Returns whether `self` is known to be older than `other`, which overlaps it.
     pub(crate) fn is_older_than(&self, other: &Self) -> bool {
         if self.id == other.id {
             return self.epoch.version < other.epoch.version || self.epoch.conf_ver < other.epoch.conf_ver;
@@ -123,7 +125,7 @@ pub(super) mod tests {
         Peer { id, store_id: id % 100, role: PeerRole::Voter.into(), is_witness: false }
     }
 
-    /// A region of three peers.
+    /// Creates a region with three peers.
     pub(in crate::region) fn region(id: u64, version: u64, start: &[u8], end: &[u8]) -> Region {
         let encoded = |key: &[u8]| if key.is_empty() { Vec::new() } else { memcomparable::encode(key) };
         let described = metapb::Region {

@@ -1,4 +1,4 @@
-//! The values of keys.
+//! Point reads.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::send_by_region::{Batch, BatchLimits, send_by_region};
 use crate::store::Extras;
 use crate::{Error, Timestamp};
 
-/// The value of a key.
+/// Returns the value of a key.
 pub(super) async fn get(core: &Core, at: Timestamp, key: Bytes) -> Result<Option<Bytes>, Error> {
     let mut budget = core.read_budget("get");
     let mut obstacle = Obstacle::of_reader(at);
@@ -39,7 +39,7 @@ pub(super) async fn get(core: &Core, at: Timestamp, key: Bytes) -> Result<Option
     }
 }
 
-/// The values of those keys that have one.
+/// Returns the values of the keys that exist.
 pub(super) async fn batch_get(
     core: &Arc<Core>,
     at: Timestamp,
@@ -73,7 +73,7 @@ pub(super) async fn batch_get(
 /// The result of one request.
 struct Answer {
     values: Vec<(Bytes, Bytes)>,
-    /// Keys to ask for again once `locks` are resolved.
+    /// Keys to request again once `locks` are resolved.
     unread: Vec<Bytes>,
     locks: Vec<EncounteredLock>,
 }
@@ -91,11 +91,11 @@ async fn get_batch(
     Ok(read(reply, &batch.items)?)
 }
 
-/// Sorts a response into values and locks.
+/// Splits a response into values and locks.
 ///
-/// Before it reads, a store looks for locks in its memory, where those of one-phase and async commits are until they are
-/// replicated. It stops at the first: the response then has one error for the whole request, which says nothing about the
-/// other keys.
+/// Before it reads, a store checks the in-memory locks of one-phase and async commits that are not yet
+/// replicated. It stops at the first one. The response then has one error for the whole request and no
+/// information about the other keys.
 fn read(reply: BatchGetResponse, asked: &[Bytes]) -> Result<Answer, Error> {
     const CALL: &str = "KvBatchGet";
     if let Some(error) = reply.error {
@@ -117,7 +117,7 @@ fn read(reply: BatchGetResponse, asked: &[Bytes]) -> Result<Answer, Error> {
     Ok(answer)
 }
 
-/// The locks that a key error is about; reads get no other key errors.
+/// Returns the locks in a key error. Reads get no other key errors.
 pub(super) fn locks_of(call: &'static str, error: KeyError) -> Result<Vec<EncounteredLock>, Error> {
     match error.locked {
         Some(lock) => EncounteredLock::all([lock]),

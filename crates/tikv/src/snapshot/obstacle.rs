@@ -10,23 +10,23 @@ use crate::retry::RetryBudget;
 use crate::store::Extras;
 use crate::{Error, Timestamp};
 
-/// A transaction that began so recently is likely to release its locks before a question about it is answered. The question
-/// costs more than a second try, for the store, too.
+/// A transaction younger than this is likely to release its locks before a status check returns. The check
+/// also costs more than a retry, for both client and store.
 const YOUNG: Duration = Duration::from_millis(20);
-/// How long to wait for such a transaction before the second try.
+/// Delay before retrying after a lock of such a transaction.
 const YOUNG_WAIT: Duration = Duration::from_millis(2);
 
 /// State of an operation that runs into locks of others.
 #[derive(Debug)]
 pub(crate) struct Obstacle {
     seeker: Seeker,
-    /// A recent timestamp, to tell young transactions by.
+    /// A recent timestamp, used to recognize young transactions.
     now: Timestamp,
     tried_twice: bool,
     read_past: Vec<u64>,
     /// Longest time to wait for locks of live transactions. `None`: until the deadline of the operation.
     limit: Option<Duration>,
-    /// Time spent waiting for locks; what servers take for anything else does not count.
+    /// Time spent waiting for locks, excluding other server time.
     waited: Duration,
 }
 
@@ -35,22 +35,22 @@ impl Obstacle {
         Self { seeker, now, tried_twice: false, read_past: Vec::new(), limit: None, waited: Duration::ZERO }
     }
 
-    /// For a read at a timestamp.
+    /// Creates the state for a read at a timestamp.
     pub(crate) fn of_reader(at: Timestamp) -> Self {
         Self::new(Seeker::Reader(at), at)
     }
 
-    /// For a transaction that began at `start` and waits for locks up to `limit`.
+    /// Creates the state for a transaction that began at `start` and waits for locks up to `limit`.
     pub(crate) fn of_writer(start: Timestamp, limit: Duration) -> Self {
         Self { limit: Some(limit), ..Self::new(Seeker::Writer, start) }
     }
 
-    /// How much longer the operation may wait for locks.
+    /// Returns the remaining time to wait for locks.
     pub(crate) fn left(&self) -> Duration {
         self.limit.map_or(Duration::MAX, |limit| limit.saturating_sub(self.waited))
     }
 
-    /// Time spent waiting for locks so far.
+    /// Returns the time spent waiting for locks so far.
     pub(crate) fn waited(&self) -> Duration {
         self.waited
     }
@@ -60,7 +60,7 @@ impl Obstacle {
         self.waited += waited;
     }
 
-    /// Fields for the next request of the operation.
+    /// Returns the fields for the operation's next request.
     pub(crate) fn extras(&self) -> Extras {
         Extras { read_past: self.read_past.clone(), ..Extras::default() }
     }
@@ -96,7 +96,7 @@ impl Obstacle {
         Err(Error::Locked { key, holder: held.holder, waited: self.waited })
     }
 
-    /// Waits for a lock that is gone after `end` at the latest. `false`: no time is left.
+    /// Waits for a lock that expires within `end`. Returns `false` if no time is left.
     async fn wait(&mut self, end: Duration, budget: &mut RetryBudget) -> bool {
         let began = Instant::now();
         let in_time = budget.wait_for_lock(end, self.left()).await;

@@ -1,4 +1,4 @@
-//! Ranges, region by region.
+//! Range scans, region by region.
 
 use bytes::Bytes;
 
@@ -13,10 +13,10 @@ use crate::region::Region;
 use crate::retry::RetryBudget;
 use crate::{Error, Timestamp};
 
-/// No key is as long as this, in bytes, so that the key of so many 0xFF lies above all others.
+/// A length in bytes that no key reaches, so a key of this many 0xFF bytes is above all others.
 const ABOVE_ALL: usize = 8 << 10;
 
-/// Keys and values of a range, in order.
+/// Returns the keys and values of a range, in order.
 pub(super) async fn scan(
     core: &Core,
     at: Timestamp,
@@ -35,7 +35,7 @@ pub(super) async fn scan(
         let request = request(&part, limit, at, options);
         let reply = match core.sender.send(&region, request, &budget, obstacle.extras()).await {
             Ok(reply) => reply,
-            // What was asked for is more than can be received: ask for less.
+            // The response was too large: request fewer pairs.
             Err(Failure::Transient(error)) if error.oversized && limit > 1 => {
                 page = limit / 2;
                 continue;
@@ -59,7 +59,7 @@ pub(super) async fn scan(
     Ok(pairs)
 }
 
-/// What is left of a range on the way through it.
+/// The unread remainder of a scan's range.
 #[derive(Debug)]
 struct Walk {
     left: KeyRange,
@@ -72,7 +72,7 @@ impl Walk {
         self.done || self.left.is_empty()
     }
 
-    /// The region to ask next.
+    /// Returns the region to read next.
     async fn region(&self, core: &Core, budget: &mut RetryBudget) -> Result<std::sync::Arc<Region>, Error> {
         let directory = core.sender.directory();
         match self.reverse {
@@ -81,24 +81,24 @@ impl Walk {
         }
     }
 
-    /// The part of what is left that lies in a region.
+    /// Returns the part of the remainder that is in `region`.
     fn within(&self, region: &Region) -> KeyRange {
         let start = self.left.start.clone().max(region.start.clone());
         KeyRange { start, end: lesser_end(&self.left.end, &region.end) }
     }
 
-    /// All of a part was read.
+    /// Advances past a part that was read completely.
     fn pass(&mut self, part: &KeyRange) {
         match self.reverse {
             false if part.end.is_empty() => self.done = true,
             true if part.start.is_empty() => self.done = true,
             false => self.left.start = part.end.clone(),
-            // An empty end would mean that there is none.
+            // An empty end would mean unbounded.
             true => self.left.end = part.start.clone(),
         }
     }
 
-    /// All was read up to a key, and the key.
+    /// Advances past `key`.
     fn pass_key(&mut self, key: &Bytes) {
         match self.reverse {
             false => self.left.start = after(key),
@@ -111,7 +111,8 @@ impl Walk {
 fn request(part: &KeyRange, limit: u32, at: Timestamp, options: ScanOptions) -> ScanRequest {
     let (start_key, end_key) = match options.reverse {
         false => (part.start.clone(), part.end.clone()),
-        // Backwards, a store takes the upper bound for the start, and the empty key for the least of all.
+        // In a reverse scan, a store takes the upper bound as the start key, and treats the empty key as the
+        // smallest.
         true if part.end.is_empty() => (vec![0xFF; ABOVE_ALL].into(), part.start.clone()),
         true => (part.end.clone(), part.start.clone()),
     };
@@ -126,13 +127,13 @@ fn request(part: &KeyRange, limit: u32, at: Timestamp, options: ScanOptions) -> 
     }
 }
 
-/// What one request read.
+/// The result of one request.
 struct Answer {
-    /// Up to the first locked key.
+    /// Pairs up to the first locked key.
     pairs: Vec<(Bytes, Bytes)>,
-    /// Every lock that was met, so that they are cleared away together.
+    /// All locks encountered, so that they are resolved together.
     locks: Vec<EncounteredLock>,
-    /// Nothing more lies in the part that was asked for.
+    /// Whether the requested part is exhausted.
     whole: bool,
 }
 
@@ -147,7 +148,7 @@ fn read(reply: ScanResponse, limit: u32) -> Result<Answer, Error> {
             None => {}
         }
     }
-    // A store that stopped at a lock in its memory names it here and, for old clients, in a pair.
+    // A store that stopped at an in-memory lock reports it here and, for old clients, in a pair.
     if let Some(error) = reply.error.filter(|_| answer.locks.is_empty()) {
         answer.locks.extend(locks_of(CALL, error)?);
     }

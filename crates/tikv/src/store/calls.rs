@@ -1,4 +1,4 @@
-//! The calls of a store that are addressed to a region, in one shape.
+//! A common interface for the store calls that are addressed to a region.
 
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
@@ -9,24 +9,24 @@ use crate::proto::tikvpb::tikv_client::TikvClient;
 
 /// A request to one region.
 pub(crate) trait RegionRequest: Clone + Send + Sync + 'static {
-    /// What is answered.
+    /// The response type.
     type Reply: RegionReply;
     /// The call's name in errors and metrics.
     const CALL: &'static str;
 
-    /// Addresses the request.
+    /// Sets the request's context.
     fn address(&mut self, context: Context);
 
-    /// Sends it.
+    /// Sends the request.
     fn send(
         request: Request<Self>,
         client: &mut TikvClient<Channel>,
     ) -> impl Future<Output = Result<Response<Self::Reply>, Status>> + Send;
 }
 
-/// An answer of a region.
+/// A response from a region.
 pub(crate) trait RegionReply: Send + 'static {
-    /// Takes out why the region could not serve the request, if so.
+    /// Takes the region error, if any.
     fn take_region_error(&mut self) -> Option<errorpb::Error>;
 }
 

@@ -1,4 +1,4 @@
-//! What follows from a region error.
+//! Handling of region errors.
 
 use std::time::Duration;
 
@@ -10,35 +10,36 @@ use crate::retry::Pause;
 /// Longest delay that a store can ask for.
 const MAX_BUSY_PAUSE: Duration = Duration::from_secs(1);
 
-/// What a region error tells of the region's whereabouts.
+/// Routing information in a region error.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum News {
-    /// Nothing.
+    /// No information.
     None,
-    /// Who leads.
+    /// The current leader.
     Leader(Peer),
-    /// That the store has too much to do to tell whether it still leads: another replica knows who does.
+    /// The store is too busy to check whether it still leads; another replica knows the leader.
     Busy,
-    /// What lies now where the region was.
+    /// The regions that now cover the region's range.
     Current(Vec<metapb::Region>),
-    /// That it is not as it was: PD knows better.
+    /// The cached region is stale and must be fetched from PD.
     Stale,
-    /// That another store answers at the store's address.
+    /// Another store now has the store's address.
     StoreMoved,
 }
 
-/// What follows from a region error.
+/// The reaction to a region error.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Reaction {
     /// The error's name in metrics and messages.
     pub(super) kind: &'static str,
     pub(super) news: News,
     pub(super) pause: Pause,
-    /// Whether the request may have been carried out, or still be: it was handed to the region's peers before the error.
+    /// Whether the request may have been executed, or may still be: it was proposed to the region's peers
+    /// before the error.
     pub(super) unsure: bool,
 }
 
-/// Decides about a region error that a request to `region` met.
+/// Returns the reaction to a region error from a request to `region`.
 pub(super) fn react(error: &errorpb::Error, region: &Region) -> Reaction {
     let sure = |kind, news, pause| Reaction { kind, news, pause, unsure: false };
     if let Some(NotLeader { leader, .. }) = &error.not_leader {
@@ -53,7 +54,7 @@ pub(super) fn react(error: &errorpb::Error, region: &Region) -> Reaction {
     }
     if let Some(busy) = &error.server_is_busy {
         let asked = busy.backoff_ms.max(u64::from(busy.estimated_wait_ms));
-        // Most stores do not say how long they need.
+        // Most stores suggest no delay.
         let pause = match asked {
             0 => Pause::Overload,
             asked => Pause::AtLeast(Duration::from_millis(asked).min(MAX_BUSY_PAUSE)),
@@ -76,14 +77,14 @@ fn after_epoch(current: &[metapb::Region], asked: &Region) -> (News, Pause) {
     if current.is_empty() {
         return (News::Stale, Pause::None);
     }
-    // The peer has not heard yet of what this client knows.
+    // The peer is behind this client's view of the region.
     if current.iter().any(behind) {
         return (News::None, Pause::Growing);
     }
     (News::Current(current.to_vec()), Pause::None)
 }
 
-/// Errors without particulars.
+/// Handles errors without details.
 fn other(error: &errorpb::Error) -> Reaction {
     let sure = |kind, news, pause| Reaction { kind, news, pause, unsure: false };
     let unsure = |kind, news| Reaction { kind, news, pause: Pause::Growing, unsure: true };
@@ -175,7 +176,7 @@ mod tests {
         assert_eq!(busy(3_600_000, 0), Pause::AtLeast(Duration::from_secs(1)));
     }
 
-    /// Every other kind: what it says of the region, and whether the request may have been carried out.
+    /// Checks the routing information of every other kind, and whether the request may have been executed.
     #[test]
     fn every_kind_is_told_apart() {
         macro_rules! table {

@@ -1,4 +1,4 @@
-//! Sends one request to the peer that leads a region.
+//! Sending of single requests to a region's leader.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,11 +21,11 @@ use crate::region::{Directory, Region};
 use crate::retry::{Pause, RetryBudget};
 use crate::{Error, Settings, meters};
 
-/// How long a store may take to drop a range: it works through all of its files. One that is gone is noticed before by its
-/// connection.
+/// Timeout for dropping a range, for which a store processes all its files. A dead store is detected earlier
+/// through its connection.
 const DESTROYING: Duration = Duration::from_secs(300);
 
-/// Sends requests to stores, and keeps the directory as the answers tell.
+/// Sends requests to stores, and updates the directory from their responses.
 #[derive(Debug)]
 pub(crate) struct Sender {
     directory: Arc<Directory>,
@@ -36,12 +36,12 @@ pub(crate) struct Sender {
     answer_bytes: usize,
 }
 
-/// What a request knows beyond its region.
+/// Request options other than the region.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extras {
-    /// Transactions whose locks are read past.
+    /// Transactions whose locks are ignored.
     pub(crate) read_past: Vec<u64>,
-    /// How long the store may wait for locks before it answers.
+    /// Maximum time that the store may wait for locks before it responds.
     pub(crate) waits: Duration,
     /// The request is about TiDB's keys, which lie in no keyspace.
     pub(crate) tidb: bool,
@@ -59,7 +59,7 @@ impl Sender {
         Self { directory, channels, keyspace, cluster, call_timeout, answer_bytes }
     }
 
-    /// The id of the cluster.
+    /// Returns the id of the cluster.
     pub(crate) fn cluster(&self) -> u64 {
         self.cluster
     }
@@ -68,7 +68,7 @@ impl Sender {
         &self.directory
     }
 
-    /// Sends `request` to the region of `key` until it is answered.
+    /// Sends `request` to the region of `key`, retrying until it gets a response.
     pub(crate) async fn call<R: RegionRequest>(
         &self,
         key: &Bytes,
@@ -84,7 +84,8 @@ impl Sender {
         }
     }
 
-    /// Sends `request` to `region` once. Whatever an error tells of the region's whereabouts has been learnt already.
+    /// Sends `request` to `region` once. Any routing information in an error is applied to the directory
+    /// before this returns.
     pub(crate) async fn send<R: RegionRequest>(
         &self,
         region: &Region,
@@ -94,7 +95,7 @@ impl Sender {
     ) -> Result<R::Reply, Failure> {
         let allowed = budget.call(self.call_timeout + extras.waits);
         let context = self.context(region, extras);
-        // Nobody waits for the answer any longer.
+        // The client does not wait longer than this.
         let max_execution_duration_ms = u64::try_from(allowed.as_millis()).unwrap_or(u64::MAX);
         request.address(Context { max_execution_duration_ms, ..context });
         let connection = self.connect(region, allowed).await?;
@@ -122,7 +123,7 @@ impl Sender {
         Err(self.refused(R::CALL, region, &error))
     }
 
-    /// Has one store drop all it holds of a range, every version of it. One try.
+    /// Drops all versions of a range on one store. Does not retry.
     pub(crate) async fn destroy(&self, store: &Address, range: &KeyRange) -> Result<(), Failure> {
         const CALL: &str = "UnsafeDestroyRange";
         let connection = self.channels.get(store).await.map_err(Failure::transient)?;
@@ -167,7 +168,7 @@ impl Sender {
         }
     }
 
-    /// The connection to the store of the peer to ask. Nothing was sent if it fails.
+    /// Returns the connection to the target peer's store. If this fails, nothing was sent.
     async fn connect(&self, region: &Region, allowed: Duration) -> Result<Connection, Failure> {
         let store = region.peer().store_id;
         let connecting = async {
@@ -184,11 +185,11 @@ impl Sender {
         connected
     }
 
-    /// A call whose answer did not come. It may have arrived.
+    /// Handles a call without a response. The request may have arrived.
     fn lost(&self, call: &'static str, region: &Region, connection: &Connection, status: &Status) -> Failure {
         meters::called(call, "failed");
         let cause = format!("{call} at '{}': {}", connection.address, reason(status));
-        // The answer came and was too long to be read. (A store does not use this code.)
+        // The response was too large to read. (Stores do not use this code.)
         if status.code() == Code::OutOfRange {
             let error = TransientError::new(Pause::Growing, cause);
             return Failure::Transient(TransientError { oversized: true, unsure: true, ..error });
@@ -201,7 +202,7 @@ impl Sender {
         Failure::Transient(TransientError { unsure: true, ..TransientError::new(Pause::None, cause) })
     }
 
-    /// A request that its region could not serve.
+    /// Handles a region error.
     fn refused(&self, call: &'static str, region: &Region, error: &errorpb::Error) -> Failure {
         let Reaction { kind, news, pause, unsure } = react(error, region);
         metrics::counter!(meters::REGION_ERRORS, "kind" => kind).increment(1);

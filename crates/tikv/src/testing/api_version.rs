@@ -1,4 +1,4 @@
-//! Whether the keys of requests are such as stores take: version 2 of the storage API keeps them in keyspaces.
+//! Validation of request keys against the storage API version. Version 2 requires keyspaces.
 
 use bytes::Bytes;
 
@@ -8,15 +8,15 @@ use crate::proto::kvrpcpb::{ApiVersion, Context, KeyError};
 
 /// First byte of keys in a keyspace.
 const TXN: u8 = b'x';
-/// First bytes of TiDB's keys, which version 2 takes from clients of version 1.
+/// First bytes of TiDB's keys, which version 2 accepts from version 1 clients.
 const TIDB: [u8; 2] = [b'm', b't'];
 
-/// Longest key that can be written, as it is stored.
+/// Maximum length of a written key, as stored.
 const KEY_BYTES: usize = 8 << 10;
 
-/// The error for a request that stores with (`v2`) or without keyspaces refuse for its keys.
+/// Returns the error if a store with (`v2`) or without keyspaces rejects the request's keys.
 pub(super) fn misfit(v2: bool, call: Call, context: Option<&Context>, keys: &[Bytes]) -> Option<KeyError> {
-    // A search for locks crosses all kinds of keys.
+    // A lock scan covers all kinds of keys.
     if call == Call::KvScanLock {
         return None;
     }

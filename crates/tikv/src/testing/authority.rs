@@ -1,10 +1,10 @@
-//! Who vouches for the servers of a cluster and for those that call them.
+//! A certificate authority for a test cluster's servers and clients.
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 
 use super::TlsIdentity;
 
-/// An authority with a key of its own, which nobody trusts who is not told to.
+/// A self-signed certificate authority, trusted only where it is configured.
 pub struct Authority(CertifiedIssuer<'static, KeyPair>);
 
 /// A certificate and its key, both in PEM.
@@ -16,7 +16,7 @@ pub struct Certified {
 }
 
 impl Authority {
-    /// Makes one with a fresh key.
+    /// Creates an authority with a fresh key.
     #[must_use]
     pub fn generate() -> Self {
         let mut params = params(&[]);
@@ -25,13 +25,13 @@ impl Authority {
         Self(issuer.expect("an authority signs its own certificate"))
     }
 
-    /// Its certificate, in PEM.
+    /// Returns its certificate, in PEM.
     #[must_use]
     pub fn pem(&self) -> String {
         self.0.pem()
     }
 
-    /// Certifies a fresh key for a name: a host's, an address, or any word for a client.
+    /// Issues a certificate with a fresh key for a host name, an address, or any client name.
     #[must_use]
     pub fn issue(&self, name: &str) -> Certified {
         let key = fresh_key();
@@ -39,7 +39,8 @@ impl Authority {
         Certified { certificate: signed.pem(), key: key.serialize_pem() }
     }
 
-    /// How servers of this name show who they are, to callers that `client_ca` vouches for, or to all.
+    /// Returns the TLS identity for servers of this name. If `client_ca` is given, clients need a certificate
+    /// signed by it.
     #[must_use]
     pub fn server(&self, name: &str, client_ca: Option<&Self>) -> TlsIdentity {
         let Certified { certificate, key } = self.issue(name);

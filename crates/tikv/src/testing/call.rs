@@ -5,67 +5,67 @@ use std::collections::BTreeMap;
 /// A kind of call, by its name in the protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Call {
-    /// Of a store: the value of a key.
+    /// Store: reads a key.
     KvGet,
-    /// Of a store: the values of keys.
+    /// Store: reads several keys.
     KvBatchGet,
-    /// Of a store: pairs of a range.
+    /// Store: scans a range.
     KvScan,
-    /// Of a store: the first phase, or the only one.
+    /// Store: the first phase, or the only one.
     KvPrewrite,
-    /// Of a store: the second phase.
+    /// Store: the second phase.
     KvCommit,
-    /// Of a store: rolls a transaction back on one key if its time is over.
+    /// Store: rolls a transaction back on one key if it has expired.
     KvCleanup,
-    /// Of a store: rolls a transaction back on its keys.
+    /// Store: rolls a transaction back on its keys.
     KvBatchRollback,
-    /// Of a store: the state of a transaction by its primary.
+    /// Store: checks a transaction's state at its primary.
     KvCheckTxnStatus,
-    /// Of a store: the state of an async commit by its secondaries.
+    /// Store: checks an async commit's state at its secondaries.
     KvCheckSecondaryLocks,
-    /// Of a store: commits or rolls back what a transaction left.
+    /// Store: commits or rolls back a transaction's remaining locks.
     KvResolveLock,
-    /// Of a store: old locks of a range.
+    /// Store: lists old locks in a range.
     KvScanLock,
-    /// Of a store: locks ahead of writes.
+    /// Store: takes pessimistic locks.
     KvPessimisticLock,
-    /// Of a store: takes such locks away.
+    /// Store: releases pessimistic locks.
     KvPessimisticRollback,
-    /// Of a store: lengthens a transaction's life.
+    /// Store: extends a transaction's time to live.
     KvTxnHeartBeat,
-    /// Of a store: drops old versions of a region.
+    /// Store: drops old versions of a region.
     KvGc,
-    /// Of a store: drops a range of a region.
+    /// Store: drops a range of a region.
     KvDeleteRange,
-    /// Of a store: drops whatever it leads of a range.
+    /// Store: drops a range in all regions that it leads.
     UnsafeDestroyRange,
-    /// Of PD: who it is.
+    /// PD: lists the members.
     GetMembers,
-    /// Of PD: one request of a stream of timestamps.
+    /// PD: one request of a timestamp stream.
     Tso,
-    /// Of PD: the region of a key.
+    /// PD: returns the region of a key.
     GetRegion,
-    /// Of PD: the region before that of a key.
+    /// PD: returns the region before that of a key.
     GetPrevRegion,
-    /// Of PD: a region by its id.
+    /// PD: returns a region by id.
     GetRegionById,
-    /// Of PD: the regions of a range.
+    /// PD: lists the regions of a range.
     ScanRegions,
-    /// Of PD: a store by its id.
+    /// PD: returns a store by id.
     GetStore,
-    /// Of PD: all stores.
+    /// PD: lists all stores.
     GetAllStores,
-    /// Of PD: the safe point.
+    /// PD: returns the safe point.
     GetGcSafePoint,
-    /// Of PD: moves the safe point.
+    /// PD: advances the safe point.
     UpdateGcSafePoint,
-    /// Of PD: moves a service's safe point.
+    /// PD: updates a service's safe point.
     UpdateServiceGcSafePoint,
-    /// Of PD: a keyspace by its name.
+    /// PD: returns a keyspace by name.
     LoadKeyspace,
 }
 
-/// How often each kind of call came in, refused ones and lost ones included.
+/// Number of received calls by kind, including refused and lost ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Counts(BTreeMap<Call, u64>);
 
@@ -74,17 +74,17 @@ impl Counts {
         *self.0.entry(call).or_default() += 1;
     }
 
-    /// How often a kind of call came in.
+    /// Returns the number of calls of one kind.
     pub fn of(&self, call: Call) -> u64 {
         self.0.get(&call).copied().unwrap_or(0)
     }
 
-    /// All calls that came in.
+    /// Returns the total number of calls.
     pub fn total(&self) -> u64 {
         self.0.values().sum()
     }
 
-    /// Kinds that came in at least once.
+    /// Iterates over the kinds that were received at least once.
     pub fn iter(&self) -> impl Iterator<Item = (Call, u64)> + '_ {
         self.0.iter().map(|(&call, &count)| (call, count))
     }

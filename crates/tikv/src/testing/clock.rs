@@ -1,4 +1,4 @@
-//! The cluster's wall clock: it runs with the runtime's, and can be put forward.
+//! The cluster's wall clock. It follows the runtime's clock and can be advanced.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use tokio::time::Instant;
 #[derive(Debug)]
 pub(super) struct Clock {
     began: Instant,
-    /// Milliseconds since 1970 at `began`, and as far as the clock was put forward.
+    /// Milliseconds since 1970 at `began`, plus all manual advances.
     base: AtomicU64,
 }
 
@@ -17,7 +17,7 @@ impl Clock {
         Self { began: Instant::now(), base: AtomicU64::new(milliseconds) }
     }
 
-    /// Milliseconds since 1970.
+    /// Returns the milliseconds since 1970.
     pub(super) fn now(&self) -> u64 {
         self.base.load(Ordering::SeqCst) + whole_milliseconds(self.began.elapsed())
     }

@@ -1,4 +1,4 @@
-//! The handle by which a test starts a cluster, watches it and breaks it.
+//! The handle with which a test starts, inspects and breaks a cluster.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -33,7 +33,7 @@ pub struct TestCluster {
     home: SocketAddr,
 }
 
-/// A lock that somebody holds.
+/// A lock on a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeldLock {
     /// The key.
@@ -42,11 +42,11 @@ pub struct HeldLock {
     pub start: u64,
     /// The transaction's primary key.
     pub primary: Bytes,
-    /// It was taken ahead of the commit. Readers pass it by.
+    /// Whether it is a pessimistic lock, which readers ignore.
     pub is_pessimistic: bool,
 }
 
-/// What the rows of a key say of a transaction.
+/// The state of a transaction on one key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Record {
     /// It holds the key.
@@ -55,11 +55,11 @@ pub enum Record {
     Committed(u64),
     /// It was rolled back there.
     RolledBack,
-    /// Nothing: it was never there, or left no trace.
+    /// No record: it never touched the key, or left no trace.
     None,
 }
 
-/// A region as it is. Keys are raw; an empty end is no bound.
+/// The current state of a region. Keys are raw; an empty end means unbounded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegionView {
     /// Its id.
@@ -76,7 +76,7 @@ impl TestCluster {
     /// Starts a cluster.
     ///
     /// # Errors
-    /// A port cannot be had, or a certificate is none.
+    /// If a port is unavailable or a certificate is invalid.
     pub async fn start(options: Options) -> io::Result<Self> {
         let shared = Arc::new(Shared::new(&options));
         let home = SocketAddr::new(options.listen.ip(), 0);
@@ -108,18 +108,19 @@ impl TestCluster {
         Ok(())
     }
 
-    /// A client of this cluster.
+    /// Connects a client to this cluster.
     ///
     /// # Errors
-    /// As of [`Client::connect`].
+    /// Same as [`Client::connect`].
     pub async fn client(&self, settings: Settings, seed: u64) -> Result<Client, Error> {
         Ok(self.mortal_client(settings, seed).await?.0)
     }
 
-    /// A client, and its connection to the world; cutting it does nothing where connections are not in memory.
+    /// Connects a client and returns it with its lifeline. Cutting the lifeline affects only in-memory
+    /// connections.
     ///
     /// # Errors
-    /// As of [`Client::connect`].
+    /// Same as [`Client::connect`].
     pub async fn mortal_client(&self, settings: Settings, seed: u64) -> Result<(Client, Lifeline), Error> {
         let lifeline = Lifeline(CancellationToken::new());
         let channels = match &self.shared.wires {
@@ -145,24 +146,24 @@ impl TestCluster {
     }
 }
 
-/// What it is like.
+/// Inspection.
 impl TestCluster {
-    /// Addresses of PD's members, "host:port", in the order of their indices.
+    /// Returns the addresses of PD's members, "host:port", by index.
     pub fn endpoints(&self) -> Vec<String> {
         self.shared.state().pd.clone()
     }
 
-    /// Ids of the stores.
+    /// Returns the ids of the stores.
     pub fn store_ids(&self) -> Vec<u64> {
         self.shared.state().stores.keys().copied().collect()
     }
 
-    /// Where a store listens, "host:port", as PD tells it.
+    /// Returns a store's address, "host:port", as PD reports it.
     pub fn store_address(&self, id: u64) -> Option<String> {
         self.shared.state().stores.get(&id).map(|store| store.address.clone())
     }
 
-    /// All regions, in the order of keys.
+    /// Returns all regions, in key order.
     pub fn regions(&self) -> Vec<RegionView> {
         let state = self.shared.state();
         let view = |region: &super::regions::Region| RegionView {
@@ -174,23 +175,23 @@ impl TestCluster {
         state.regions.iter().map(view).collect()
     }
 
-    /// The store that leads the region of a key.
+    /// Returns the store that leads the region of a key.
     pub fn leader_of(&self, key: &[u8]) -> Option<u64> {
         self.shared.state().regions.of(key).leader
     }
 
-    /// Writes a value as another program would, at once.
+    /// Commits a value immediately, as if by another program.
     pub fn write(&self, key: &'static [u8], value: &'static [u8]) {
         let (start, commit) = (self.timestamp(), self.timestamp());
         self.shared.state().mvcc.write(key.into(), value.into(), start, commit);
     }
 
-    /// The newest committed value of a key, whatever locks are on it.
+    /// Returns the newest committed value of a key, ignoring locks.
     pub fn value(&self, key: &[u8]) -> Option<Bytes> {
         self.shared.state().mvcc.committed(key)
     }
 
-    /// What the rows of a key say of the transaction that began at `start`.
+    /// Returns the state on `key` of the transaction that began at `start`.
     pub fn record(&self, key: &[u8], start: u64) -> Record {
         let state = self.shared.state();
         if state.mvcc.holder(key) == Some(start) {
@@ -203,7 +204,7 @@ impl TestCluster {
         }
     }
 
-    /// All locks, in the order of keys.
+    /// Returns all locks, in key order.
     pub fn locks(&self) -> Vec<HeldLock> {
         let locks = self.shared.state().mvcc.scan_locks((&[], &[]), u64::MAX, 0);
         let held = |(key, lock): (Bytes, super::mvcc::Lock)| HeldLock {
@@ -215,13 +216,13 @@ impl TestCluster {
         locks.into_iter().map(held).collect()
     }
 
-    /// The calls about the end of the transaction that began at `start`, in the order in which they came in. Empty unless
-    /// the cluster keeps a [journal](Options::journal).
+    /// Returns the calls that decide or query the outcome of the transaction that began at `start`, in order
+    /// of arrival. Empty unless the cluster keeps a [journal](Options::journal).
     pub fn ending_calls(&self, start: u64) -> Vec<EndingCall> {
         self.shared.journal.of(start)
     }
 
-    /// How often a fault struck whoever asked PD something, since a moment. 0 unless the cluster keeps a
+    /// Returns the number of PD calls hit by a fault since `since`. 0 unless the cluster keeps a
     /// [journal](Options::journal).
     pub fn lost_look_ups_since(&self, since: tokio::time::Instant) -> usize {
         self.shared.journal.lost_look_ups_since(since)
@@ -236,17 +237,17 @@ impl TestCluster {
         }
     }
 
-    /// The cluster's safe point.
+    /// Returns the cluster's safe point.
     pub fn safe_point(&self) -> u64 {
         self.shared.state().safe_points_of(None).reached
     }
 
-    /// The safe point of a keyspace that has its own.
+    /// Returns the safe point of a keyspace that has its own.
     pub fn keyspace_safe_point(&self, id: u32) -> u64 {
         self.shared.state().safe_points_of(Some(id)).reached
     }
 
-    /// Sets the safe point of another service for an hour, and returns the least of all services.
+    /// Sets the safe point of another service for an hour, and returns the minimum of all services.
     ///
     /// # Panics
     /// If PD refuses it.
@@ -258,94 +259,97 @@ impl TestCluster {
         set.expect("no test takes a collector back").safe_point
     }
 
-    /// A timestamp of now, as PD would give it.
+    /// Returns a current timestamp, as PD would.
     pub fn timestamp(&self) -> u64 {
         self.shared.timestamp(1)
     }
 
-    /// Sets PD's clock back, and has PD forget which timestamps it has given: what no PD may do, and clients must notice.
+    /// Sets PD's clock back and resets its record of issued timestamps. This violates the protocol, and
+    /// clients must detect it.
     pub fn turn_back(&self, by: Duration) {
         self.shared.clock.turn_back(by);
         self.shared.state().tso.forget();
     }
 
-    /// Puts the cluster's clock forward: locks expire by it.
+    /// Advances the cluster's clock, by which locks expire.
     pub fn advance(&self, by: Duration) {
         self.shared.clock.advance(by);
     }
 }
 
-/// What is done to calls.
+/// Fault injection.
 impl TestCluster {
-    /// Does something to the calls that a filter chooses.
+    /// Applies an effect to the calls that a filter selects.
     pub fn inject(&self, filter: Filter, effect: Effect) -> Fault {
         self.shared.faults.inject(filter, effect)
     }
 
-    /// Holds the calls that a filter chooses until the test lets them go, before or after their work.
+    /// Pauses the calls that a filter selects, before or after their execution, until the test releases them.
     pub fn stop(&self, filter: Filter, when: When) -> Stop {
         self.shared.faults.stop(filter, when)
     }
 
-    /// Ends a fault.
+    /// Removes a fault.
     pub fn withdraw(&self, fault: &Fault) {
         self.shared.faults.withdraw(fault);
     }
 
-    /// Ends all faults and opens all stops. What was done to servers and regions stays.
+    /// Removes all faults and opens all stops. Changes to servers and regions remain.
     pub fn withdraw_all(&self) {
         self.shared.faults.withdraw_all();
     }
 
-    /// How often a kind of call came in.
+    /// Returns the number of calls of one kind.
     pub fn count(&self, call: Call) -> u64 {
         self.shared.faults.count(call)
     }
 
-    /// How often each kind of call came in.
+    /// Returns the number of calls of each kind.
     pub fn counts(&self) -> Counts {
         self.shared.faults.counts()
     }
 
-    /// The same, and counts from nothing again.
+    /// Returns the counts and resets them.
     pub fn take_counts(&self) -> Counts {
         self.shared.faults.take_counts()
     }
 }
 
-/// What is done to regions.
+/// Region changes.
 impl TestCluster {
-    /// Splits a region, so that one begins with `key`. The part behind it keeps the id.
+    /// Splits a region so that one begins with `key`. The right part keeps the id.
     pub fn split(&self, key: &[u8]) {
         self.shared.state().regions.split(key);
     }
 
-    /// Merges the region of a key with the one behind it. `false`: there is none.
+    /// Merges the region of a key with the next one. Returns `false` if there is none.
     pub fn merge(&self, key: &[u8]) -> bool {
         self.shared.state().regions.merge(key)
     }
 
-    /// Lets another store lead the region of a key, or none. `false`: the region has no replica there.
+    /// Sets or clears the leader of a key's region. Returns `false` if the region has no replica on that
+    /// store.
     pub fn move_leader(&self, key: &[u8], store: Option<u64>) -> bool {
         self.shared.state().lead(key, store)
     }
 
-    /// Moves a replica of a key's region, and its lead, from one store to another. `false`: the first has none, or the
-    /// other has one.
+    /// Moves a replica of a key's region, with its leadership, from one store to another. Returns `false` if
+    /// `from` has no replica or `to` already has one.
     pub fn move_peer(&self, key: &[u8], from: u64, to: u64) -> bool {
         self.shared.state().regions.move_peer(key, from, to)
     }
 
-    /// From now on PD tells the regions as they are at this moment (`true`), or as they are (`false`).
+    /// Freezes PD's view of the regions at their current state (`true`), or unfreezes it (`false`).
     pub fn hold_pd_view(&self, hold: bool) {
         let mut state = self.shared.state();
         state.pd_regions = hold.then(|| state.regions.clone());
     }
 }
 
-/// What is done to servers.
+/// Server failures.
 impl TestCluster {
-    /// Takes a store down: connections break, none can be made, and the pessimistic locks of its regions are lost. Its regions keep their leader; see `fail_over`.
+    /// Stops a store: its connections break, new ones fail, and the pessimistic locks of its regions are
+    /// lost. Its regions keep their leader; see `fail_over`.
     pub async fn stop_store(&self, id: u64) {
         self.shared.state().crash(id);
         let server = self.stores.lock().remove(&id);
@@ -354,29 +358,29 @@ impl TestCluster {
         }
     }
 
-    /// Gives the regions that a store leads to other replicas that are up, as an election would.
+    /// Moves the leadership of a store's regions to other running replicas, as an election would.
     pub fn fail_over(&self, from: u64) {
         self.shared.state().fail_over(from);
     }
 
-    /// Brings a store back that is down, at the address it had.
+    /// Restarts a stopped store at its previous address.
     ///
     /// # Errors
-    /// The port is taken meanwhile, or the store was never there.
+    /// If the port is now in use, or the store never existed.
     pub async fn start_store(&self, id: u64) -> io::Result<()> {
         let address = self.store_address(id).ok_or(io::ErrorKind::NotFound)?;
         self.listen_store(id, address.parse().map_err(io::Error::other)?).await
     }
 
-    /// Brings a store back at another address, which PD tells from now on.
+    /// Restarts a store at another address, which PD reports from now on.
     ///
     /// # Errors
-    /// No port is free.
+    /// If no port is free.
     pub async fn start_store_elsewhere(&self, id: u64) -> io::Result<()> {
         self.listen_store(id, self.home).await
     }
 
-    /// Takes a member of PD down.
+    /// Stops a member of PD.
     pub async fn stop_pd(&self, member: usize) {
         let server = self.pd.lock().remove(&member);
         if let Some(server) = server {
@@ -384,17 +388,17 @@ impl TestCluster {
         }
     }
 
-    /// Brings a member of PD back, at the address it had.
+    /// Restarts a member of PD at its previous address.
     ///
     /// # Errors
-    /// The port is taken meanwhile, or the member was never there.
+    /// If the port is now in use, or the member never existed.
     pub async fn start_pd(&self, member: usize) -> io::Result<()> {
         let address = self.endpoints().get(member).cloned().ok_or(io::ErrorKind::NotFound)?;
         self.listen_pd(member, address.parse().map_err(io::Error::other)?).await
     }
 
-    /// Lets a member of PD lead; `None`: the members elect one, and nobody answers but who they are. The time of a new
-    /// leader jumps ahead, then stands still until the clock has caught up.
+    /// Sets PD's leader. `None` simulates an election, during which members answer only member queries. A new
+    /// leader's time jumps ahead, then stands still until the clock has caught up.
     pub fn move_pd_leader(&self, member: Option<usize>) {
         let now = self.shared.clock.now();
         let mut state = self.shared.state();
@@ -404,12 +408,13 @@ impl TestCluster {
         state.pd_leader = member;
     }
 
-    /// Lets a member of PD take calls without answering any (`true`), or answer again, those too (`false`).
+    /// Makes a member of PD accept calls without responding (`true`), or resumes it, including pending calls
+    /// (`false`).
     pub fn freeze_pd(&self, member: usize, frozen: bool) {
         self.shared.freeze(member, frozen);
     }
 
-    /// Lets requests for timestamps wait (`true`), or answers them again, those too (`false`).
+    /// Stalls timestamp requests (`true`), or resumes them, including pending ones (`false`).
     pub fn stall_tso(&self, stalled: bool) {
         self.shared.tso_stalled.send_replace(stalled);
     }

@@ -1,4 +1,4 @@
-//! From the engine's words to the protocol's.
+//! Conversion of the engine's types to protocol messages.
 
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ use crate::proto::kvrpcpb::{
 };
 use crate::proto::{deadlock, metapb};
 
-/// A region as the protocol shows it, with encoded bounds; no bound stays empty.
+/// Converts a region to its protocol form, with encoded bounds. An empty bound stays empty.
 pub(super) fn region(region: &Region) -> metapb::Region {
     metapb::Region {
         id: region.id,
@@ -31,7 +31,7 @@ pub(super) fn peer(peer: Peer) -> metapb::Peer {
     metapb::Peer { id: peer.id, store_id: peer.store, ..Default::default() }
 }
 
-/// How a context addresses a region; nothing, if it does not.
+/// Returns the region address in a context; an empty address if it has none.
 pub(super) fn address(context: Option<&Context>) -> Address {
     let context = context.cloned().unwrap_or_default();
     let epoch = context.region_epoch.unwrap_or_default();
@@ -126,7 +126,7 @@ fn write_conflict(conflict: &Conflict) -> WriteConflict {
     }
 }
 
-/// The error for a wait that closes a cycle.
+/// Returns the error for a wait that creates a cycle.
 pub(super) fn deadlock_error(wait: &Wait, chain: &[Wait]) -> KeyError {
     let entry = |wait: &Wait| deadlock::WaitForEntry {
         txn: wait.waiter,

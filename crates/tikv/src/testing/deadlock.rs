@@ -1,4 +1,4 @@
-//! Who waits for whom.
+//! The wait-for graph for deadlock detection.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,22 @@ use bytes::Bytes;
 pub(super) struct Wait {
     pub(super) waiter: u64,
     pub(super) holder: u64,
-    /// What the waiter wants and the holder has.
+    /// The contended key.
     pub(super) key: Bytes,
 }
 
-/// The waits of all pessimistic lock requests under way.
+/// The waits of all pessimistic lock requests in progress.
 #[derive(Debug, Default)]
 pub(super) struct Waits {
     waits: BTreeMap<u64, Wait>,
 }
 
 impl Waits {
-    /// Lets a transaction wait.
+    /// Registers a wait.
     ///
     /// # Errors
-    /// The cycle that it would close: from the holder of what is wanted to the one that waits for the waiter. Then it
-    /// does not wait.
+    /// The cycle that the wait would create, from the key's holder to the transaction that waits for the
+    /// waiter. The wait is then not registered.
     pub(super) fn begin(&mut self, wait: Wait) -> Result<(), Vec<Wait>> {
         let chain = self.chain(wait.holder);
         if wait.holder == wait.waiter || chain.last().is_some_and(|last| last.holder == wait.waiter) {
@@ -34,7 +34,7 @@ impl Waits {
         Ok(())
     }
 
-    /// The transaction waits no more.
+    /// Removes a transaction's wait.
     pub(super) fn end(&mut self, waiter: u64) {
         self.waits.remove(&waiter);
     }
@@ -44,8 +44,8 @@ impl Waits {
         self.waits.len()
     }
 
-    /// The waits that begin with a transaction's own, to the last one known. There are no cycles to get lost in: `begin`
-    /// lets none come up.
+    /// Returns the chain of waits that starts with a transaction's own. It is finite because `begin` rejects
+    /// cycles.
     fn chain(&self, first: u64) -> Vec<Wait> {
         std::iter::successors(self.waits.get(&first), |wait| self.waits.get(&wait.holder)).cloned().collect()
     }

@@ -1,4 +1,4 @@
-//! What can go wrong, as data: which calls it meets and what it does to them.
+//! Fault descriptions: filters that select calls, and effects on them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::call::Call;
 
-/// Chooses calls. Every condition must hold; a new filter has none.
+/// Selects calls. Every condition must hold; a new filter has none.
 #[derive(Clone, Debug, Default)]
 pub struct Filter {
     calls: BTreeSet<Call>,
@@ -19,30 +19,30 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Every call.
+    /// Selects every call.
     pub fn any() -> Self {
         Self::default()
     }
 
-    /// Calls of one kind.
+    /// Selects calls of one kind.
     pub fn on(call: Call) -> Self {
         Self::any().or_on(call)
     }
 
-    /// And calls of this kind.
+    /// Also selects calls of this kind.
     #[must_use]
     pub fn or_on(mut self, call: Call) -> Self {
         self.calls.insert(call);
         self
     }
 
-    /// Calls that reach this store; none of PD's do.
+    /// Selects only calls to this store, and none to PD.
     #[must_use]
     pub fn at_store(self, store: u64) -> Self {
         Self { store: Some(store), ..self }
     }
 
-    /// Calls of which one key is this.
+    /// Selects only calls that include this key.
     #[must_use]
     pub fn with_key(self, key: impl Into<Bytes>) -> Self {
         let key = key.into();
@@ -50,32 +50,32 @@ impl Filter {
         self.with_key_in(key, after)
     }
 
-    /// Calls of which one key (the bound where it begins, of a range) lies from `start` up to, not including, `end`; an
-    /// empty end is no bound. Keys in look-ups of regions are compared decoded.
+    /// Selects only calls with a key (for a range, its start) from `start` (inclusive) to `end` (exclusive,
+    /// empty = unbounded). Keys in region look-ups are decoded first.
     #[must_use]
     pub fn with_key_in(self, start: impl Into<Bytes>, end: impl Into<Bytes>) -> Self {
         Self { keys: Some((start.into(), end.into())), ..self }
     }
 
-    /// Lets the first calls that would be chosen go.
+    /// Skips the first `calls` matching calls.
     #[must_use]
     pub fn after(self, calls: u64) -> Self {
         Self { skip: calls, ..self }
     }
 
-    /// Chooses so many calls, then none.
+    /// Selects at most `calls` calls.
     #[must_use]
     pub fn times(self, calls: u64) -> Self {
         Self { times: Some(calls), ..self }
     }
 
-    /// Chooses each call by chance, 0 to 1, drawn from the cluster's seed.
+    /// Selects each call with this probability, 0 to 1, drawn from the cluster's seed.
     #[must_use]
     pub fn with_chance(self, chance: f64) -> Self {
         Self { chance: Some(chance.clamp(0.0, 1.0)), ..self }
     }
 
-    /// Whether a call is chosen; counts down what is counted.
+    /// Returns whether a call is selected, and updates the counters.
     pub(super) fn chooses(&mut self, met: &IncomingCall<'_>, draw: impl FnOnce(f64) -> bool) -> bool {
         let fits = (self.calls.is_empty() || self.calls.contains(&met.call))
             && self.store.is_none_or(|store| met.store == Some(store))
@@ -98,7 +98,7 @@ fn lies_in(key: &[u8], (start, end): &(Bytes, Bytes)) -> bool {
     start <= key && (end.is_empty() || key < end)
 }
 
-/// A call as it comes in.
+/// An incoming call.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct IncomingCall<'a> {
     pub(super) call: Call,
@@ -106,54 +106,55 @@ pub(super) struct IncomingCall<'a> {
     pub(super) keys: &'a [Bytes],
 }
 
-/// What a fault does to a call.
+/// The effect of a fault on a call.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// The call waits, and goes on.
+    /// The call is delayed.
     Delay(Duration),
     /// A one-phase or async commit takes this long to replicate; see [`When::Replicating`](super::When::Replicating).
     ReplicateSlowly(Duration),
-    /// The request is lost: nothing is done, and the caller sees its stream reset.
+    /// The request is lost: it is not executed, and the caller sees its stream reset.
     LoseRequest,
-    /// The call is done, and the caller sees its stream reset.
+    /// The call is executed, and the caller sees its stream reset.
     LoseReply,
-    /// The request is swallowed: nothing is done, and the caller never hears of it.
+    /// The call is not executed, and the caller gets no response.
     SwallowRequest,
-    /// The call is done, and the caller never hears of it.
+    /// The call is executed, and the caller gets no response.
     SwallowReply,
-    /// A store answers a region error; for PD's calls, as `LoseRequest`.
+    /// A store returns a region error. For PD's calls, same as `LoseRequest`.
     Region(RegionFault),
-    /// PD answers with this error in the header; a store's call fails with it.
+    /// PD returns this error in the header; a store's call fails with it.
     Fail(String),
-    /// PD answers well, but with nothing: no region, no store, no regions of a range. For other calls, nothing happens.
+    /// PD returns a successful but empty response: no region, no store, no regions of a range. Other calls
+    /// are unaffected.
     Empty,
 }
 
-/// Region errors that a store can be made to answer. Nothing is done then.
+/// Region errors that can be injected. The call is then not executed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RegionFault {
-    /// With the peer that really leads, if it is to be told.
+    /// The peer is not the leader.
     NotLeader {
-        /// Tell who leads.
+        /// Whether to include the actual leader.
         hint: bool,
     },
-    /// With the region of the request as it is now, if it is to be told.
+    /// The request's region epoch is stale.
     EpochNotMatch {
-        /// Tell what is there now.
+        /// Whether to include the current region.
         current: bool,
     },
     /// The store knows no such region.
     RegionNotFound,
-    /// The store has too much to do.
+    /// The store is overloaded.
     ServerIsBusy {
-        /// How long the caller should wait, in milliseconds.
+        /// Suggested delay, in milliseconds.
         backoff_ms: u64,
     },
     /// The request was proposed in another term.
     StaleCommand,
     /// Another store has this one's address now.
     StoreNotMatch,
-    /// The key lies elsewhere.
+    /// The key is outside the region.
     KeyNotInRegion,
     /// The request is too large to replicate.
     RaftEntryTooLarge,
@@ -167,21 +168,21 @@ pub enum RegionFault {
     DataIsNotReady,
     /// The peer has no data yet.
     RegionNotInitialized,
-    /// There is no room on the store.
+    /// The store's disk is full.
     DiskFull,
     /// The cluster is being restored.
     RecoveryInProgress,
-    /// The region is being set back in time.
+    /// A flashback of the region is in progress.
     FlashbackInProgress,
-    /// The region is not ready to be set back in time.
+    /// The region is not prepared for a flashback.
     FlashbackNotPrepared,
     /// The peer has no data at all.
     IsWitness,
     /// The store has another peer of the region.
     MismatchPeerId,
-    /// The client knows other buckets.
+    /// The client's bucket version differs.
     BucketVersionNotMatch,
-    /// The store cannot tell whether the call was done.
+    /// The store does not know whether the call was executed.
     UndeterminedResult {
         /// Whether it was.
         applied: bool,

@@ -1,4 +1,4 @@
-//! The faults that are in force, and the calls that are held.
+//! Active faults and paused calls.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,7 +11,7 @@ use super::call::{Call, Counts};
 use super::fault::{Effect, Filter, IncomingCall};
 use super::stop::{Gate, Stop, When};
 
-/// A fault in force. Dropping it changes nothing; it is in force until it is withdrawn.
+/// An active fault. Dropping it has no effect; it stays active until it is withdrawn.
 #[derive(Clone, Debug)]
 pub struct Fault {
     id: u64,
@@ -19,7 +19,7 @@ pub struct Fault {
 }
 
 impl Fault {
-    /// How many calls it was done to.
+    /// Returns the number of calls that it affected.
     pub fn met(&self) -> u64 {
         self.met.load(Ordering::Relaxed)
     }
@@ -39,7 +39,7 @@ struct InForce {
     met: Arc<AtomicU64>,
 }
 
-/// What is in store for one call.
+/// The faults that apply to one call.
 #[derive(Debug, Default)]
 pub(super) struct Omens {
     pub(super) effects: Vec<Effect>,
@@ -64,7 +64,7 @@ impl Faults {
         Self(Mutex::new(Inner { in_force, last_id: 0, chance: StdRng::seed_from_u64(seed), counts }))
     }
 
-    /// Counts a call and tells what is done to it, in the order in which the faults came into force.
+    /// Counts a call and returns its faults, in order of injection.
     pub(super) fn meet(&self, met: &IncomingCall<'_>) -> Omens {
         let Inner { in_force, chance, counts, .. } = &mut *self.0.lock();
         counts.add(met.call);
@@ -115,7 +115,7 @@ impl Faults {
         self.0.lock().counts.of(call)
     }
 
-    /// The counts so far; they begin anew.
+    /// Returns the counts and resets them.
     pub(super) fn take_counts(&self) -> Counts {
         std::mem::take(&mut self.0.lock().counts)
     }

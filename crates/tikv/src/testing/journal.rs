@@ -1,4 +1,4 @@
-//! What the cluster writes down of the calls that end a transaction, or tell how it ended: so that a test can say what its
+//! A journal of the calls that decide or query a transaction's outcome. Tests use it to determine what a
 //! client could know.
 
 use std::collections::BTreeMap;
@@ -8,40 +8,40 @@ use tokio::time::Instant;
 
 use crate::proto::errorpb;
 
-/// What a call has to do with the end of a transaction.
+/// The role of a call in a transaction's outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It commits the transaction: the commit of its primary, or a prewrite that may do all of it in one phase.
+    /// It commits the transaction: the commit of its primary, or a prewrite that may commit in one phase.
     Decides,
-    /// It asks for the end, and makes one if there was none.
+    /// It queries the outcome, and forces one if there is none yet.
     Settles,
 }
 
-/// Such a call.
+/// A call that decides or queries an outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EndingCall {
-    /// What it has to do with the end.
+    /// Its role.
     pub role: Role,
-    /// When it came in.
+    /// Time of arrival.
     pub came: Instant,
-    /// When it was answered, and how; `None`: not at all, or so that the caller saw its connection break.
+    /// Time and content of the response; `None` if there was none, or the caller saw its connection break.
     pub answered: Option<(Instant, Said)>,
 }
 
-/// What an answer said.
+/// The content of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Said {
-    /// How the transaction ended.
+    /// The transaction's outcome.
     TheEnd,
     /// Something else.
     Other {
-        /// Whether the call may have been carried out all the same.
+        /// Whether the call may have been executed anyway.
         in_doubt: bool,
     },
 }
 
 impl Said {
-    /// What a region error says.
+    /// Classifies a region error.
     pub(super) fn by(error: &errorpb::Error) -> Self {
         let unclear = [
             error.region_not_found.is_some(),
@@ -52,7 +52,7 @@ impl Said {
     }
 }
 
-/// Which entry a call has; none if nothing is written down.
+/// The position of a call's journal entry.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place {
     transaction: u64,
@@ -74,7 +74,7 @@ impl Journal {
         Self(kept.then(Mutex::default))
     }
 
-    /// Writes down that a call came in.
+    /// Records the arrival of a call.
     pub(super) fn enter(&self, transaction: u64, role: Role) -> Option<Place> {
         let mut book = self.0.as_ref()?.lock();
         let calls = book.calls.entry(transaction).or_default();
@@ -82,7 +82,7 @@ impl Journal {
         Some(Place { transaction, number: calls.len() - 1 })
     }
 
-    /// Writes down what a call was answered.
+    /// Records the response to a call.
     pub(super) fn answer(&self, place: Option<Place>, said: Said) {
         let (Some(book), Some(place)) = (&self.0, place) else { return };
         let calls = &mut book.lock().calls;
@@ -90,20 +90,20 @@ impl Journal {
         call.expect("it was entered").answered = Some((Instant::now(), said));
     }
 
-    /// Writes down that PD was asked in vain.
+    /// Records a failed call to PD.
     pub(super) fn lose_look_up(&self) {
         if let Some(book) = &self.0 {
             book.lock().lost_look_ups.push(Instant::now());
         }
     }
 
-    /// The calls about the end of a transaction, in the order in which they came in.
+    /// Returns the calls about a transaction's outcome, in order of arrival.
     pub(super) fn of(&self, transaction: u64) -> Vec<EndingCall> {
         let calls = self.0.as_ref().and_then(|book| book.lock().calls.get(&transaction).cloned());
         calls.unwrap_or_default()
     }
 
-    /// How often PD was asked in vain since a moment.
+    /// Returns the number of failed calls to PD since `since`.
     pub(super) fn lost_look_ups_since(&self, since: Instant) -> usize {
         let count = |book: &Mutex<Book>| book.lock().lost_look_ups.iter().filter(|&&at| at >= since).count();
         self.0.as_ref().map_or(0, count)

@@ -8,7 +8,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 use tonic::transport::server::Connected;
 
-/// What bytes run over.
+/// A byte stream.
 trait Pipe: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<P: AsyncRead + AsyncWrite + Send + Unpin> Pipe for P {}
@@ -27,7 +27,7 @@ impl Line {
         Self { stream: Box::new(stream), cut: Box::pin(cut.cancelled_owned()) }
     }
 
-    /// Fails once the line is cut; until then the task is woken when that happens.
+    /// Fails if the connection was cut; otherwise registers the task to be woken when it is.
     fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         match self.cut.as_mut().poll(context) {
             Poll::Ready(()) => Err(io::ErrorKind::ConnectionReset.into()),

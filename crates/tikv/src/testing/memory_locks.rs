@@ -25,28 +25,28 @@ impl MemoryLocks {
         keys.iter().for_each(|key| _ = self.0.remove(key));
     }
 
-    /// The commit timestamp that was chosen for the transaction that began at `start`.
+    /// Returns the commit timestamp chosen for the transaction that began at `start`.
     pub(super) fn commit_of(&self, start: u64) -> Option<u64> {
         self.0.values().filter(|lock| lock.start == start).map(|lock| lock.min_commit).max()
     }
 
-    /// Whether one of `keys` is locked.
+    /// Returns whether one of `keys` is locked.
     pub(super) fn holds_any(&self, keys: &[Bytes]) -> bool {
         keys.iter().any(|key| self.0.contains_key(key))
     }
 
-    /// The first lock on one of `keys` that a reader must not pass.
+    /// Fails with the first lock on one of `keys` that blocks a reader.
     pub(super) fn check(&self, keys: &[Bytes], view: &View) -> Result<(), Refusal> {
         let locks = keys.iter().filter_map(|key| self.0.get_key_value(key));
         check(locks, |lock| view.stops_at(lock))
     }
 
-    /// The first lock in `range` that a reader must not pass.
+    /// Fails with the first lock in `range` that blocks a reader.
     pub(super) fn check_range(&self, range: Range<'_>, view: &View) -> Result<(), Refusal> {
         check(self.0.range::<[u8], _>(bounds(range)), |lock| view.stops_at(lock))
     }
 
-    /// The first lock in `range` of a transaction that began at `before` or earlier.
+    /// Fails with the first lock in `range` of a transaction that began at or before `before`.
     pub(super) fn check_older(&self, range: Range<'_>, before: u64) -> Result<(), Refusal> {
         check(self.0.range::<[u8], _>(bounds(range)), |lock| lock.start <= before)
     }

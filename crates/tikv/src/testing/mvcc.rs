@@ -1,11 +1,11 @@
-//! What a TiKV store does with keys: locks, versions and the rules between them, as a plain struct in memory.
+//! An in-memory model of TiKV's MVCC engine: locks, versions and their rules.
 //!
-//! Every command is decided on the rows as they are and then applied whole, or refused and nothing changes. Callers hold
-//! one lock around a command, so there are no latches here and no table of locks in the making. Values stand in locks and
-//! versions themselves; the data column of a real store only keeps long values apart.
+//! Every command is checked against the current rows, then applied atomically or refused without changes.
+//! Callers hold one lock around a command, so there are no latches here and no table of pending locks. Values
+//! are stored inline in locks and versions; a real store's data column only separates long values.
 //!
-//! Commands that read bump the store's *greatest timestamp seen*, from which commit timestamps of one-phase and async
-//! commits are chosen; it is passed in, since it belongs to a store and rows to all replicas.
+//! Reads raise the store's *greatest timestamp seen*, from which one-phase and async commits choose their
+//! commit timestamps. It is passed in because it belongs to one store, while rows are shared by all replicas.
 
 mod commit;
 mod pessimistic;
@@ -35,17 +35,17 @@ use row::Row;
 /// Bits of a timestamp below its milliseconds.
 const LOGICAL_BITS: u32 = 18;
 
-/// The milliseconds of a timestamp.
+/// Returns the milliseconds of a timestamp.
 pub(crate) fn physical(timestamp: u64) -> u64 {
     timestamp >> LOGICAL_BITS
 }
 
-/// The timestamp at the beginning of a millisecond.
+/// Returns the first timestamp of a millisecond.
 pub(crate) const fn at_millisecond(milliseconds: u64) -> u64 {
     milliseconds << LOGICAL_BITS
 }
 
-/// Keys from the first up to, not including, the second; an empty second is no bound.
+/// A key range: inclusive start and exclusive end. An empty end means unbounded.
 pub(crate) type Range<'a> = (&'a [u8], &'a [u8]);
 
 /// The rows of a cluster.
@@ -72,35 +72,35 @@ impl Mvcc {
         self.rows.range::<[u8], _>(bounds)
     }
 
-    /// Keys of a range that are locked by a transaction.
+    /// Returns the keys of a range that a transaction has locked.
     fn locked_by(&self, start: u64, range: Range<'_>) -> Vec<Bytes> {
         let held = |row: &Row| row.lock.as_ref().is_some_and(|lock| lock.start == start);
         self.range(range).filter(|(_, row)| held(row)).map(|(key, _)| key.clone()).collect()
     }
 
-    /// The transaction that holds a key.
+    /// Returns the transaction that holds a key.
     pub(crate) fn holder(&self, key: &[u8]) -> Option<u64> {
         self.lock(key).map(|lock| lock.start)
     }
 
-    /// What became of a transaction on a key.
+    /// Returns the outcome of a transaction on a key.
     pub(crate) fn fate(&self, key: &[u8], start: u64) -> Fate {
         self.row(key).map_or(Fate::Unknown, |row| row.fate(start))
     }
 
-    /// The newest committed value of a key.
+    /// Returns the newest committed value of a key.
     pub(crate) fn committed(&self, key: &[u8]) -> Option<Bytes> {
         self.row(key)?.value(u64::MAX).cloned()
     }
 
-    /// How many keys a range holds in any version or lock, and the one in the middle of them.
+    /// Returns the number of keys in a range that have a version or a lock, and the median key.
     pub(crate) fn middle(&self, range: Range<'_>) -> (usize, Option<Bytes>) {
         let count = self.range(range).count();
         (count, self.range(range).nth(count / 2).map(|(key, _)| key.clone()))
     }
 }
 
-/// Bounds that no range of a map panics on.
+/// Returns bounds that never make a map's `range` panic.
 pub(crate) fn bounds<'a>((start, end): Range<'a>) -> (Bound<&'a [u8]>, Bound<&'a [u8]>) {
     let end = match end {
         [] => Bound::Unbounded,

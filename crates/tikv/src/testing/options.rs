@@ -1,4 +1,4 @@
-//! How a cluster for tests begins.
+//! Options of a test cluster.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -15,16 +15,17 @@ pub enum Release {
     Main,
 }
 
-/// How a cluster for tests begins.
+/// The initial configuration of a test cluster.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The release of PD and all stores.
     pub release: Release,
-    /// Stores, at least one; their ids are 1, 2 and so on. Each of the first three has a replica of every region.
+    /// Number of stores, at least one; their ids are 1, 2 and so on. Each of the first three has a replica of
+    /// every region.
     pub stores: u64,
-    /// Members of PD, at least one; the first leads.
+    /// Number of PD members, at least one; the first leads.
     pub pd_members: usize,
-    /// Keys with which regions begin, beside the first.
+    /// Start keys of the regions after the first.
     pub split_at: Vec<Bytes>,
     /// A region that holds more keys than this after a commit is split in the middle.
     pub split_above: Option<usize>,
@@ -32,34 +33,36 @@ pub struct Options {
     pub keyspaces: Vec<(String, u32)>,
     /// Keyspaces have safe points of their own.
     pub separate_gc: bool,
-    /// Stores know no keyspaces, whatever PD says. Otherwise they know keyspaces if there are any.
+    /// Stores do not support keyspaces, even if PD has some. Otherwise they support them if any exist.
     pub api_v1: bool,
-    /// What chance is drawn from.
+    /// The random seed.
     pub seed: u64,
-    /// What the cluster's clock shows at the beginning, in milliseconds since 1970.
+    /// Initial time of the cluster's clock, in milliseconds since 1970.
     pub now_ms: u64,
-    /// How long a request for a pessimistic lock waits at most.
+    /// Maximum wait of a pessimistic lock request.
     pub lock_wait: Duration,
-    /// Where the first member of PD listens; on loopback. Everybody else takes a free port of the same address.
+    /// Listen address of the first PD member, on loopback. All other servers use a free port of the same
+    /// address.
     pub listen: SocketAddr,
-    /// Listen in memory instead of on loopback, for clients of [`TestCluster::client`](super::TestCluster::client) alone.
-    /// Nothing waits for the machine then: with the runtime's clock paused, time passes only where all wait for it.
+    /// Listen in memory instead of on loopback, only for clients from
+    /// [`TestCluster::client`](super::TestCluster::client). There is no real I/O then: with the runtime's
+    /// clock paused, time advances only when all tasks wait for it.
     pub in_memory: bool,
-    /// Write down what becomes of calls that end transactions, for
-    /// [`TestCluster::ending_calls`](super::TestCluster::ending_calls); that takes memory.
+    /// Record the calls that end transactions, for
+    /// [`TestCluster::ending_calls`](super::TestCluster::ending_calls). This uses memory.
     pub journal: bool,
-    /// Answer by TLS only.
+    /// Serve TLS only.
     pub tls: Option<TlsIdentity>,
 }
 
-/// What a server shows of itself, and asks of its clients; all in PEM.
+/// A server's TLS identity and its requirement on clients, all in PEM.
 #[derive(Clone, Debug)]
 pub struct TlsIdentity {
-    /// The certificate, with those above it.
+    /// The certificate and its chain.
     pub certificate: String,
     /// Its private key.
     pub key: String,
-    /// Who must have signed clients' certificates; none: clients need no certificate.
+    /// The authority that must have signed clients' certificates; none: clients need no certificate.
     pub client_ca: Option<String>,
 }
 

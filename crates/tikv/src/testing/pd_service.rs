@@ -32,10 +32,10 @@ use crate::proto::pdpb::{
     UpdateServiceGcSafePointResponse, UpdateServiceSafePointV2Request, UpdateServiceSafePointV2Response,
 };
 
-/// Timestamps that one request may ask for, as the counter within a millisecond has room.
+/// Maximum number of timestamps per request: the capacity of the counter within a millisecond.
 const MAX_TIMESTAMPS: u32 = 1 << 18;
 
-/// Answers of a stream of timestamps that wait for the client to take them.
+/// Number of responses buffered in a timestamp stream.
 const TSO_ANSWERS: usize = 16;
 
 /// One member of PD.
@@ -45,10 +45,10 @@ pub(super) struct PdService {
     member: usize,
 }
 
-/// What a call came to: an answer to fill a header into, or an error for the header.
+/// The result of a call: a response that still needs its header, or an error for the header.
 type Found<T> = Result<T, Error>;
 
-/// An answer that carries a header.
+/// A response with a header.
 trait Headed: Default {
     fn with(self, header: ResponseHeader) -> Self;
 }
@@ -133,7 +133,7 @@ impl PdService {
         Err(Status::failed_precondition(format!("mismatch cluster id, need {needed} but got {got}")))
     }
 
-    /// Sets a service's safe point for some seconds; the answer is of the least one of all.
+    /// Sets a service's safe point for some seconds. The response describes the minimum of all services.
     async fn set_service<T: Headed>(
         &self,
         header: Option<RequestHeader>,
@@ -211,7 +211,7 @@ fn timestamp(timestamp: u64) -> Timestamp {
     Timestamp { physical: part(physical), logical: part(logical), suffix_bits: 0 }
 }
 
-/// The raw key of an encoded one, for maps and filters; what encodes none is taken as it is.
+/// Decodes a key for maps and filters. An invalid encoding is used unchanged.
 fn raw(key: &Bytes) -> Bytes {
     memcomparable::decode(key).map_or_else(|| key.clone(), Bytes::from)
 }
@@ -240,8 +240,8 @@ fn scan(regions: &Regions, request: &ScanRegionsRequest) -> ScanRegionsResponse 
     }
 }
 
-/// Stores that PD lists and that hold no rows: one that was removed, and one of TiFlash. Whoever calls them nevertheless calls
-/// the first store, where it is counted.
+/// Returns stores that PD lists but that hold no rows: a removed one and a TiFlash one. Calls to them reach
+/// the first store, where they are counted.
 fn bystanders(state: &State) -> [metapb::Store; 2] {
     let address = state.stores.values().next().map(|first| first.address.clone()).unwrap_or_default();
     let at_first = |id| metapb::Store { id, address: address.clone(), ..Default::default() };

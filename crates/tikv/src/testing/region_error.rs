@@ -1,4 +1,4 @@
-//! Region errors, those that follow from the map and those that a test asks for.
+//! Region errors, both from the region map and injected by tests.
 
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ use crate::proto::errorpb::{
     RegionNotInitialized, ServerIsBusy, StaleCommand, StoreNotMatch, UndeterminedResult,
 };
 
-/// The error for a request that the map refuses.
+/// Returns the error for a request that the map refuses.
 pub(super) fn of_map(misaddressed: Misaddressed, store: u64, address: Address) -> Error {
     let region_id = address.region;
     match misaddressed {
@@ -28,7 +28,7 @@ pub(super) fn of_map(misaddressed: Misaddressed, store: u64, address: Address) -
     }
 }
 
-/// The error for a key that lies outside of the request's region.
+/// Returns the error for a key outside the request's region.
 pub(super) fn key_not_in_region(key: &Bytes, region: &Region) -> Error {
     Error {
         message: format!("key {key:?} is not in region {}", region.id),
@@ -42,7 +42,7 @@ pub(super) fn key_not_in_region(key: &Bytes, region: &Region) -> Error {
     }
 }
 
-/// The error for a write of `size` bytes, which is too much for one.
+/// Returns the error for an oversized write of `size` bytes.
 pub(super) fn raft_entry_too_large(region_id: u64, size: usize) -> Error {
     Error {
         message: format!("raft entry of {size} bytes is too large"),
@@ -51,12 +51,12 @@ pub(super) fn raft_entry_too_large(region_id: u64, size: usize) -> Error {
     }
 }
 
-/// The error for a write that was lost when its region got another leader.
+/// Returns the error for a write lost in a leader change.
 pub(super) fn stale_command() -> Error {
     Error { message: "stale command".to_owned(), stale_command: Some(StaleCommand {}), ..Default::default() }
 }
 
-/// The error that a test asks for, as a store would put it.
+/// Returns an injected error as a store would report it.
 pub(super) fn of_fault(
     fault: &RegionFault,
     regions: &Regions,

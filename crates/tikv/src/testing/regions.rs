@@ -1,4 +1,4 @@
-//! The map of the cluster: which region holds a key, where its replicas are, and who leads them.
+//! The cluster's region map: key ranges, replicas and leaders.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -35,12 +35,12 @@ impl Region {
         self.start <= key && self.ends_after(key)
     }
 
-    /// Whether the region goes on behind `key`.
+    /// Returns whether the region extends beyond `key`.
     pub(super) fn ends_after(&self, key: &[u8]) -> bool {
         self.end.is_empty() || key < &self.end[..]
     }
 
-    /// The part of a range that lies in the region, with an empty end for no bound; `None` if there is none.
+    /// Returns the part of a range within the region (empty end = unbounded); `None` if there is none.
     pub(super) fn clip<'a>(&'a self, (start, end): (&'a [u8], &'a [u8])) -> Option<(&'a [u8], &'a [u8])> {
         let start = start.max(&self.start);
         let end = match (end, &self.end[..]) {
@@ -59,24 +59,24 @@ impl Region {
     }
 }
 
-/// How a request addresses a region.
+/// The region address in a request.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Address {
     pub(super) region: u64,
     pub(super) version: u64,
     pub(super) peer: u64,
-    /// The store that the client means to talk to.
+    /// The store that the client intends to reach.
     pub(super) store: u64,
 }
 
-/// Why a store does not serve a request.
+/// The reason a store does not serve a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Misaddressed {
     StoreNotMatch,
     RegionNotFound,
     NotLeader(Option<Peer>),
     MismatchPeerId(Peer),
-    /// With what lies now where the region was known to be.
+    /// Contains the regions that now cover the requested region's range.
     EpochNotMatch(Vec<Region>),
 }
 
@@ -88,7 +88,8 @@ pub(super) struct Regions {
 }
 
 impl Regions {
-    /// One region with a peer on each of `stores`, led by the first. Ids of regions and peers begin after `last_id`.
+    /// Creates one region with a peer on each of `stores`, led by the first. Ids of regions and peers begin
+    /// after `last_id`.
     pub(super) fn new(stores: &[u64], last_id: u64) -> Self {
         let mut regions = Self { by_start: BTreeMap::new(), last_id };
         let id = regions.fresh_id();
@@ -116,18 +117,18 @@ impl Regions {
         self.iter().find(|region| region.id == id)
     }
 
-    /// The region that holds a key.
+    /// Returns the region that holds a key.
     pub(super) fn of(&self, key: &[u8]) -> &Region {
         let below = self.by_start.range::<[u8], _>((Bound::Unbounded, Bound::Included(key))).next_back();
         below.expect("the first region begins with the empty key").1
     }
 
-    /// The region before the one that holds a key.
+    /// Returns the region before the one that holds a key.
     pub(super) fn before(&self, key: &[u8]) -> Option<&Region> {
         self.by_start.range(..self.of(key).start.clone()).next_back().map(|(_, region)| region)
     }
 
-    /// Regions that meet a range, in order.
+    /// Returns the regions that overlap a range, in order.
     pub(super) fn within<'a>(&'a self, range: (&'a [u8], &'a [u8])) -> impl Iterator<Item = &'a Region> {
         self.iter().filter(move |region| region.clip(range).is_some())
     }
@@ -137,8 +138,8 @@ impl Regions {
         change(self.by_start.get_mut(&start).expect("the region was just found"))
     }
 
-    /// Splits the region of a key, so that one begins with it. The part behind it keeps the id. Nothing happens where a
-    /// region begins already.
+    /// Splits a region so that one begins with `key`. The right part keeps the id. Does nothing if a region
+    /// already begins there.
     pub(super) fn split(&mut self, key: &[u8]) {
         if self.of(key).start == key {
             return;
@@ -155,7 +156,7 @@ impl Regions {
         self.put(right);
     }
 
-    /// Merges the region of a key with the one behind it, which is gone then. `false`: there is none.
+    /// Merges the next region into the region of a key. Returns `false` if there is none.
     pub(super) fn merge(&mut self, key: &[u8]) -> bool {
         let end = self.of(key).end.clone();
         if end.is_empty() {
@@ -169,7 +170,8 @@ impl Regions {
         true
     }
 
-    /// Lets the peer on a store lead the region of a key; `None`: lets it be without leader. `false`: no peer is there.
+    /// Makes the peer on a store the leader of a key's region; `None` clears the leader. Returns `false` if
+    /// the store has no peer.
     pub(super) fn lead(&mut self, key: &[u8], store: Option<u64>) -> bool {
         self.change(key, |region| {
             let fits = store.is_none_or(|store| region.peer_on(store).is_some());
@@ -180,8 +182,8 @@ impl Regions {
         })
     }
 
-    /// Takes the replica of a key's region from one store to another. `false`: it is not on the first, or is on the
-    /// other already.
+    /// Moves the replica of a key's region from one store to another. Returns `false` if `from` has no
+    /// replica or `to` already has one.
     pub(super) fn move_peer(&mut self, key: &[u8], from: u64, to: u64) -> bool {
         let id = self.fresh_id();
         self.change(key, |region| {
@@ -198,7 +200,7 @@ impl Regions {
         })
     }
 
-    /// The region that a request means, if the store that got it may serve it.
+    /// Returns the region that a request addresses, if the receiving store may serve it.
     pub(super) fn route(&self, store: u64, address: Address) -> Result<&Region, Misaddressed> {
         if address.store != store {
             return Err(Misaddressed::StoreNotMatch);
@@ -211,14 +213,15 @@ impl Regions {
         if address.peer != peer.id {
             return Err(Misaddressed::MismatchPeerId(peer));
         }
-        // A change of peers does not concern reads and writes; the client finds out by the peer's id if it has to.
+        // A change of peers does not affect reads and writes; if necessary, the client detects it by the
+        // peer's id.
         if address.version != region.version {
             return Err(Misaddressed::EpochNotMatch(self.siblings(region)));
         }
         Ok(region)
     }
 
-    /// A region and the one before it, which is what is left of a split.
+    /// Returns a region and the one before it, which is the other half after a split.
     fn siblings(&self, region: &Region) -> Vec<Region> {
         [Some(region), self.before(&region.start)].into_iter().flatten().cloned().collect()
     }

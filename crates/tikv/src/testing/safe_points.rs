@@ -1,4 +1,4 @@
-//! Up to where stores may forget old versions.
+//! Safe points, before which stores may discard old versions.
 
 use std::collections::BTreeMap;
 
@@ -13,15 +13,15 @@ const COLLECTOR: &[u8] = b"gc_worker";
 #[derive(Debug, Default)]
 pub(super) struct SafePoints {
     pub(super) reached: u64,
-    /// By service: its safe point, and the second since 1970 in which it lapses.
+    /// By service: its safe point and its expiry, in seconds since 1970.
     services: BTreeMap<Bytes, (u64, u64)>,
 }
 
-/// The least safe point of all services.
+/// The minimum safe point of all services.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Least {
     pub(super) service: Bytes,
-    /// Seconds left to it.
+    /// Remaining lifetime, in seconds.
     pub(super) ttl: u64,
     pub(super) safe_point: u64,
 }
@@ -33,11 +33,11 @@ impl SafePoints {
         self.reached
     }
 
-    /// Sets a service's safe point for `ttl` seconds (not positive: takes it away), unless the least of all is past it
-    /// already.
+    /// Sets a service's safe point for `ttl` seconds (not positive: removes it), unless the minimum is
+    /// already past it.
     ///
     /// # Errors
-    /// PD's main branch refuses to take the collector's back.
+    /// PD's main branch refuses to move the collector's safe point back.
     pub(super) fn set_service(
         &mut self,
         release: Release,

@@ -23,7 +23,8 @@ use crate::proto::keyspacepb::keyspace_server::KeyspaceServer;
 use crate::proto::pdpb::pd_server::PdServer;
 use crate::proto::tikvpb::tikv_server::TikvServer;
 
-/// Largest request that a store takes, in bytes: what is too large is refused by the store, not by the transport.
+/// Maximum request size of a store's transport, in bytes. Oversized requests are to be refused by the store
+/// instead.
 const MAX_REQUEST: usize = 64 << 20;
 
 /// A server that runs until it is stopped or dropped; then its connections break.
@@ -36,7 +37,7 @@ pub(super) struct Server {
 }
 
 impl Server {
-    /// A store at `address`; port 0: any that is free.
+    /// Starts a store at `address`; port 0: any free port.
     pub(super) async fn store(
         shared: Arc<Shared>,
         id: u64,
@@ -48,7 +49,7 @@ impl Server {
         Self::start(Routes::new(service), address, tls, wires.as_deref()).await
     }
 
-    /// A member of PD at `address`; port 0: any that is free.
+    /// Starts a member of PD at `address`; port 0: any free port.
     pub(super) async fn pd(
         shared: Arc<Shared>,
         member: usize,
@@ -89,10 +90,10 @@ impl Server {
     /// Breaks all connections and waits until the port is free.
     pub(super) async fn stop(mut self) {
         self.cut.cancel();
-        // Connections break first: nobody hears that the server closes.
+        // Break the connections first, so that clients see no graceful shutdown.
         tokio::task::yield_now().await;
         self.closed.cancel();
-        // It may have failed at its work, which is known from the log.
+        // A failure of the server has already been logged.
         let _ = (&mut self.running).await;
     }
 }
@@ -104,14 +105,14 @@ impl Drop for Server {
     }
 }
 
-/// Where is listened, and the connections that come in.
+/// The listen address and the incoming connections.
 type Listening = (SocketAddr, Pin<Box<dyn Stream<Item = io::Result<Line>> + Send>>);
 
 async fn listen(address: SocketAddr, cut: CancellationToken) -> io::Result<Listening> {
     let listener = TcpListener::bind(address).await?;
     let address = listener.local_addr()?;
     let line = move |stream: TcpStream| {
-        // Calls are small and wait for each other.
+        // Calls are small and sequential.
         stream.set_nodelay(true)?;
         Ok(Line::new(stream, cut.clone()))
     };

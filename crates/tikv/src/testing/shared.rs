@@ -1,4 +1,4 @@
-//! What all servers of a cluster share, and the way of a call through its faults.
+//! State shared by all servers of a cluster, and the application of faults to calls.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -35,11 +35,11 @@ pub(super) struct Shared {
     split_above: Option<usize>,
     secure: bool,
     state: Mutex<State>,
-    /// Rings whenever a store has changed something.
+    /// Notified whenever a store has changed something.
     changes: watch::Sender<()>,
     /// Members of PD that do not answer for now.
     frozen: Vec<watch::Sender<bool>>,
-    /// No timestamps for now.
+    /// Whether timestamp requests are stalled.
     pub(super) tso_stalled: watch::Sender<bool>,
 }
 
@@ -68,13 +68,13 @@ impl Shared {
         self.state.lock()
     }
 
-    /// A timestamp of now.
+    /// Returns a current timestamp.
     pub(super) fn timestamp(&self, count: u32) -> u64 {
         let now = self.clock.now();
         self.state().tso.next(count, now)
     }
 
-    /// Tells everybody who waits that something has changed, after splitting what has grown.
+    /// Splits the region if it has grown too large, then notifies all waiters of the change.
     pub(super) fn changed(&self, region_start: &[u8], grown: bool) {
         if let Some(most) = self.split_above.filter(|_| grown) {
             self.state().split_above(most, region_start);
@@ -86,7 +86,7 @@ impl Shared {
         self.changes.subscribe()
     }
 
-    /// An address as URL.
+    /// Formats an address as a URL.
     pub(super) fn url(&self, address: &str) -> String {
         let scheme = if self.secure { "https" } else { "http" };
         format!("{scheme}://{address}")
@@ -105,10 +105,10 @@ impl Shared {
         }
     }
 
-    /// Lets a call in: counts it, and does to it what is to be done before its work.
+    /// Admits a call: counts it, and applies the faults that precede its execution.
     ///
     /// # Errors
-    /// The call is lost.
+    /// If the call is lost.
     pub(super) async fn arrive(
         &self,
         call: Call,
@@ -138,7 +138,7 @@ impl Shared {
     }
 }
 
-/// A call that was let in, and what is yet to be done to it.
+/// An admitted call and its remaining faults.
 #[derive(Debug, Default)]
 pub(super) struct Visit {
     gates: Vec<Gate>,
@@ -160,24 +160,24 @@ impl Visit {
         Ok(())
     }
 
-    /// Whether a commit is to be seen between its decision and its replication.
+    /// Returns whether the commit is to be observable between its decision and its replication.
     pub(super) fn replicates_slowly(&self) -> bool {
         !self.replicates_for.is_zero() || self.gates.iter().any(|gate| gate.is_at(When::Replicating))
     }
 
-    /// Passes the time between the two.
+    /// Waits for the simulated replication.
     ///
     /// # Errors
-    /// The call is lost, and nothing was done.
+    /// If the call is lost. Nothing was executed.
     pub(super) async fn replicate(&self) -> Result<(), Status> {
         tokio::time::sleep(self.replicates_for).await;
         self.pass(When::Replicating).await
     }
 
-    /// Lets the call out after its work.
+    /// Applies the faults that follow the call's execution.
     ///
     /// # Errors
-    /// The reply is lost.
+    /// If the reply is lost.
     pub(super) async fn leave(self) -> Result<(), Status> {
         self.pass(When::After).await?;
         if self.swallows_reply {
@@ -187,7 +187,7 @@ impl Visit {
     }
 }
 
-/// What a caller sees of a connection that breaks.
+/// Returns the status that a caller sees for a broken connection.
 pub(super) fn lost() -> Status {
     Status::unavailable("connection reset by peer")
 }

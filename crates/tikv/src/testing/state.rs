@@ -1,4 +1,4 @@
-//! Everything a cluster knows, under one lock.
+//! The state of a cluster, under one lock.
 
 use std::collections::BTreeMap;
 
@@ -13,16 +13,16 @@ use crate::keyspace::Keyspace;
 use crate::pd::Scope;
 use crate::range::KeyRange;
 
-/// Replicas that a region has, at most.
+/// Maximum number of replicas of a region.
 const REPLICAS: usize = 3;
 
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     pub(super) id: u64,
-    /// "host:port", as PD tells it.
+    /// "host:port", as PD reports it.
     pub(super) address: String,
     pub(super) up: bool,
-    /// The greatest timestamp that the store's leaders have seen a reader use.
+    /// The greatest read timestamp that the store's leaders have seen.
     pub(super) max_ts: u64,
     pub(super) memory_locks: MemoryLocks,
 }
@@ -32,16 +32,16 @@ pub(super) struct State {
     pub(super) release: Release,
     pub(super) mvcc: Mvcc,
     pub(super) regions: Regions,
-    /// What PD believes the regions to be; none: as they are.
+    /// PD's frozen view of the regions; none: the actual regions.
     pub(super) pd_regions: Option<Regions>,
     pub(super) stores: BTreeMap<u64, Store>,
     pub(super) tso: Tso,
-    /// Those of the cluster, and of keyspaces that have their own.
+    /// Safe points of the cluster, and of keyspaces that have their own.
     pub(super) safe_points: BTreeMap<Scope, SafePoints>,
     pub(super) waits: Waits,
     /// Addresses of PD's members, "host:port".
     pub(super) pd: Vec<String>,
-    /// Which of them leads; none: they are electing one.
+    /// Index of PD's leader; none during an election.
     pub(super) pd_leader: Option<usize>,
 }
 
@@ -50,8 +50,8 @@ impl State {
         self.safe_points.entry(scope).or_default()
     }
 
-    /// Moves a safe point forward, and returns it. Old versions are dropped at once: whoever still reads them would rather know
-    /// here.
+    /// Advances a safe point and returns it. Old versions are dropped at once, so that tests expose any
+    /// reader that still needs them.
     pub(super) fn move_safe_point(&mut self, scope: Scope, safe_point: u64) -> u64 {
         let reached = self.safe_points_of(scope).raise(safe_point);
         let keyspace = scope.map_or(Some(Keyspace::whole()), Keyspace::of_id);
@@ -60,7 +60,7 @@ impl State {
         reached
     }
 
-    /// A cluster without addresses yet.
+    /// Creates a cluster without addresses.
     pub(super) fn new(options: &Options) -> Self {
         let ids: Vec<u64> = (1..=options.stores.max(1)).collect();
         let mut regions = Regions::new(&ids[..ids.len().min(REPLICAS)], ids.len() as u64);
@@ -86,7 +86,7 @@ impl State {
         }
     }
 
-    /// The regions as PD tells them.
+    /// Returns the regions as PD reports them.
     pub(super) fn told_regions(&self) -> &Regions {
         self.pd_regions.as_ref().unwrap_or(&self.regions)
     }
@@ -95,11 +95,11 @@ impl State {
         self.stores.get_mut(&id)
     }
 
-    /// Lets a store lead the region of a key. A new leader asks PD for the time, so that it chooses no commit timestamp
-    /// that a reader of the old leader is past already.
+    /// Makes a store the leader of a key's region. A new leader fetches a timestamp from PD, so that it never
+    /// commits below a timestamp already read at the old leader.
     pub(super) fn lead(&mut self, key: &[u8], store: Option<u64>) -> bool {
         let region = self.regions.of(key);
-        // What the old leader had not replicated yet is lost.
+        // The old leader's unreplicated state is lost.
         if let Some(old) =
             region.leader.filter(|old| store != Some(*old)).and_then(|old| self.stores.get_mut(&old))
         {
@@ -112,7 +112,7 @@ impl State {
         self.regions.lead(key, store)
     }
 
-    /// Takes a store down. What it had in memory only is lost: pessimistic locks, and commits not replicated yet.
+    /// Crashes a store. Its in-memory state is lost: pessimistic locks and unreplicated commits.
     pub(super) fn crash(&mut self, id: u64) {
         let Some(store) = self.stores.get_mut(&id) else {
             return;
@@ -123,7 +123,7 @@ impl State {
         led.for_each(|region| self.mvcc.lose_pessimistic((&region.start, &region.end)));
     }
 
-    /// Takes the lead of every region from a store and gives it to another of its replicas that is up, or to none.
+    /// Moves the leadership of each of a store's regions to another running replica, or to none.
     pub(super) fn fail_over(&mut self, from: u64) {
         let led = |region: &&Region| region.leader == Some(from);
         let led: Vec<Region> = self.regions.iter().filter(led).cloned().collect();

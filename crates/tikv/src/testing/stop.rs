@@ -2,23 +2,23 @@
 
 use tokio::sync::{mpsc, oneshot};
 
-/// Where a call is held.
+/// The point at which a call is held.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
-    /// It came in; nothing is done yet.
+    /// After arrival, before execution.
     Before,
-    /// A one-phase or async commit that is decided and not replicated yet. Its locks are in the store's memory, and a read
-    /// that meets one of them fails as a whole. Other calls never get here.
+    /// After a one-phase or async commit is decided, before it is replicated. Its locks are in the store's
+    /// memory, and a read that encounters one fails as a whole. Other calls never reach this point.
     Replicating,
-    /// It is done; the reply is not sent yet.
+    /// After execution, before the reply.
     After,
 }
 
-/// A call that is held. Dropping it lets the call go on.
+/// A held call. Dropping it resumes the call.
 #[derive(Debug)]
 pub struct Held(oneshot::Sender<Verdict>);
 
-/// What a held call is told.
+/// The decision about a held call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     GoOn,
@@ -26,19 +26,19 @@ pub(super) enum Verdict {
 }
 
 impl Held {
-    /// Lets the call go on.
+    /// Resumes the call.
     pub fn release(self) {
         drop(self);
     }
 
-    /// Loses the call: its reply if it is held after its work, its request otherwise.
+    /// Loses the call: its reply if it is held after execution, its request otherwise.
     pub fn lose(self) {
-        // The caller may have given up; then it is lost already.
+        // The caller may have cancelled; the call is then already lost.
         let _ = self.0.send(Verdict::Lose);
     }
 }
 
-/// The test's end of a point where calls are held. Dropping it opens the gate for good.
+/// The test's end of a point where calls are held. Dropping it opens the gate permanently.
 #[derive(Debug)]
 pub struct Stop(mpsc::UnboundedReceiver<Held>);
 
@@ -46,7 +46,7 @@ impl Stop {
     /// Waits until the next call is held.
     ///
     /// # Panics
-    /// When the faults were withdrawn, and no call can be held any more.
+    /// If the faults were withdrawn, so that no call can be held any more.
     pub async fn reached(&mut self) -> Held {
         self.0.recv().await.expect("the stop is in force")
     }
@@ -69,7 +69,7 @@ impl Gate {
         self.when == when
     }
 
-    /// Holds the call if this is its place.
+    /// Holds the call if the gate is at this point.
     pub(super) async fn pass(&self, when: When) -> Verdict {
         if when != self.when {
             return Verdict::GoOn;

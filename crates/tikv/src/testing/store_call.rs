@@ -1,4 +1,4 @@
-//! The calls of a store: where each is addressed, and what it does there.
+//! The calls of a store: their routing and execution.
 
 mod pessimistic;
 mod read;
@@ -26,7 +26,7 @@ use crate::proto::kvrpcpb::{
 
 pub(super) use pessimistic::{LockAttempt, attempt};
 
-/// The place of a call's work: a region, on the store that leads it.
+/// The context in which a call executes: a region, on the store that leads it.
 pub(super) struct Site<'a> {
     pub(super) state: &'a mut State,
     pub(super) store: u64,
@@ -38,7 +38,7 @@ impl Site<'_> {
         &mut self.state.mvcc
     }
 
-    /// The engine, and the greatest timestamp that the store has seen.
+    /// Returns the engine and the greatest timestamp that the store has seen.
     fn mvcc_and_max_ts(&mut self) -> (&mut Mvcc, &mut u64) {
         let store = self.state.stores.get_mut(&self.store).expect("a store that answers is known");
         (&mut self.state.mvcc, &mut store.max_ts)
@@ -49,7 +49,7 @@ impl Site<'_> {
         &mut store.memory_locks
     }
 
-    /// The error for a refused command. Releases up to 8.5 say only in words that a lock is gone.
+    /// Returns the error for a refused command. Releases up to 8.5 report a missing lock only as text.
     fn key_error(&self, refusal: &Refusal) -> KeyError {
         let error = key_error(refusal);
         match self.state.release {
@@ -58,10 +58,10 @@ impl Site<'_> {
         }
     }
 
-    /// Somebody reads at a timestamp: whatever commits by a timestamp of the store's choice does so after it.
+    /// Records a read at `at`, so that commit timestamps chosen by the store are later.
     fn saw(&mut self, at: u64) {
         let (_, max_ts) = self.mvcc_and_max_ts();
-        // The greatest of all is no timestamp, but the wish to read what is newest.
+        // The maximum is not a real timestamp; it requests the newest version.
         if at != u64::MAX {
             *max_ts = at.max(*max_ts);
         }
@@ -75,30 +75,30 @@ pub(super) trait StoreCall: Send {
 
     fn context(&self) -> Option<&Context>;
 
-    /// The keys it is about, for filters; of a range, where it begins.
+    /// Returns the request's keys, for filters; for a range, its start.
     fn keys(&self) -> Vec<Bytes>;
 
-    /// A key that it is about and that does not lie in the region.
+    /// Returns a key of the request that is outside the region.
     fn misplaced(&self, region: &Region) -> Option<Bytes> {
         self.keys().into_iter().find(|key| !region.contains(key))
     }
 
-    /// The transaction whose end it makes or asks for, if it does.
+    /// Returns the transaction whose outcome the request decides or queries, if any.
     fn ends(&self) -> Option<(u64, Role)> {
         None
     }
 
-    /// Whether such a call's answer tells the end.
+    /// Returns whether the response reports the outcome.
     fn tells_the_end(_answer: &Self::Answer) -> bool {
         false
     }
 
-    /// Whether its caller must ask for the end all the same.
+    /// Returns whether the caller must still query the outcome.
     fn leaves_in_doubt(_answer: &Self::Answer) -> bool {
         false
     }
 
-    /// The locks that the store has in its memory until the call is replicated.
+    /// Returns the locks that the store holds in memory until the call is replicated.
     fn memory_locks(&self, _site: &mut Site<'_>) -> Vec<(Bytes, Lock)> {
         Vec::new()
     }
@@ -108,10 +108,10 @@ pub(super) trait StoreCall: Send {
 
 /// A response that can be an error.
 pub(super) trait Answer: Default + Send {
-    /// The response that has nothing but a region error.
+    /// Creates a response with only a region error.
     fn refused(error: errorpb::Error) -> Self;
 
-    /// The response that has nothing but an error about a key.
+    /// Creates a response with only a key error.
     fn failed(error: KeyError) -> Self;
 }
 

@@ -1,4 +1,4 @@
-//! A store's gRPC service: each call goes through its faults to its region, and back.
+//! A store's gRPC service, which applies faults to each call and routes it to its region.
 
 mod replication;
 mod waits;
@@ -30,7 +30,7 @@ use crate::proto::kvrpcpb::{
 };
 use crate::proto::tikvpb::tikv_server::Tikv;
 
-/// Boxed: most answers hold none, and it is large.
+/// Boxed because it is large and most responses have none.
 type RegionError = Box<errorpb::Error>;
 
 /// One store.
@@ -103,7 +103,7 @@ impl StoreService {
         }
     }
 
-    /// Does work at the region of a request, if this store leads it.
+    /// Runs work on the region of a request, if this store leads it.
     fn at_region<T>(
         &self,
         address: Address,
@@ -116,21 +116,21 @@ impl StoreService {
         })
     }
 
-    /// A call that was held while its store went down finds nobody.
+    /// Locks the state. Fails if the store went down while the call was held.
     fn state_if_up(&self) -> Result<parking_lot::MutexGuard<'_, State>, Status> {
         let state = self.shared.state();
         let up = state.stores.get(&self.id).is_some_and(|store| store.up);
         if up { Ok(state) } else { Err(lost()) }
     }
 
-    /// The region error that a test wants in place of the call's work.
+    /// Returns the injected region error that replaces the call's execution.
     fn injected(&self, visit: &Visit, address: Address, keys: &[Bytes]) -> Option<RegionError> {
         let fault = visit.region.as_ref()?;
         let applied = *fault == RegionFault::UndeterminedResult { applied: true };
         (!applied).then(|| self.region_error(fault, address, keys))
     }
 
-    /// The region error that a test wants in place of the call's answer.
+    /// Returns the injected region error that replaces the call's response.
     fn undetermined(&self, visit: &Visit, address: Address, keys: &[Bytes]) -> Option<RegionError> {
         visit.region.as_ref().map(|fault| self.region_error(fault, address, keys))
     }
@@ -146,7 +146,7 @@ impl StoreService {
     ) -> Result<UnsafeDestroyRangeResponse, Status> {
         let visit = self.arrive(Call::UnsafeDestroyRange, std::slice::from_ref(&request.start_key)).await?;
         if request.start_key.is_empty() || request.end_key.is_empty() {
-            // A real store asserts both bounds, and ends.
+            // A real store asserts both bounds, and crashes.
             self.shared.state().crash(self.id);
             return Err(lost());
         }
@@ -156,8 +156,8 @@ impl StoreService {
         Ok(UnsafeDestroyRangeResponse::default())
     }
 
-    /// A store drops what it has. Rows are shared by all replicas here, so each counts for the leader's store: who does
-    /// not ask every store leaves something.
+    /// Drops the range in the regions that this store leads. Rows are shared by all replicas here, so each is
+    /// attributed to its leader's store, and a client that skips a store leaves data behind.
     fn destroy_what_is_led(&self, request: &UnsafeDestroyRangeRequest) -> Result<(), Status> {
         let mut state = self.state_if_up()?;
         let State { mvcc, regions, .. } = &mut *state;

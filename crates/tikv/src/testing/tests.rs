@@ -1,4 +1,4 @@
-//! The server as clients see it, by generated clients alone.
+//! Tests of the server that use only the generated gRPC clients.
 
 mod faults;
 mod pd;
@@ -23,7 +23,7 @@ use crate::proto::pdpb::{
 };
 use crate::proto::tikvpb::tikv_client::TikvClient;
 
-/// A cluster, and the simplest client of it: it knows nothing and asks every time.
+/// A cluster and a minimal client that caches nothing.
 pub(crate) struct World {
     pub(crate) cluster: TestCluster,
 }
@@ -77,7 +77,7 @@ impl World {
         TikvClient::new(channel(&address).await.unwrap())
     }
 
-    /// The store that leads the region of a key.
+    /// Returns a client of the store that leads the region of a key.
     pub(crate) async fn leader(&self, key: &str) -> TikvClient<Channel> {
         self.store(self.cluster.leader_of(key.as_bytes()).unwrap()).await
     }
@@ -115,7 +115,7 @@ impl World {
     }
 }
 
-/// A prewrite of one key without context.
+/// Creates a prewrite of one key without context.
 fn put(key: &'static str, start: u64) -> PrewriteRequest {
     let mutation = Mutation { op: Op::Put.into(), key: key.into(), value: key.into(), ..Default::default() };
     PrewriteRequest {
@@ -127,7 +127,7 @@ fn put(key: &'static str, start: u64) -> PrewriteRequest {
     }
 }
 
-/// The raw bounds of a region.
+/// Returns the raw bounds of a region.
 fn bounds(region: &Region) -> (Bytes, Bytes) {
     let raw = |bound: &Bytes| match &bound[..] {
         [] => Bytes::new(),

@@ -5,15 +5,15 @@ use super::mvcc::at_millisecond;
 /// Milliseconds that PD 8.5 reserves ahead of its clock, `tso-save-interval`.
 const RESERVED: u64 = 5000;
 
-/// Timestamps, each once and always growing.
+/// An allocator of unique, increasing timestamps.
 #[derive(Debug, Default)]
 pub(super) struct Tso {
     last: u64,
 }
 
 impl Tso {
-    /// The last of `count` consecutive timestamps that nobody had before, at the millisecond `now` or, when the clock
-    /// does not keep up, later.
+    /// Allocates `count` consecutive timestamps and returns the last. They are in the millisecond `now`, or
+    /// later if the clock is behind.
     pub(super) fn next(&mut self, count: u32, now: u64) -> u64 {
         let first = at_millisecond(now).max(self.last.saturating_add(1));
         // A batch does not cross into the next millisecond: its timestamps differ in the counter alone.
@@ -24,17 +24,17 @@ impl Tso {
         self.last
     }
 
-    /// Goes on where the time ends that a former leader had reserved at `now`.
+    /// Skips to the end of the window that a former leader had reserved at `now`.
     pub(super) fn jump(&mut self, now: u64) {
         self.last = self.last.max(at_millisecond(now + RESERVED));
     }
 
-    /// Forgets what was handed out.
+    /// Resets the record of issued timestamps.
     pub(super) fn forget(&mut self) {
         self.last = 0;
     }
 
-    /// The latest timestamp handed out.
+    /// Returns the latest issued timestamp.
     pub(super) fn last(&self) -> u64 {
         self.last
     }

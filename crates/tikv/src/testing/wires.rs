@@ -1,4 +1,4 @@
-//! A network in memory: who listens where, and connections that break when their client dies.
+//! An in-memory network: listeners, and connections that break when their client dies.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::line::Line;
 use crate::net::Dial;
 
-/// How many bytes are on their way at most, in each direction of a connection.
+/// Maximum bytes in flight in each direction of a connection.
 const ON_THE_WAY: usize = 64 << 10;
 const FIRST_PORT: u16 = 20_000;
 
@@ -23,7 +23,7 @@ const FIRST_PORT: u16 = 20_000;
 pub(super) struct Wires(Mutex<BTreeMap<SocketAddr, mpsc::UnboundedSender<DuplexStream>>>);
 
 impl Wires {
-    /// Listens at an address (port 0: any that is free) until what comes in is no longer listened to.
+    /// Listens at an address (port 0: any free port) until the receiver of connections is dropped.
     pub(super) fn listen(
         &self,
         mut address: SocketAddr,
@@ -51,7 +51,7 @@ impl Wires {
     }
 }
 
-/// What one client sees of the network.
+/// One client's view of the network.
 #[derive(Debug)]
 pub(super) struct Reach {
     pub(super) wires: Arc<Wires>,
@@ -67,12 +67,12 @@ impl Dial for Reach {
     }
 }
 
-/// A client's connection to the world.
+/// A handle that can disconnect a client.
 #[derive(Debug)]
 pub struct Lifeline(pub(super) CancellationToken);
 
 impl Lifeline {
-    /// Breaks all connections of the client, and lets it make none any more: to the cluster it is dead.
+    /// Breaks all connections of the client and prevents new ones, so that it appears dead to the cluster.
     pub fn cut(&self) {
         self.0.cancel();
     }

@@ -1,4 +1,4 @@
-//! Money moves between accounts while everything fails: none is made or lost, and no outcome lies.
+//! Bank transfers under faults: no money is created or lost, and every reported outcome is true.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,16 +22,16 @@ use crate::{Client, Error, KeyRange, Mode, Outcome, ScanOptions, Settings, Times
 const ACCOUNTS: u64 = 6;
 const BALANCE: u64 = 1000;
 const WORKERS: u64 = 3;
-/// Of each worker.
+/// Number of transfers per worker.
 const TRANSFERS: u64 = 5;
-/// How soon work goes on after faults.
+/// Maximum recovery time after faults.
 const SOON: Duration = Duration::from_secs(2);
-/// How long PD's time can stand still after a change of its leader, and locks live longer.
+/// Maximum time that PD's clock stands still after a leader change, which extends the life of locks.
 const STANDSTILL: Duration = Duration::from_secs(5);
-/// What was under way when the faults ended has ended after this.
+/// Time within which requests that were in flight when the faults ended complete.
 const UNDER_WAY: Duration = Duration::from_secs(1);
 
-/// What a client was told of a transfer, and when.
+/// The outcome of a transfer as reported to its client, and its time.
 #[derive(Clone, Debug)]
 struct Told {
     outcome: Outcome,
@@ -40,7 +40,7 @@ struct Told {
     when: Instant,
 }
 
-/// What became of each transfer; none: it was broken off before its commit.
+/// The outcome of each transfer; none: it was aborted before its commit.
 type Ledger = Mutex<BTreeMap<String, Told>>;
 
 fn account(n: u64) -> String {
@@ -51,7 +51,7 @@ fn number(value: &Bytes) -> u64 {
     std::str::from_utf8(value).unwrap().parse().unwrap()
 }
 
-/// Reads for a transfer: by a get, or by holding the key.
+/// Reads a balance, with a get or by locking the key.
 async fn balance(txn: &mut Transaction, key: &str, mode: Mode) -> Result<u64, Error> {
     let value = match mode {
         Mode::Optimistic => txn.get(key.as_bytes()).await?,
@@ -60,7 +60,7 @@ async fn balance(txn: &mut Transaction, key: &str, mode: Mode) -> Result<u64, Er
     Ok(number(&value.expect("accounts are never closed")))
 }
 
-/// Moves an amount, and writes down that it did.
+/// Transfers an amount and records the transfer.
 async fn transfer(client: &Client, ledger: &Ledger, name: &str, rng: &mut StdRng) -> Result<(), Error> {
     let mode = if rng.random_bool(0.3) { Mode::Pessimistic } else { Mode::Optimistic };
     let from = rng.random_range(0..ACCOUNTS);
@@ -69,7 +69,7 @@ async fn transfer(client: &Client, ledger: &Ledger, name: &str, rng: &mut StdRng
     let mut txn = client.begin(mode).await?;
     let (from, to) = (account(from), account(to));
     let (left, right) = (balance(&mut txn, &from, mode).await?, balance(&mut txn, &to, mode).await?);
-    // Keys held later than the first was read show a newer state: read again.
+    // Locking the second key advanced the read timestamp: read the first again.
     let left = if mode == Mode::Pessimistic { balance(&mut txn, &from, mode).await? } else { left };
     let amount = amount.min(left);
     txn.put(from.clone().into(), (left - amount).to_string().into());
@@ -90,7 +90,7 @@ async fn audit(client: &Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// Faults that strike by chance for as long as they are in force; with some seeds, calls that decide are mostly lost.
+/// Injects random faults. With some seeds, most calls that decide a commit are lost.
 fn strike(cluster: &TestCluster, seed: u64) {
     let effects = [
         Effect::LoseReply,
@@ -104,7 +104,7 @@ fn strike(cluster: &TestCluster, seed: u64) {
         Effect::Region(RegionFault::UndeterminedResult { applied: true }),
         Effect::Region(RegionFault::UndeterminedResult { applied: false }),
     ];
-    // Nothing takes no time, so that everything happens in between.
+    // Add delays, so that operations interleave.
     cluster.inject(Filter::any().with_chance(0.5), Effect::Delay(Duration::from_millis(1)));
     let slowly = Effect::ReplicateSlowly(Duration::from_millis(3));
     cluster.inject(Filter::on(Call::KvPrewrite).with_chance(0.3), slowly);
@@ -122,7 +122,7 @@ fn strike(cluster: &TestCluster, seed: u64) {
     }
 }
 
-/// Changes what the cluster looks like, once.
+/// Makes one random change to the cluster's topology.
 async fn change(cluster: &TestCluster, rng: &mut StdRng) {
     let key = account(rng.random_range(0..ACCOUNTS));
     match rng.random_range(0..8) {
@@ -140,13 +140,13 @@ async fn change(cluster: &TestCluster, rng: &mut StdRng) {
     }
 }
 
-/// What became of a run, to be compared with another of the same seed.
+/// The result of a run, for comparison with another run of the same seed.
 #[derive(Debug, PartialEq)]
 struct Trace {
     ledger: BTreeMap<String, Outcome>,
     calls: Counts,
     unknowns: Unknowns,
-    /// What is wrong with those that are not justified.
+    /// Descriptions of the unjustified unknown outcomes.
     unjustified: Vec<String>,
 }
 
@@ -164,7 +164,7 @@ fn hasty(seed: u64) -> Settings {
     }
 }
 
-/// One client after another, each until it dies, does its transfers.
+/// Runs a worker's transfers, replacing its client whenever it dies.
 async fn work(cluster: Arc<TestCluster>, ledger: Arc<Ledger>, seed: u64, worker: u64) {
     let mut rng = StdRng::seed_from_u64(seed * 100 + worker);
     let mut connected: Option<(Client, Lifeline)> = None;
@@ -193,7 +193,7 @@ async fn work(cluster: Arc<TestCluster>, ledger: Arc<Ledger>, seed: u64, worker:
     }
 }
 
-/// Runs what a seed tells to happen.
+/// Runs the scenario of a seed.
 async fn run(seed: u64) -> Trace {
     let options = Options {
         stores: 3,
@@ -219,7 +219,7 @@ async fn run(seed: u64) -> Trace {
     let calls = cluster.counts();
     cluster.withdraw_all();
     let over = Instant::now();
-    // A request of a transaction that was rolled back may still come, and lock a key again.
+    // A request of a rolled-back transaction may still arrive and lock a key again.
     tokio::time::sleep(UNDER_WAY).await;
     work_goes_on(&cluster, over).await;
     cluster.advance(Duration::from_secs(1000));
@@ -243,10 +243,12 @@ async fn run(seed: u64) -> Trace {
     trace
 }
 
-/// Once the faults are over, who reads gets an answer soon, and who writes once the locks of the dead are over.
+/// Checks that after the faults end, reads succeed soon, and writes succeed once the locks of dead clients
+/// have expired.
 async fn work_goes_on(cluster: &TestCluster, over: Instant) {
     let client = client_with(cluster, settings()).await;
-    // Nobody can tell a transaction whose primary lock is still to come from one whose client died before.
+    // A transaction whose primary lock has yet to arrive is indistinguishable from one whose client died
+    // before sending it.
     let is_orphan = |lock: &HeldLock| cluster.record(&lock.primary, lock.start) == Record::None;
     let lock_ttl = settings().lock_ttl + STANDSTILL;
     let budget = if cluster.locks().iter().any(is_orphan) { lock_ttl } else { Duration::ZERO };
@@ -266,7 +268,7 @@ async fn work_goes_on(cluster: &TestCluster, over: Instant) {
     client.close().await;
 }
 
-/// Every account is what the transfers that happened make it, and those are the ones that were said to have happened.
+/// Checks that every balance matches the applied transfers, and that those match the reported outcomes.
 async fn check(client: &Client, ledger: &BTreeMap<String, Told>) {
     audit(client).await.unwrap();
     let state: BTreeMap<String, String> = all(client)
@@ -281,7 +283,7 @@ async fn check(client: &Client, ledger: &BTreeMap<String, Told>) {
         let [from, to, amount] = written.split(' ').collect::<Vec<_>>()[..] else { panic!("{written}") };
         let amount: u64 = amount.parse().unwrap();
         *expected.get_mut(to).unwrap() += amount;
-        // The sum of an account's transfers may pass below zero on the way.
+        // The running sum of an account's transfers may be negative.
         *expected.get_mut(from).unwrap() = expected[from].wrapping_sub(amount);
     }
     for (name, balance) in expected {
@@ -308,7 +310,7 @@ fn number_from_environment(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |number| number.parse().unwrap())
 }
 
-/// `SEEDS` says how many seeds, `FIRST_SEED` where they begin: with both, a failure is reproduced.
+/// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one. Set both to reproduce a failure.
 #[test]
 fn no_money_is_made_or_lost() {
     let first = number_from_environment("FIRST_SEED", 0);

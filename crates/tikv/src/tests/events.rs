@@ -1,5 +1,5 @@
-//! Each thing that can happen to a cluster or to a client, at each moment of a transaction: what is answered is true, and
-//! what a client leaves is cleared away by the next one.
+//! Every cluster or client event at every point of a transaction: the reported outcome is true, and the next
+//! client cleans up any leftovers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,9 +10,9 @@ use super::truth::{self, OVER, VALUE};
 use crate::testing::{Call, Filter, Lifeline, Options, TestCluster, When};
 use crate::{Client, Error, Mode, Outcome, Settings, Timestamp};
 
-/// How long what is broken stays so.
+/// Duration of an outage.
 const BROKEN: Duration = Duration::from_secs(3);
-/// Both keys lie in the first region if there is one; else "a" decides, and "z" follows.
+/// With one region, both keys are in it. Otherwise "a" is the primary and "z" a secondary.
 const KEYS: [&str; 2] = ["a", "z"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ impl Event {
         Self::ClientDies,
     ];
 
-    /// Begins; what ends by itself has ended then.
+    /// Starts the event. An instantaneous event is complete on return.
     async fn strike(self, cluster: &TestCluster, key: &[u8], client: &Lifeline) {
         let leader = cluster.leader_of(key).expect("every region is led");
         match self {
@@ -84,7 +84,7 @@ impl Event {
         }
     }
 
-    /// Ends.
+    /// Ends the event.
     async fn pass(self, cluster: &TestCluster, key: &[u8]) {
         match self {
             Self::StoreDownAndBack => {
@@ -110,7 +110,7 @@ struct Case {
     call: Call,
     key: &'static str,
     when: When,
-    /// Whether the call goes on, or is lost.
+    /// Whether the call is lost instead of resumed.
     lost: bool,
 }
 
@@ -139,7 +139,7 @@ fn patient() -> Settings {
         pd_timeout: Duration::from_secs(1),
         connect_timeout: Duration::from_secs(1),
         backoff_cap: Duration::from_millis(200),
-        // The dead end soon.
+        // Dead clients stop soon.
         read_deadline: Duration::from_secs(10),
         commit_deadline: Duration::from_secs(10),
         cleanup_deadline: Duration::from_secs(10),

@@ -1,4 +1,4 @@
-//! Old versions, left locks, dropped ranges.
+//! Old versions, leftover locks and dropped ranges.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use super::support::{
 use crate::testing::{Call, Effect, Filter, Options, Release, TestCluster, When};
 use crate::{Error, KeyRange, Settings, Timestamp};
 
-/// Leaves a lock on each key, of transactions of a client that died.
+/// Leaves a lock on each key, from transactions of a dead client.
 async fn leave_locks(cluster: &TestCluster, keys: &'static [&'static str]) {
     let mortal = Mortal::connect(cluster, Settings { one_phase: false, ..settings() }).await;
     let mut locked = cluster.stop(Filter::on(Call::KvCommit), When::Before);
@@ -78,7 +78,7 @@ async fn what_other_services_still_need_is_kept() {
     assert_eq!(client.collect_garbage().await, Ok(needed));
 }
 
-/// TiDB's own collector knows how long TiDB wants its history; PD does not.
+/// TiDB's collector knows TiDB's retention; PD does not.
 #[tokio::test(start_paused = true)]
 async fn beside_tidb_its_history_is_not_shortened() {
     for keyspace in [None, Some("one")] {
@@ -146,7 +146,7 @@ async fn a_keyspace_with_a_safe_point_of_its_own_moves_that_alone() {
     assert_eq!(client.collect_garbage().await.unwrap(), safe_point, "nothing more is to be forgotten yet");
 }
 
-/// A store works through all of its files.
+/// A store processes all of its files.
 #[tokio::test(start_paused = true)]
 async fn a_store_may_take_minutes_to_destroy_a_range() {
     let cluster = split_cluster(&[]).await;

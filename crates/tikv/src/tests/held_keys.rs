@@ -1,4 +1,4 @@
-//! How keys are locked ahead of a commit, and how that can fail.
+//! Pessimistic locking and its failure modes.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Whether a client had reason not to know what became of a transaction, by what the cluster wrote down of its calls.
+//! Checks against the cluster's journal that an unknown outcome was justified.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use crate::testing::{EndingCall, Role, Said, TestCluster};
 use crate::{Settings, Timestamp};
 
-/// How long an answer is under way to the client, at most.
+/// Maximum latency of a response to the client.
 const LATENCY: Duration = Duration::from_millis(2);
 
 /// A commit whose outcome its client does not know.
@@ -15,13 +15,13 @@ const LATENCY: Duration = Duration::from_millis(2);
 pub(super) struct Doubted {
     /// The transaction.
     pub(super) start: Timestamp,
-    /// When the commit began, or earlier.
+    /// A time at or before the start of the commit.
     pub(super) began: Instant,
-    /// When the client said that it does not know.
+    /// Time at which the client reported the unknown outcome.
     pub(super) told: Instant,
 }
 
-/// How many transactions ended with an unknown outcome, and how many of them with reason.
+/// Numbers of unknown outcomes and of justified ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Unknowns {
     pub(super) unknown: u64,
@@ -29,7 +29,7 @@ pub(super) struct Unknowns {
 }
 
 impl Unknowns {
-    /// Counts one; says what is wrong with it, if anything is.
+    /// Counts an unknown outcome; returns a description if it is unjustified.
     pub(super) fn judge(
         &mut self,
         cluster: &TestCluster,
@@ -48,8 +48,8 @@ impl Unknowns {
     }
 }
 
-/// A client may say that it does not know only after the reply to a call that decides was lost, if
-/// from then on nobody answered its questions, and it went on asking until its time was over.
+/// A client may report an unknown outcome only if the reply to a deciding call was lost, no later status
+/// check was answered, and it kept checking until its deadline.
 fn check(cluster: &TestCluster, doubted: Doubted, settings: &Settings) -> Result<(), String> {
     let Doubted { start, began, told } = doubted;
     let calls = cluster.ending_calls(start.into());
@@ -71,7 +71,8 @@ fn check(cluster: &TestCluster, doubted: Doubted, settings: &Settings) -> Result
     Ok(())
 }
 
-/// An answer that comes when a call's time is over, or the client's, may come too late.
+/// Returns whether the client received the response. One sent at the call's timeout or the client's deadline
+/// may be too late.
 fn was_heard(call: &EndingCall, told: Instant, settings: &Settings) -> bool {
     match call.answered {
         Some((when, Said::TheEnd)) => when < told && when < call.came + settings.call_timeout,
@@ -79,7 +80,7 @@ fn was_heard(call: &EndingCall, told: Instant, settings: &Settings) -> bool {
     }
 }
 
-/// An answer that comes after `deadline` is not heard.
+/// A response after `deadline` counts as not received.
 fn leaves_in_doubt(call: &EndingCall, deadline: Instant) -> bool {
     let unclear = match call.answered {
         None | Some((_, Said::TheEnd)) => true,
@@ -88,7 +89,8 @@ fn leaves_in_doubt(call: &EndingCall, deadline: Instant) -> bool {
     call.role == Role::Decides && unclear
 }
 
-/// For how long a client asks at least. It gives up where its time would be over before a pause is.
+/// Returns the minimum time for which a client checks the status. It stops when a retry delay would pass its
+/// deadline.
 fn time_to_settle(settings: &Settings) -> Duration {
     settings.call_timeout * 2 - settings.backoff_cap
 }

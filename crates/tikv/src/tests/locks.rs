@@ -1,4 +1,4 @@
-//! Locks of other transactions, in the way of readers and writers.
+//! Locks of other transactions that block readers and writers.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use super::support::{
 use crate::testing::{Call, Effect, Filter, Options, TestCluster, When};
 use crate::{ConflictReason, Error, KeyRange, Outcome, ScanOptions, Settings, Timestamp};
 
-/// Leaves the locks of a client that died between the phases on keys of two regions; their transaction.
+/// Leaves the locks of a client that died between the phases, on keys of two regions. Returns their
+/// transaction.
 async fn orphans(cluster: &TestCluster, keys: &[&str]) -> Timestamp {
     let mortal = Mortal::connect(cluster, Settings { one_phase: false, ..settings() }).await;
     let mut locked = cluster.stop(Filter::on(Call::KvCommit), When::Before);
@@ -83,7 +84,7 @@ async fn a_reader_passes_the_locks_of_a_living_transaction() {
     assert!(Timestamp::from(cluster.locks()[0].start) == start);
 }
 
-/// The second lock is there before the first, which would tell: nothing is known of the transaction yet.
+/// The secondary lock arrives before the primary's, so the transaction's state is not known yet.
 #[tokio::test(start_paused = true)]
 async fn a_lock_without_its_primary_is_waited_for_until_the_deadline() {
     let cluster = split_cluster(&["m"]).await;
@@ -167,7 +168,7 @@ async fn signs_of_life_keep_a_slow_commit_alive() {
     assert!(matches!(commit.await.unwrap(), Outcome::Committed(_)));
 }
 
-/// Stores judge locks by PD's time, which jumps ahead then.
+/// Stores expire locks by PD's time, which jumps ahead on a leader change.
 #[tokio::test(start_paused = true)]
 async fn a_new_leader_of_pd_does_not_end_living_transactions() {
     let cluster =
@@ -180,7 +181,7 @@ async fn a_new_leader_of_pd_does_not_end_living_transactions() {
     let commit = tokio::spawn(txn.commit());
     let held = locked.reached().await;
     for member in [1, 0, 1] {
-        // As long after a heartbeat as can be.
+        // The latest possible moment after a heartbeat.
         tokio::time::sleep(Duration::from_millis(7900)).await;
         cluster.move_pd_leader(Some(member));
         let mut txn = begin(&other).await;
@@ -188,7 +189,7 @@ async fn a_new_leader_of_pd_does_not_end_living_transactions() {
         assert_eq!(conflict(txn).await.1, ConflictReason::Held);
     }
     held.release();
-    // Its repetitions were held, too.
+    // Its retries were held, too.
     drop(locked);
     assert!(matches!(commit.await.unwrap(), Outcome::Committed(_)));
 }

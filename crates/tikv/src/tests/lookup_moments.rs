@@ -1,5 +1,5 @@
-//! Look-ups of regions that fail at every possible moment of a commit: it is never said to have happened unless every
-//! write is there.
+//! Region look-ups that fail at every possible point of a commit: success is never reported unless every
+//! write was applied.
 
 use std::time::Duration;
 
@@ -18,20 +18,20 @@ struct Case {
     keys: &'static [&'static str],
     one_phase: bool,
     effect: Effect,
-    /// How many look-ups go well before the first that fails.
+    /// Number of successful look-ups before the first failure.
     after: u64,
-    /// How many fail.
+    /// Number of failing look-ups.
     times: u64,
 }
 
-/// Runs a commit, and returns its answer, and how many look-ups failed.
+/// Runs a commit; returns its outcome and the number of failed look-ups.
 async fn run(case: &Case) -> (Outcome, u64) {
     let cluster = split_cluster(&["m", "t"]).await;
     let client = client_with(
         &cluster,
         Settings {
             one_phase: case.one_phase,
-            // So that regions are looked up again and again, between and within the phases.
+            // Forces repeated region look-ups, between and within the phases.
             regions: 1,
             backoff_cap: Duration::from_millis(100),
             commit_deadline: Duration::from_secs(1),
@@ -57,7 +57,8 @@ async fn run(case: &Case) -> (Outcome, u64) {
     (outcome, fault.met())
 }
 
-/// Every moment of a commit in which `times` look-ups in a row can begin to fail; how many there were.
+/// Fails `times` consecutive look-ups, starting at each point of a commit in turn. Returns the number of
+/// points.
 async fn every_moment(effect: Effect, times: u64, expected: impl Fn(&Outcome) -> bool) -> u64 {
     let mut moments = 0;
     for keys in KEYS {
@@ -93,7 +94,7 @@ async fn one_look_up_that_fails_at_any_moment_delays_a_commit() {
 #[tokio::test(start_paused = true)]
 async fn look_ups_that_fail_from_any_moment_on_never_make_a_commit_that_is_none() {
     for effect in [Effect::Fail("no".into()), Effect::Empty] {
-        // No request was lost, so it is always known what happened.
+        // No request was lost, so the outcome is always known.
         let moments = every_moment(effect, u64::MAX, |outcome| !matches!(outcome, Outcome::Unknown(_))).await;
         assert!(moments > 30, "{moments}");
     }

@@ -1,4 +1,4 @@
-//! Look-ups of regions: shared, bounded, and never taken for an answer when they failed.
+//! Region look-ups: they are shared and bounded, and a failure is never treated as a result.
 
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ async fn a_look_up_that_fails_for_one_of_two_regions_leaves_neither_written() {
     }
 }
 
-/// The region's shape is forgotten between the phases, and cannot be looked up again.
+/// The region is evicted between the phases, and cannot be looked up again.
 #[tokio::test(start_paused = true)]
 async fn a_look_up_that_fails_between_the_phases_is_never_a_success() {
     let cluster = split_cluster(&["m"]).await;
@@ -99,7 +99,7 @@ async fn a_failed_look_up_is_made_again() {
     }
 }
 
-/// Others would wait while all members are asked who leads.
+/// Other calls would have to wait for leader discovery.
 #[tokio::test(start_paused = true)]
 async fn a_pd_that_refuses_a_request_is_still_the_leader() {
     let cluster = small_cluster().await;
@@ -131,7 +131,7 @@ async fn look_ups_under_way_are_bounded() {
     let client = client_with(&cluster, Settings { region_lookups: 2, regions: 8, ..settings() }).await;
     let mut looked = cluster.stop(Filter::on(Call::GetRegion), When::Before);
     let most = tokio::spawn(async move {
-        // Two at once are let go; a third would be seen here before they are.
+        // Two may run concurrently; a third would be seen here before they are released.
         let mut seen = 0;
         loop {
             let one = looked.reached().await;
@@ -183,7 +183,7 @@ async fn a_region_that_splits_between_the_phases_is_committed_in_parts() {
     assert_eq!((cluster.value(b"a"), cluster.value(b"z")), (Some(b("1")), Some(b("1"))));
 }
 
-/// A request for one phase is lost, and its region splits before it is sent again: whichever happened, happened once.
+/// A one-phase request is lost, and its region splits before the retry. The write must happen at most once.
 #[tokio::test(start_paused = true)]
 async fn a_region_that_splits_after_a_lost_commit_in_one_phase_does_not_write_it_twice() {
     for happened in [true, false] {

@@ -1,4 +1,4 @@
-//! Requests and replies that get lost: a commit never claims what it does not know.
+//! Lost requests and replies: a commit never reports an outcome that it does not know.
 
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use super::support::{
 use crate::testing::{Call, Effect, Filter, Options, Release, TestCluster, When};
 use crate::{ConflictReason, Outcome, Settings};
 
-/// Loses the calls that a filter chooses, with a connection that breaks or without a word.
+/// The two ways to lose a reply: with a broken connection, or silently.
 const LOST_REPLIES: [Effect; 2] = [Effect::LoseReply, Effect::SwallowReply];
 const LOST_REQUESTS: [Effect; 2] = [Effect::LoseRequest, Effect::SwallowRequest];
 
-/// Settings under which a swallowed call is noticed soon, and tried again for long.
+/// Returns settings under which a swallowed call is detected soon and retried for a long time.
 fn alert() -> Settings {
     Settings { call_timeout: Duration::from_millis(100), ..settings() }
 }
@@ -49,7 +49,7 @@ async fn a_lost_commit_in_one_phase_that_another_write_followed_is_recognised() 
     assert_eq!(get(&client, "a").await, Some(b("later")));
 }
 
-/// TiKV 8.5 says only in words that the lock is gone; the primary then tells what became of the transaction.
+/// TiKV 8.5 reports the missing lock only as text; the outcome is then read from the primary.
 #[tokio::test(start_paused = true)]
 async fn a_commit_whose_locks_were_rolled_back_is_a_conflict_in_every_release() {
     for release in [Release::V8_5, Release::Main] {
@@ -142,7 +142,7 @@ async fn a_lost_reply_to_the_commit_of_a_primary_is_asked_for_again() {
     }
 }
 
-/// Every reply to the commit of the primary is lost, but it can be asked what became of it.
+/// Every reply to the commit of the primary is lost, but its status can be checked.
 #[tokio::test(start_paused = true)]
 async fn when_every_reply_to_the_commit_is_lost_the_primary_is_asked() {
     for effect in LOST_REPLIES {

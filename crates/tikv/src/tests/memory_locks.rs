@@ -1,4 +1,4 @@
-//! Reads that meet a commit whose locks are in its store's memory only, because it is not replicated yet.
+//! Reads that encounter the in-memory locks of a commit that is not replicated yet.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use super::support::{b, calls, client, pairs, put, small_cluster};
 use crate::testing::{Call, Filter, Held, TestCluster, When};
 use crate::{Client, KeyRange, ScanOptions, Snapshot};
 
-/// Three keys, and a new value of "b" that is about to be replicated.
+/// Writes three keys, and holds a new value of "b" just before its replication.
 async fn replicating(cluster: &TestCluster, client: &Client) -> (Held, JoinHandle<()>) {
     put(client, &[("a", "1"), ("b", "1"), ("c", "1")]).await;
     let mut decided = cluster.stop(Filter::on(Call::KvPrewrite).times(1), When::Replicating);
@@ -17,7 +17,7 @@ async fn replicating(cluster: &TestCluster, client: &Client) -> (Held, JoinHandl
     (decided.reached().await, writing)
 }
 
-/// Lets the commit go on once a read has met its lock, and returns what was read.
+/// Resumes the commit once a read has encountered its lock, and returns the read's result.
 async fn read_through<T, F>(read: impl FnOnce(Snapshot) -> F) -> (T, Vec<(Call, u64)>)
 where
     T: Send + 'static,
@@ -68,7 +68,7 @@ async fn a_one_phase_commit_under_way_does_not_fail_a_scan() {
     }
 }
 
-/// Stores from 8.5.7 on ask PD before they answer a question about a transaction.
+/// Since 8.5.7, stores call PD before they answer a status check.
 #[tokio::test(start_paused = true)]
 async fn a_commit_that_is_done_in_a_moment_is_not_asked_about() {
     let cluster = small_cluster().await;

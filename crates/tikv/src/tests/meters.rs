@@ -1,4 +1,4 @@
-//! What is counted, by name.
+//! Metric names and labels.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use super::support::{b, begin, begin_pessimistic, client, conflict, get, put, sp
 use crate::meters;
 use crate::testing::{Call, Effect, Filter, RegionFault};
 
-/// Remembers which meters were used, by name and labels.
+/// Records the metrics used, by name and labels.
 #[derive(Default)]
 struct Names(Mutex<BTreeSet<String>>);
 

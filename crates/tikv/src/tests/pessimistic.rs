@@ -1,4 +1,4 @@
-//! Keys held ahead of the commit.
+//! Pessimistic transactions.
 
 use std::time::Duration;
 
@@ -106,7 +106,7 @@ async fn a_deadlock_is_told() {
     let waiting = tokio::spawn(async move { one.lock_for_update(b"b", LONG).await.map(|_| one) });
     asked.reached().await.release();
     let refused = other.lock_for_update(b"a", LONG).await;
-    // Whichever of the two closes the circle is told; the other one goes on.
+    // The transaction that creates the cycle gets the error; the other proceeds.
     match refused {
         Err(error) => {
             assert_eq!(error, Error::Deadlock { key: b("a") });
@@ -297,7 +297,7 @@ async fn a_lock_that_may_have_been_taken_is_given_back() {
     assert_eq!(txn.lock_for_update(b"a", Duration::ZERO).await, Ok(None), "the transaction stays usable");
 }
 
-/// Many take turns at one key and count.
+/// Many transactions increment one counter under a lock.
 #[tokio::test(start_paused = true)]
 async fn holders_take_turns() {
     let cluster = TestCluster::start(Options { stores: 3, ..memory() }).await.unwrap();

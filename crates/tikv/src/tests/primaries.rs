@@ -1,4 +1,4 @@
-//! Which key decides about a transaction.
+//! The choice of a transaction's primary key.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use crate::proto::kvrpcpb::{Mutation, Op, PessimisticLockRequest};
 use crate::testing::tests::World;
 use crate::testing::{HeldLock, Options};
 
-/// Locks a key for a transaction of a client unlike ours, which may have chosen another primary since.
+/// Locks a key as another client implementation would, which may have changed its primary since.
 async fn lock(world: &World, key: &'static str, primary: &'static str, start: u64, ttl: Duration) {
     let mutation = Mutation { op: Op::PessimisticLock.into(), key: key.into(), ..Default::default() };
     let request = PessimisticLockRequest {
@@ -32,7 +32,7 @@ async fn a_lock_that_names_a_key_which_does_not_decide_tells_nothing_of_its_tran
     let start = world.cluster.timestamp();
     lock(&world, "c", "c", start, long).await;
     lock(&world, "a", "c", start, short).await;
-    // Left over from when "a" was to decide.
+    // A stale lock from when "a" was the primary.
     lock(&world, "b", "a", start, short).await;
     world.cluster.advance(Duration::from_secs(1));
     let client = Client::connect(&world.cluster.endpoints(), settings(), 1).await.unwrap();

@@ -1,4 +1,4 @@
-//! Every region error, met by every kind of request.
+//! Every region error for every kind of request.
 
 use super::support::{
     all, b, client, client_with, get, pairs, put, refused, settings, small_cluster, split_cluster,
@@ -6,7 +6,7 @@ use super::support::{
 use crate::testing::{Call, Effect, Filter, RegionFault};
 use crate::{Error, Limits, Settings};
 
-/// Errors that pass.
+/// Returns the transient errors.
 fn passing() -> Vec<RegionFault> {
     use RegionFault::{
         BucketVersionNotMatch, DataIsNotReady, DiskFull, EpochNotMatch, FlashbackInProgress,
@@ -91,7 +91,7 @@ async fn errors_between_the_phases_are_got_over_in_the_background_too() {
     }
 }
 
-/// Stores limit what is replicated at once, and there each lock repeats the primary key.
+/// Stores limit the size of a replicated entry, in which each lock repeats the primary key.
 #[tokio::test(start_paused = true)]
 async fn many_small_keys_beside_a_long_primary_key_fit() {
     let cluster = small_cluster().await;

@@ -1,4 +1,4 @@
-//! How many calls each operation takes, once the regions are known.
+//! The number of calls per operation once the regions are cached.
 
 use super::support::{b, begin, calls, client, committed, split_cluster};
 use crate::testing::{Call, TestCluster};
@@ -6,10 +6,10 @@ use crate::{Client, KeyRange, ScanOptions};
 
 /// Keys in one region.
 const NEAR: [&str; 10] = ["a0", "a1", "a2", "a3", "a4", "a5", "a6", "a7", "a8", "a9"];
-/// Keys in three.
+/// Keys in three regions.
 const FAR: [&str; 10] = ["a0", "a1", "a2", "a3", "k0", "k1", "k2", "x0", "x1", "x2"];
 
-/// A cluster of three regions, and a client that knows them.
+/// Returns a cluster of three regions, and a client that has cached them.
 async fn known_regions() -> (TestCluster, Client) {
     let cluster = split_cluster(&["h", "p"]).await;
     let client = client(&cluster).await;

@@ -1,4 +1,4 @@
-//! Gets, one and many, at their timestamp.
+//! Single and batch gets at a timestamp.
 
 use super::support::{
     all, b, begin, calls, client, client_with, committed, get, put, settings, small_cluster, split_cluster,

@@ -1,5 +1,5 @@
-//! Each fault at each step of a transaction: what the client answers is true, it knows whatever can be known, and once the
-//! fault is over, work goes on and nothing stays locked.
+//! Every fault at every step of a transaction: the reported outcome is true and is unknown only when
+//! unavoidable. After the fault, work resumes and nothing stays locked.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,9 +12,9 @@ use super::truth::{self, OVER, VALUE};
 use crate::testing::{Call, Effect, Filter, RegionFault, TestCluster};
 use crate::{Client, Error, Mode, Outcome, Settings, Timestamp};
 
-/// How soon work goes on after a fault.
+/// Maximum recovery time after a fault.
 const SOON: Duration = Duration::from_secs(2);
-/// Both keys lie in the first region if there is one; else "a" decides, and "z" follows.
+/// With one region, both keys are in it. Otherwise "a" is the primary and "z" a secondary.
 const KEYS: [&str; 2] = ["a", "z"];
 
 /// A step of a transaction that reads its first key and writes both.
@@ -27,15 +27,15 @@ enum Step {
     Stores,
     Read,
     FirstPhase,
-    /// The first phase of the key that does not decide.
+    /// The first phase of the secondary key.
     FirstPhaseOfRest,
-    /// The first phase, and every question what became of the transaction.
+    /// The first phase, and every status check.
     FirstPhaseAndStatus,
     SecondPhase,
-    /// The second phase of the key that does not decide.
+    /// The second phase of the secondary key.
     SecondPhaseOfRest,
     SecondPhaseAndStatus,
-    /// The first phase of the key that does not decide, and rolling back.
+    /// The first phase of the secondary key, and the rollback.
     FirstPhaseAndCleaningUp,
 }
 
@@ -73,7 +73,7 @@ impl Step {
     }
 }
 
-/// Effects on any call.
+/// Returns the effects that apply to any call.
 fn effects() -> Vec<Effect> {
     let seconds = Duration::from_secs;
     vec![
@@ -119,7 +119,7 @@ fn region_faults() -> Vec<RegionFault> {
     ]
 }
 
-/// Whether a request may have been carried out, as far as its sender can tell.
+/// Returns whether the sender must assume that the request may have been executed.
 fn leaves_in_doubt(effect: &Effect) -> bool {
     match effect {
         Effect::Delay(time) => *time > patient().call_timeout,
@@ -151,24 +151,24 @@ struct Case {
     step: Step,
     effect: Effect,
     one_phase: bool,
-    /// Every such call is hit until the answer is there; else one.
+    /// Whether every such call is hit until the outcome is reported, instead of only one.
     lasting: bool,
 }
 
 impl Case {
-    /// Whether nobody could tell what became of the transaction until its deadline.
+    /// Returns whether the outcome cannot be determined before the transaction's deadline.
     fn may_be_unknown(&self) -> bool {
         let decides = if self.one_phase { Step::FirstPhaseAndStatus } else { Step::SecondPhaseAndStatus };
         self.lasting && self.step == decides && leaves_in_doubt(&self.effect)
     }
 
-    /// Whether a single fault is one that trying again does not cure.
+    /// Returns whether a single fault is not retryable.
     fn is_final(&self) -> bool {
         self.effect == Effect::Region(RegionFault::RaftEntryTooLarge)
     }
 }
 
-/// Answers.
+/// Counts of outcomes.
 #[derive(Debug, Default)]
 struct Counts {
     by_kind: BTreeMap<&'static str, u64>,
@@ -189,7 +189,7 @@ async fn run(case: &Case, counts: &mut Counts) {
     let filter = if case.lasting { filter } else { filter.times(1) };
     let fault = cluster.inject(filter, case.effect.clone());
     let began = Instant::now();
-    // Without a start it has no name, and has written nothing.
+    // Without a start timestamp it has no identity and has written nothing.
     let (start, outcome) = match transact(&client).await {
         Ok((start, outcome)) => (start, Some(outcome)),
         Err(error) => {
@@ -220,8 +220,8 @@ async fn run(case: &Case, counts: &mut Counts) {
     assert!(cluster.locks().is_empty(), "{case:?}: {:?}", cluster.locks());
 }
 
-/// Another client reads and writes the same keys soon. Where nobody knows what became of the first, its locks must be
-/// waited for until their time is over.
+/// Checks that another client can soon read and write the same keys. If the first outcome is unknown, its
+/// locks must expire first.
 async fn work_goes_on(cluster: &TestCluster, unknown: bool, case: &Case) {
     let began = Instant::now();
     let other = client_with(cluster, patient()).await;

@@ -1,4 +1,4 @@
-//! Stores that die, come back elsewhere, or pass their regions on.
+//! Stores that die, restart at another address, or hand over their regions.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ async fn a_hint_of_another_leader_is_followed_without_asking_pd() {
     assert_eq!(calls(&cluster), [(Call::KvGet, 2), (Call::Tso, 1)]);
 }
 
-/// The published client kept the dead leader for good.
+/// The published client cached the dead leader forever.
 #[tokio::test]
 async fn a_dead_store_does_not_keep_its_regions_unreachable() {
     let cluster = split_cluster(&["m"]).await;
@@ -67,7 +67,8 @@ async fn a_read_outlasts_a_store_that_hangs_until_the_election() {
     assert_eq!(reading.await.unwrap(), Some(b("1")));
 }
 
-/// A store refuses reads before it looks whether it leads; with a stuck disk it does so long after PD moved its regions.
+/// A store refuses reads before it checks its leadership. With a stuck disk it does so long after PD moved
+/// its regions.
 #[tokio::test(start_paused = true)]
 async fn a_store_that_is_only_busy_does_not_keep_its_regions() {
     let cluster = split_cluster(&[]).await;

@@ -1,4 +1,4 @@
-//! A cluster and its clients, as tests want them.
+//! Helpers that create test clusters and clients.
 
 use std::time::Duration;
 
@@ -16,25 +16,25 @@ pub(super) fn b(text: &str) -> Bytes {
     Bytes::copy_from_slice(text.as_bytes())
 }
 
-/// A cluster that does not wait for the machine: a test on it runs with its clock paused, so that time passes only where
-/// everybody waits for it, and whole deadlines pass at once.
+/// Returns options for an in-memory cluster. Tests on it run with a paused clock, which advances only when
+/// all tasks wait, so deadlines pass instantly.
 pub(super) fn memory() -> Options {
     Options { in_memory: true, journal: true, ..Options::default() }
 }
 
-/// A cluster of three stores with regions that begin with these keys.
+/// Starts a cluster of three stores with regions that begin with these keys.
 pub(super) async fn split_cluster(split_at: &[&str]) -> TestCluster {
     let split_at = split_at.iter().map(|key| b(key)).collect();
     TestCluster::start(Options { stores: 3, split_at, ..memory() }).await.unwrap()
 }
 
-/// A cluster of one region on one store.
+/// Starts a cluster of one region on one store.
 pub(super) async fn small_cluster() -> TestCluster {
     TestCluster::start(memory()).await.unwrap()
 }
 
-/// Settings with short pauses. What is lost silently is noticed late, so tests that lose replies so shorten the call
-/// timeout.
+/// Returns settings with short retry delays. Silent losses are detected late, so tests that cause them
+/// shorten the call timeout.
 pub(super) fn settings() -> Settings {
     Settings {
         backoff_base: Duration::from_millis(1),
@@ -44,7 +44,7 @@ pub(super) fn settings() -> Settings {
     }
 }
 
-/// Settings of a client that soon gives up.
+/// Returns settings with short deadlines.
 pub(super) fn impatient() -> Settings {
     Settings {
         call_timeout: Duration::from_millis(200),
@@ -113,7 +113,7 @@ pub(super) async fn get(client: &Client, key: &str) -> Option<Bytes> {
     client.snapshot().await.unwrap().get(key.as_bytes()).await.unwrap()
 }
 
-/// Every pair of the newest state.
+/// Returns all pairs of the newest state.
 pub(super) async fn all(client: &Client) -> Vec<(Bytes, Bytes)> {
     let snapshot = client.snapshot().await.unwrap();
     snapshot.scan(&KeyRange::all(), ScanOptions::first(usize::MAX)).await.unwrap()
@@ -123,7 +123,7 @@ pub(super) fn pairs(pairs: &[(&str, &str)]) -> Vec<(Bytes, Bytes)> {
     pairs.iter().map(|(key, value)| (b(key), b(value))).collect()
 }
 
-/// The calls that came in since the last time, but for signs of life.
+/// Returns the calls received since the last invocation, except heartbeats.
 pub(super) fn calls(cluster: &TestCluster) -> Vec<(Call, u64)> {
     let counts: Counts = cluster.take_counts();
     counts.iter().filter(|(call, _)| *call != Call::KvTxnHeartBeat).collect()
@@ -141,7 +141,7 @@ impl Mortal {
         Self { client, lifeline }
     }
 
-    /// Does something as this client would, until it dies.
+    /// Runs work as this client until it is killed.
     pub(super) fn spawn<F>(&self, work: impl FnOnce(Client) -> F)
     where
         F: Future<Output = ()> + Send + 'static,
@@ -149,7 +149,7 @@ impl Mortal {
         drop(tokio::spawn(work(self.client.clone())));
     }
 
-    /// Kills the client: its connections break, and it is never heard of again.
+    /// Kills the client: its connections break, and it sends nothing more.
     pub(super) fn kill(self) {
         self.lifeline.cut();
     }

@@ -1,4 +1,4 @@
-//! Timestamps, through everything that happens to PD.
+//! Timestamps under every failure of PD.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -50,7 +50,7 @@ async fn time_grows_for_whoever_asks_later_also_over_leaders() {
             8 => cluster.freeze_pd(2, true),
             _ => {}
         }
-        // While nobody leads or answers, who asks waits.
+        // Callers wait while PD has no leader or does not respond.
         let next = tokio::spawn({
             let client = clients[step % 2].clone();
             async move { client.timestamp().await.unwrap() }
@@ -140,7 +140,7 @@ async fn another_cluster_at_a_known_address_is_not_taken_for_this_one() {
     let listen = cluster.endpoints()[0].parse().unwrap();
     let _other = TestCluster::start(Options { seed: 1, listen, ..Options::default() }).await.unwrap();
     let failed = client.timestamp().await;
-    // Either side notices, whichever looks first.
+    // Either side may detect it first.
     let noticed = |cause: &str| {
         ["belongs to the cluster", "mismatch cluster id"].iter().any(|said| cause.contains(said))
     };

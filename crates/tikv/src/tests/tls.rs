@@ -19,7 +19,7 @@ fn write(folder: &TempDir, name: &str, text: &str) -> std::path::PathBuf {
     path
 }
 
-/// Security by the files of a folder: `ca.pem`, and `client.pem` with `client.key`, if they are there.
+/// Returns TLS settings from the files of a folder: `ca.pem`, and `client.pem` with `client.key` if present.
 fn security(folder: &Path, server_name: Option<&str>) -> Security {
     let (certificate, key) = (folder.join("client.pem"), folder.join("client.key"));
     let identity = certificate.exists().then_some(Identity { certificate, key });
@@ -107,7 +107,7 @@ async fn who_a_client_is_is_read_anew_as_well() {
     let before = cluster(&servers, "127.0.0.1", Some(&old)).await;
     let client = connect(&before, security(folder.path(), None), impatient()).await.unwrap();
     put(&client, &[("a", "1")]).await;
-    // Servers come back that trust another authority's clients only.
+    // The servers restart and trust only clients of another authority.
     let listen = before.endpoints()[0].parse().unwrap();
     before.shutdown().await;
     let tls = Some(servers.server("127.0.0.1", Some(&new)));

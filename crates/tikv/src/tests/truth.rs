@@ -1,4 +1,4 @@
-//! Whether an answer is true, by the cluster's own records.
+//! Checks of reported outcomes against the cluster's records.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -10,11 +10,11 @@ use super::support::{all, b, settings};
 use crate::testing::{Record, TestCluster};
 use crate::{Outcome, Timestamp};
 
-/// What every transaction of these tests writes.
+/// The value that every transaction of these tests writes.
 pub(super) const VALUE: &str = "written";
 
-/// Checks the answer to a transaction that wrote [`VALUE`] to `keys`, and that nothing of it is half there. Nothing is
-/// wrong with the cluster any more, and the locks' time is over. `None`: nobody heard an answer.
+/// Checks the outcome and atomicity of a transaction that wrote [`VALUE`] to `keys`. The cluster must have
+/// recovered and the locks expired. `None`: no outcome was received.
 pub(super) async fn check(
     cluster: &TestCluster,
     keys: &[&str],
@@ -35,7 +35,7 @@ pub(super) async fn check(
     );
 }
 
-/// As [`check`], where others have written the keys since: by the records alone.
+/// Like [`check`], for keys that others have overwritten since: uses only the records.
 pub(super) fn check_overwritten(
     cluster: &TestCluster,
     keys: &[&str],
@@ -47,7 +47,7 @@ pub(super) fn check_overwritten(
     compare(&records, outcome, case);
 }
 
-/// Compares an answer with the records of all keys; returns when the transaction was committed.
+/// Compares an outcome with the records of all keys; returns the commit timestamp, if any.
 fn compare(records: &[Record], outcome: Option<&Outcome>, case: &impl Debug) -> Option<u64> {
     let commits: BTreeSet<Option<u64>> = records.iter().map(committed).collect();
     assert_eq!(commits.len(), 1, "{case:?}: it is half there: {records:?} after {outcome:?}");

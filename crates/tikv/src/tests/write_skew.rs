@@ -1,10 +1,10 @@
-//! Two transactions that each read what the other writes: only what they lock is kept from changing under them.
+//! Write skew: two transactions each read what the other writes, and only locked keys are protected.
 
 use super::support::{all, b, begin, client_with, committed, conflict, pairs, put, settings, split_cluster};
 use crate::testing::TestCluster;
 use crate::{Client, ConflictReason, Settings, Transaction};
 
-/// On each call somebody is there: "x" or "y" says so.
+/// Sets up two people on call, "x" and "y". At least one must stay on call.
 async fn two_on_call(one_phase: bool) -> (TestCluster, Client) {
     let cluster = split_cluster(&["m"]).await;
     let client = client_with(&cluster, Settings { one_phase, ..settings() }).await;
@@ -12,7 +12,7 @@ async fn two_on_call(one_phase: bool) -> (TestCluster, Client) {
     (cluster, client)
 }
 
-/// Goes off call if the other is there.
+/// Goes off call if the other is on call.
 async fn leave(txn: &mut Transaction, mine: &str, other: &str) {
     assert_eq!(txn.get(other.as_bytes()).await, Ok(Some(b("here"))));
     txn.delete(b(mine));
@@ -39,7 +39,7 @@ async fn who_locks_what_it_read_does_not_leave_alone() {
             let (mut one, mut other) = (begin(&client).await, begin(&client).await);
             leave(&mut one, "x", "y").await;
             leave(&mut other, "y", "x").await;
-            // Each locks what it read, or both a key that stands for it, in another region.
+            // Each locks the key it read, or both lock a common fence key in another region.
             one.lock(b(if fence { "fence" } else { "y" }));
             other.lock(b(if fence { "fence" } else { "x" }));
             committed(one).await;

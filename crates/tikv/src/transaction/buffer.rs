@@ -1,4 +1,4 @@
-//! What a transaction has written so far, by callers' keys: laid over the state it reads, sent at commit.
+//! The write buffer of a transaction, by caller key. It is overlaid on the snapshot and sent at commit.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -10,7 +10,7 @@ use crate::range::{KeyRange, ScanOptions};
 use crate::settings::Limits;
 use crate::{Error, Timestamp};
 
-/// What becomes of a key.
+/// The change to a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     Put(Bytes),
@@ -25,7 +25,7 @@ pub(super) struct Write {
     pub(super) change: Change,
     /// The key must not exist.
     pub(super) insert: bool,
-    /// What was read when the key was first written: nobody may have written it since.
+    /// The read timestamp when the key was first written. Any later write by another transaction conflicts.
     pub(super) since: Timestamp,
 }
 
@@ -36,8 +36,8 @@ pub(super) struct Buffer {
 }
 
 impl Buffer {
-    /// Records a change made while the transaction read at `since`. A lock never replaces a write, and what was demanded
-    /// of the key before is still demanded.
+    /// Records a change made while the transaction read at `since`. A lock never replaces a write, and
+    /// earlier preconditions on the key remain.
     pub(super) fn record(&mut self, key: Bytes, change: Change, insert: bool, since: Timestamp) {
         let Some(write) = self.writes.get_mut(&key) else {
             self.writes.insert(key, Write { change, insert, since });
@@ -57,12 +57,12 @@ impl Buffer {
         self.writes
     }
 
-    /// What was read when the key was first written, if it was.
+    /// Returns the read timestamp when the key was first written, if it was.
     pub(super) fn since(&self, key: &[u8]) -> Option<Timestamp> {
         self.writes.get(key).map(|write| write.since)
     }
 
-    /// The key's value as written here; `None` if the state below decides.
+    /// Returns the buffered value of the key, or `None` if it must be read from the snapshot.
     pub(super) fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
         match &self.writes.get(key)?.change {
             Change::Put(value) => Some(Some(value.clone())),
@@ -71,14 +71,14 @@ impl Buffer {
         }
     }
 
-    /// How many pairs of the state below a scan must have to be sure of its limit: each deletion may hide one.
+    /// Returns the number of snapshot pairs that a scan needs to reach its limit: each deletion may hide one.
     pub(super) fn limit_below(&self, range: &KeyRange, options: ScanOptions) -> usize {
         let hides = |(_, write): &(&Bytes, &Write)| write.change == Change::Delete;
         options.limit.saturating_add(self.within(range).filter(hides).count())
     }
 
-    /// The pairs of a range: those of the state `below`, of which there are [`limit_below`](Self::limit_below) or all,
-    /// with the writes laid over them.
+    /// Overlays the writes on `below`, which holds the snapshot's pairs of the range:
+    /// [`limit_below`](Self::limit_below) of them, or all.
     pub(super) fn merge(
         &self,
         range: &KeyRange,
@@ -110,13 +110,13 @@ impl Buffer {
         })
     }
 
-    /// How many keys it has.
+    /// Returns the number of keys.
     pub(super) fn len(&self) -> usize {
         self.writes.len()
     }
 
     /// # Errors
-    /// [`Error::TooLarge`] where a limit is exceeded.
+    /// [`Error::TooLarge`] if a limit is exceeded.
     pub(super) fn check(&self, limits: &Limits) -> Result<(), Error> {
         within(Measure::Keys, self.writes.len(), limits.keys)?;
         let mut bytes = 0;

@@ -1,12 +1,12 @@
-//! Commits a transaction: in one phase where one request holds everything, in two phases otherwise.
+//! The commit protocol: one phase if the transaction fits in one request, two phases otherwise.
 //!
-//! What is known decides about the [`Outcome`]. Before the primary's commit was sent nothing can have happened, except in
-//! one phase, where the first request is the commit. Once such a request is lost, only the primary itself can tell; while
-//! it cannot be asked, the outcome is unknown.
+//! The [`Outcome`] reports only what is known. Nothing can be committed before the primary's commit is sent,
+//! except in one phase, where the first request is the commit. If such a request is lost, only the primary
+//! knows the outcome, which is unknown while the primary is unreachable.
 //!
-//! An asynchronous commit would begin here as well: it is decided when every key is locked, so `Accepted::Locked` would
-//! carry the timestamp, and the rest would follow in the background. Every lock tells already when its transaction may be
-//! committed at the earliest.
+//! Async commit would also start here. It is decided when every key is locked, so `Accepted::Locked` would
+//! carry the timestamp, and the rest would follow in the background. Every lock already has its transaction's
+//! minimum commit timestamp.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,20 +30,20 @@ use crate::send_by_region::{BatchLimits, send_by_region};
 use crate::snapshot::{Obstacle, Snapshot};
 use crate::{Timestamp, meters};
 
-/// A commit under way.
+/// A commit in progress.
 pub(super) struct Committer {
     core: Arc<Core>,
     start: Timestamp,
     begun: Instant,
-    /// By the cluster's keys.
+    /// The writes, by cluster key.
     writes: BTreeMap<Bytes, Write>,
-    /// The key that decides.
+    /// The primary key, which decides the outcome.
     primary: Bytes,
     holding: Option<Holding>,
 }
 
 impl Committer {
-    /// The commit of a transaction that writes something.
+    /// Prepares the commit of a transaction with at least one write.
     pub(super) fn new(
         core: Arc<Core>,
         start: Timestamp,
@@ -55,7 +55,8 @@ impl Committer {
         let mut writes: BTreeMap<Bytes, Write> =
             writes.map(|(key, write)| (core.keyspace.enter(&key), write)).collect();
         let primary = match &holding {
-            // Its lock names the primary to all who meet the others, so it stays the primary, and is written.
+            // The other pessimistic locks already name this key as their primary, so it stays the primary and
+            // is written.
             Some(holding) => {
                 let mark = Write { change: Change::Lock, insert: false, since: holding.for_update() };
                 writes.entry(holding.primary().clone()).or_insert(mark);
@@ -66,7 +67,7 @@ impl Committer {
         Self { core, start, begun, writes, primary, holding }
     }
 
-    /// Commits, and leaves the rest to tasks in the background.
+    /// Commits, and leaves the clean-up to background tasks.
     pub(super) async fn run(self) -> Outcome {
         let began = Instant::now();
         let mut budget = self.core.backoff.budget("commit", self.core.settings.commit_deadline);
@@ -86,14 +87,14 @@ impl Committer {
         outcome
     }
 
-    /// Gives signs of life until it is decided.
+    /// Sends heartbeats until the outcome is decided.
     async fn alive(&self, decided: impl Future<Output = Outcome>) -> Outcome {
         let beating = beat(&self.core, &self.primary, self.start, self.begun);
         tokio::pin!(decided);
         tokio::select! {
             biased;
             outcome = &mut decided => outcome,
-            // The transaction has become too old to live on; what it has begun it ends.
+            // The transaction is too old for more heartbeats, but finishes the commit it has started.
             () = beating => decided.await,
         }
     }
@@ -132,7 +133,7 @@ impl Committer {
         }
     }
 
-    /// Checks what the first phase does not, and makes that ready.
+    /// Runs the checks that the prewrite does not, and prepares the prewrite.
     async fn prepare(&self, budget: &mut RetryBudget) -> Result<Prewrite<'_>, Stopped> {
         match &self.holding {
             Some(holding) => self.hold_rest(holding, budget).await?,
@@ -155,7 +156,8 @@ impl Committer {
         })
     }
 
-    /// A key that was inserted and then deleted is deleted like any other, so it is read here whether it was absent.
+    /// Checks that keys that were inserted and then deleted are absent. They are sent as plain deletions, so
+    /// the store does not check them.
     async fn check_inserted_and_deleted(&self) -> Result<(), Stopped> {
         let both = self.writes.iter().filter(|(_, write)| write.insert && write.change == Change::Delete);
         let keys: Vec<Bytes> = both.map(|(key, _)| self.core.keyspace.leave(key)).collect();
@@ -167,8 +169,8 @@ impl Committer {
         present.map_or(Ok(()), |(key, _)| Err(conflict(key, ConflictReason::Exists)))
     }
 
-    /// Has a pessimistic transaction hold every key that it writes, each as of when it was written: nobody may have
-    /// written it since.
+    /// Locks the remaining written keys of a pessimistic transaction, each as of when it was written, so that
+    /// any later write by another conflicts.
     async fn hold_rest(&self, holding: &Holding, budget: &mut RetryBudget) -> Result<(), Stopped> {
         let mut requests: BTreeMap<Timestamp, Vec<LockRequest>> = BTreeMap::new();
         for (key, write) in &self.writes {
@@ -233,12 +235,13 @@ impl Committer {
         Ok(())
     }
 
-    /// The writes as stores take them; the primary's is the first.
+    /// Returns the writes as mutations, the primary's first.
     fn mutations(&self) -> Vec<Mutation> {
         let optimistic = self.holding.is_none();
         let mutation = |key: &Bytes, write: &Write| {
             let (op, value) = match &write.change {
-                // The keys that a pessimistic transaction inserts were locked only because they are absent.
+                // Inserted keys of a pessimistic transaction were already checked for absence when they were
+                // locked.
                 Change::Put(value) if write.insert && optimistic => (Op::Insert, value.clone()),
                 Change::Put(value) => (Op::Put, value.clone()),
                 Change::Delete => (Op::Del, Bytes::new()),
@@ -269,13 +272,14 @@ impl Committer {
         match &outcome {
             Outcome::Committed(_) => self.release_unwritten(),
             Outcome::Conflict(_) | Outcome::Refused(_) => self.clean_up(),
-            // Rolling back now could undo nothing, but would race with a commit that is still on its way.
+            // A rollback now could undo nothing, but would race with a commit that is still in flight.
             Outcome::Unknown(_) => {}
         }
         outcome
     }
 
-    /// Asks the primary what became of a commit whose request was lost; if nothing, then nothing ever will.
+    /// Asks the primary for the outcome of a commit whose request was lost. If it has not committed, it never
+    /// will.
     async fn settle(&self, stopped: Stopped) -> Outcome {
         let mut budget = self.core.backoff.budget("settle", self.core.settings.call_timeout * 2);
         match self.core.resolver.settle(&self.primary, self.start, &mut budget).await {
@@ -295,7 +299,7 @@ impl Committer {
         }
     }
 
-    /// Takes all locks away, in the background.
+    /// Removes all locks in the background.
     fn clean_up(&self) {
         let held = self.holding.iter().flat_map(Holding::keys);
         let keys: std::collections::BTreeSet<Bytes> = self.writes.keys().chain(held).cloned().collect();
@@ -305,7 +309,7 @@ impl Committer {
         });
     }
 
-    /// Gives back, in the background, the keys that were held and not written.
+    /// Releases, in the background, the keys that were held but not written.
     fn release_unwritten(&self) {
         let Some(holding) = &self.holding else {
             return;

@@ -18,7 +18,7 @@ use crate::store::Extras;
 use crate::{Error, Timestamp};
 
 const CALL: &str = "KvCommit";
-/// How many keys of the primary's region are committed with it.
+/// Maximum number of keys of the primary's region that are committed with it.
 const WITH_PRIMARY: usize = 512;
 
 /// A transaction all of whose keys are locked.
@@ -30,21 +30,22 @@ pub(super) struct Finish<'a> {
     pub(super) keys: &'a [Bytes],
 }
 
-/// What a store answered to the commit of the primary.
+/// A store's response to the commit of the primary.
 enum Answer {
     Committed(Timestamp),
     /// A reader came first: the commit must be later than this.
     TooEarly(Timestamp),
     RolledBack(Bytes),
-    /// An error that does not say what became of the transaction. TiKV 8.5 answers so when the lock is gone.
+    /// An error that leaves the outcome open. TiKV 8.5 returns one when the lock is gone.
     Unclear(String),
 }
 
 impl Finish<'_> {
-    /// Commits the primary, and those keys that lie with it. The keys left over follow in the background.
+    /// Commits the primary and other keys of its region. The remaining keys are committed in the background.
     ///
     /// # Errors
-    /// Why the transaction stopped, if it was not committed. Only the primary can tell whether it was.
+    /// The reason the transaction stopped, if it was not committed. Only the primary knows for certain
+    /// whether it was.
     pub(super) async fn run(&self, budget: &mut RetryBudget) -> Result<Outcome, Stopped> {
         let mut unsure = false;
         match self.decide(budget, &mut unsure).await {
@@ -53,7 +54,8 @@ impl Finish<'_> {
         }
     }
 
-    /// Sets `unsure` when a request was sent and not answered: an error then does not mean that nothing happened.
+    /// Sets `unsure` when a request got no response: the transaction may then have committed despite an
+    /// error.
     async fn decide(&self, budget: &mut RetryBudget, unsure: &mut bool) -> Result<Outcome, Stopped> {
         let mut commit = self.core.pd.timestamp(budget).await?;
         loop {
@@ -98,7 +100,7 @@ impl Finish<'_> {
         let request = self.request(keys, commit, CommitRole::Primary);
         let reply = self.core.sender.send(region, request, budget, Extras::default()).await?;
         let Some(error) = reply.error else {
-            // A store that knows of an earlier commit names it.
+            // A store that knows of an earlier commit returns its timestamp.
             let known = Some(reply.commit_version).filter(|&known| known != 0);
             return Ok(Answer::Committed(known.map_or(commit, Timestamp::from)));
         };
@@ -116,8 +118,8 @@ impl Finish<'_> {
         }
     }
 
-    /// Commits the keys that are not in `done`. It is decided that they are: what cannot be reached now is committed by
-    /// whoever meets the locks.
+    /// Commits the keys that are not in `done`. The outcome is already decided, so unreachable keys are
+    /// committed later by the clients that encounter their locks.
     pub(super) fn follow(&self, done: &[Bytes], commit: Timestamp) {
         let done: std::collections::HashSet<&Bytes> = done.iter().collect();
         let left: Vec<Bytes> = self.keys.iter().filter(|key| !done.contains(key)).cloned().collect();
@@ -155,7 +157,8 @@ impl Finish<'_> {
     }
 }
 
-/// Only a store that finds the transaction's lock gone, and no commit of it, says for sure that it is over.
+/// Classifies a key error. The transaction has certainly failed only if the store finds neither its lock nor
+/// its commit.
 fn read_error(error: KeyError) -> Answer {
     match error {
         KeyError { commit_ts_expired: Some(expired), .. } => Answer::TooEarly(expired.min_commit_ts.into()),

@@ -1,4 +1,4 @@
-//! Heartbeats: they extend the lock of a primary, so that nobody rolls back a slow transaction.
+//! Heartbeats, which extend the primary's lock so that a slow transaction is not rolled back.
 
 use std::sync::Arc;
 
@@ -30,7 +30,8 @@ impl Drop for LockHeartbeat {
     }
 }
 
-/// Time to live of locks taken now, in milliseconds since the transaction's start, which was at `begun` or later.
+/// Returns the time to live of locks taken now, in milliseconds since the transaction's start, which was at
+/// `begun` or later.
 pub(super) fn time_to_live(core: &Core, begun: Instant) -> u64 {
     let ttl = begun.elapsed() + core.settings.lock_ttl;
     u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX)

@@ -1,4 +1,4 @@
-//! Pessimistic locks: they keep others from a key before the commit.
+//! Pessimistic locks, which exclude other writers from a key before the commit.
 
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ impl Keyed for LockRequest {
 
 /// Response of a store.
 pub(super) enum Answer {
-    /// The keys are locked. Has their values, in order, if they were requested.
+    /// The keys are locked. Contains their values, in order, if they were requested.
     Held(Vec<Option<Bytes>>),
     /// Other transactions hold some of these keys.
     Blocked(Vec<LockRequest>, Vec<EncounteredLock>),
@@ -65,8 +65,8 @@ pub(super) enum Answer {
 }
 
 impl Holder<'_> {
-    /// Locks a key and returns its newest value. Waits up to `wait` for other transactions. `written` is the timestamp at
-    /// which this transaction read when it wrote the key, if it did.
+    /// Locks a key and returns its newest value. Waits up to `wait` for other transactions. `written` is the
+    /// read timestamp when this transaction wrote the key, if it did.
     pub(super) async fn hold(
         &self,
         primary: &Bytes,
@@ -110,12 +110,13 @@ impl Holder<'_> {
                 Err(failure) => budget.after(failure).await?,
                 Ok(Answer::Held(mut values)) => {
                     let value = values.pop().ok_or_else(|| malformed("it has no value"))?;
-                    // Nobody has committed the key since this transaction wrote it, and nobody can any more.
+                    // The key has not been committed since this transaction wrote it, and the lock now
+                    // prevents that.
                     let at = if written.is_some() { self.core.pd.timestamp(&budget).await? } else { at };
                     return Ok(Held { value, at, written_since, waited: obstacle.waited() });
                 }
                 Ok(Answer::Conflict(..)) if written.take().is_some() => written_since = true,
-                // Somebody wrote it after `at`: lock it as of later.
+                // The key was written after `at`: retry with a later timestamp.
                 Ok(Answer::Conflict(..)) => {}
                 Ok(Answer::Deadlock) => return Err(Error::Deadlock { key: self.core.keyspace.leave(key) }),
                 Ok(Answer::Blocked(_, locks)) => obstacle.clear(self.core, locks, &mut budget).await?,
@@ -123,9 +124,9 @@ impl Holder<'_> {
         }
     }
 
-    /// Requests locks as of an old timestamp, and a new one at the same time, which it returns. A lock that is granted
-    /// proves that nobody has committed the key since the old one, and nobody can any more: its value is that of the new
-    /// one, too.
+    /// Requests locks as of an old timestamp while fetching a new one, which it returns. A granted lock
+    /// proves that the key has not been committed since the old timestamp and prevents further commits, so
+    /// its value also holds at the new one.
     async fn ask_as_of(
         &self,
         old: Timestamp,
@@ -139,9 +140,9 @@ impl Holder<'_> {
         Ok((answer, at?))
     }
 
-    /// Locks the first of `keys`, as many as lie in one region, with one request and without waiting. Returns the values and
-    /// their timestamp; `None` if nothing was locked, since others are writing one of the keys. `known` is the newest
-    /// timestamp that the transaction has read at.
+    /// Locks the leading `keys` that are in one region, with one request and without waiting. Returns the
+    /// values and their timestamp; `None` if nothing was locked because another transaction is writing one of
+    /// the keys. `known` is the transaction's newest read timestamp.
     pub(super) async fn hold_together(
         &self,
         primary: &Bytes,
@@ -157,7 +158,7 @@ impl Holder<'_> {
         let keys: Vec<Bytes> = requests.iter().map(|request| request.key.clone()).collect();
         let as_of = |at| self.ask_as_of(at, &region, primary, requests.clone(), &budget);
         let asked = match as_of(known).await {
-            // Somebody wrote one of them since, and may have finished.
+            // Another transaction wrote one of them since, and may have finished.
             Ok((Ok(Answer::Conflict(..)), at)) => as_of(at).await,
             asked => asked,
         };

@@ -36,7 +36,7 @@ impl Holding {
         self.for_update = self.for_update.max(for_update);
     }
 
-    /// The primary key of the transaction.
+    /// Returns the primary key of the transaction.
     pub(super) fn primary(&self) -> &Bytes {
         &self.primary
     }
@@ -45,17 +45,17 @@ impl Holding {
         self.for_update
     }
 
-    /// The committed value of a key, if it is locked.
+    /// Returns the committed value of a key, if it is locked.
     pub(super) fn value(&self, key: &Bytes) -> Option<Option<Bytes>> {
         self.keys.get(key).cloned()
     }
 
-    /// Whether a locked key exists.
+    /// Returns whether a locked key exists.
     pub(super) fn exists(&self, key: &Bytes) -> Option<bool> {
         self.keys.get(key).map(Option::is_some)
     }
 
-    /// The locked keys.
+    /// Returns the locked keys.
     pub(super) fn keys(&self) -> impl Iterator<Item = &Bytes> {
         self.keys.keys()
     }

@@ -15,7 +15,7 @@ use crate::{Error, Timestamp};
 
 /// A key that was locked.
 struct Locked {
-    /// As the caller names it.
+    /// The caller key.
     name: Bytes,
     key: Bytes,
     held: Held,
@@ -24,18 +24,18 @@ struct Locked {
 }
 
 impl Transaction {
-    /// Holds a key until the transaction ends and returns its newest committed value; moves
-    /// [`timestamp`](Self::timestamp) to now. What was written before is still checked as of when it was written.
+    /// Holds a key until the transaction ends and returns its newest committed value. Advances
+    /// [`timestamp`](Self::timestamp) to now. Earlier writes are still checked as of when they were made.
     ///
-    /// The first key held decides about the transaction: it is locked as by [`lock`](Self::lock) at commit, if nothing else
-    /// is written to it.
+    /// The first key held becomes the primary. Unless it is written, it is committed as if by
+    /// [`lock`](Self::lock).
     ///
     /// # Errors
     /// [`Error::Locked`] when others held the key for `wait`, [`Error::Deadlock`] when waiting would never end; the
     /// transaction and its earlier locks stay usable after both.
     ///
     /// # Panics
-    /// In an optimistic transaction.
+    /// If the transaction is optimistic.
     pub async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, Error> {
         let key = Bytes::copy_from_slice(key);
         if let Some(value) = self.lock_together(slice::from_ref(&key)).await?.pop() {
@@ -49,7 +49,7 @@ impl Transaction {
         Holder { core: &self.core, start: self.start, begun: self.begun }
     }
 
-    /// Locks a key, which is to be [kept](Self::keep_locked).
+    /// Locks a key. The caller must then [record](Self::keep_locked) it.
     async fn lock_one(&self, key: &[u8], wait: Duration) -> Result<Locked, Error> {
         assert_eq!(self.mode, Mode::Pessimistic, "only a pessimistic transaction locks for update");
         self.core.check_open()?;
@@ -57,7 +57,8 @@ impl Transaction {
         let key = self.core.keyspace.enter(&name);
         let holder = self.holder();
         if let Some(value) = self.holding.as_ref().and_then(|held| held.value(&key)) {
-            // A lock can get lost with its store. Locking again would hide that, and what others have written since.
+            // A lock can be lost with its store. Locking again would hide the loss, and any writes by others
+            // since.
             holder.check_age()?;
             let at = self.core.timestamp().await?;
             let held = Held { value, at, written_since: false, waited: Duration::ZERO };
@@ -69,7 +70,7 @@ impl Transaction {
         Ok(Locked { name, key, held, is_new: true })
     }
 
-    /// Keeps a key that was locked; returns its value.
+    /// Records a locked key and returns its value.
     fn keep_locked(&mut self, locked: Locked) -> Option<Bytes> {
         let Locked { name, key, held, is_new } = locked;
         if held.written_since {
@@ -82,15 +83,16 @@ impl Transaction {
         held.value
     }
 
-    /// Locks several keys as [`lock_for_update`](Self::lock_for_update) does, all within `wait`, and returns their values in
-    /// the order of the keys. Keys of one region that nobody else is writing take one request together, others are waited for
-    /// side by side: two transactions that want the same keys should first lock one by which only one goes on.
+    /// Locks several keys like [`lock_for_update`](Self::lock_for_update), all within `wait`, and returns
+    /// their values in the order of the keys. Uncontended keys of one region share one request; the others
+    /// are waited for concurrently. Transactions that compete for the same keys should therefore first lock
+    /// one common key, so that only one proceeds.
     ///
     /// # Errors
-    /// As of [`lock_for_update`](Self::lock_for_update). Some of the keys are locked then.
+    /// Same as [`lock_for_update`](Self::lock_for_update). Some of the keys may then be locked.
     ///
     /// # Panics
-    /// In an optimistic transaction.
+    /// If the transaction is optimistic.
     pub async fn lock_all_for_update(
         &mut self,
         keys: &[Bytes],
@@ -108,14 +110,14 @@ impl Transaction {
         Ok(values)
     }
 
-    /// Locks keys with a request each: each is got, however busy the others are.
+    /// Locks keys with one request each, so that contention on one does not starve the others.
     async fn lock_side_by_side(
         &mut self,
         keys: &[Bytes],
         wait: Duration,
     ) -> Result<Vec<Option<Bytes>>, Error> {
         let Some((first, others)) = keys.split_first() else { return Ok(Vec::new()) };
-        // The first key held decides about the transaction, and must be there before others name it.
+        // The first key held is the primary, and must be locked before other locks refer to it.
         let first = self.lock_one(first, wait).await?;
         let wait = wait.saturating_sub(first.held.waited);
         let mut values = vec![self.keep_locked(first)];
@@ -130,8 +132,8 @@ impl Transaction {
         failure.map_or(Ok(values), Err)
     }
 
-    /// Locks the first of `keys`, as many as lie in one region, and returns their values. Locks none if somebody else is
-    /// writing one of them, or if this transaction has written or locked one before.
+    /// Locks the leading `keys` that are in one region, and returns their values. Locks none if another
+    /// transaction is writing one of them, or if this transaction has already written or locked one.
     async fn lock_together(&mut self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, Error> {
         assert_eq!(self.mode, Mode::Pessimistic, "only a pessimistic transaction locks for update");
         self.core.check_open()?;
@@ -151,7 +153,7 @@ impl Transaction {
         Ok(values)
     }
 
-    /// Keeps a key that was locked as of `at`, and reads as of then.
+    /// Records a key locked as of `at`, and advances the read timestamp to `at`.
     fn keep(&mut self, key: Bytes, value: Option<Bytes>, at: Timestamp) {
         let holding = self.holding.get_or_insert_with(|| {
             Holding::begin(Arc::clone(&self.core), key.clone(), self.start, self.begun)

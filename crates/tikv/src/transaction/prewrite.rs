@@ -27,16 +27,16 @@ pub(super) struct Prewrite<'a> {
     pub(super) start: Timestamp,
     pub(super) begun: Instant,
     pub(super) primary: &'a Bytes,
-    /// Of a pessimistic transaction, all of whose keys are held.
+    /// Set for a pessimistic transaction, which already holds all its keys.
     pub(super) for_update: Option<Timestamp>,
-    /// The transaction may not be committed before this, nor in one phase before the timestamp of that moment, where the
-    /// settings say so.
+    /// The minimum commit timestamp. If the settings require it, a one-phase commit is also no earlier than a
+    /// timestamp fetched at that moment.
     pub(super) min_commit: Timestamp,
-    /// Whether one phase may do.
+    /// Whether a one-phase commit is allowed.
     pub(super) one_phase: bool,
-    /// Set when a request that may have committed the transaction was not answered.
+    /// Set when a request that may have committed the transaction got no response.
     pub(super) unsure: AtomicBool,
-    /// How many requests may have left locks.
+    /// Number of requests that may have left locks.
     pub(super) marks: AtomicUsize,
 }
 
@@ -62,7 +62,7 @@ impl From<Error> for Stopped {
     }
 }
 
-/// What a store answered.
+/// A store's response.
 #[derive(Debug, PartialEq)]
 enum Answer {
     Accepted(Accepted),
@@ -72,7 +72,7 @@ enum Answer {
 }
 
 impl Prewrite<'_> {
-    /// Has every mutation accepted.
+    /// Prewrites all mutations.
     pub(super) async fn run(
         &self,
         mutations: &[Mutation],
@@ -125,7 +125,7 @@ impl Prewrite<'_> {
             false => self.min_commit,
         };
         let request = self.request(&batch.items, one_phase, min_commit);
-        // Before the answer, which may never come to be looked at.
+        // Counted before the response, which may never be processed.
         self.marks.fetch_add(1, Ordering::Relaxed);
         let sent = self.core.sender.send(&batch.region, request, &budget, Extras::default()).await;
         if one_phase && sent.as_ref().is_err_and(Failure::is_unsure) {
@@ -172,7 +172,7 @@ impl Prewrite<'_> {
         one_phase: bool,
     ) -> Result<Answer, Error> {
         if reply.errors.is_empty() {
-            // Zero: the store could not do it in one phase, and has locked the keys.
+            // Zero: the store fell back to two phases and has locked the keys.
             let committed = one_phase && reply.one_pc_commit_ts != 0;
             return Ok(Answer::Accepted(match committed {
                 true => Accepted::Committed(reply.one_pc_commit_ts.into()),
@@ -189,7 +189,7 @@ impl Prewrite<'_> {
         Ok(Answer::Blocked(mutations, locks))
     }
 
-    /// The conflict that an error is about.
+    /// Converts a key error to a conflict.
     fn stop(&self, error: KeyError) -> Result<Conflict, Error> {
         let (key, reason) = match error {
             KeyError { conflict: Some(conflict), .. } => match conflict.reason() {
@@ -197,7 +197,7 @@ impl Prewrite<'_> {
                 _ => (conflict.key, ConflictReason::Written),
             },
             KeyError { already_exist: Some(exists), .. } => (exists.key, ConflictReason::Exists),
-            // A key that was held is not any more.
+            // A pessimistic lock was lost.
             KeyError { abort, .. } if self.for_update.is_some() && !abort.is_empty() => {
                 (self.primary.clone(), ConflictReason::RolledBack)
             }
@@ -207,7 +207,7 @@ impl Prewrite<'_> {
     }
 }
 
-/// A lock that was waited for in vain is a conflict.
+/// Converts a lock wait timeout to a conflict.
 pub(super) fn held(error: Error) -> Stopped {
     match error {
         Error::Locked { key, .. } => Stopped::Conflict(Conflict { key, reason: ConflictReason::Held }),

@@ -1,4 +1,4 @@
-//! Takes locks away that a transaction no longer needs.
+//! Removal of locks that a transaction no longer needs.
 
 use bytes::Bytes;
 
@@ -9,14 +9,14 @@ use crate::send_by_region::{Batch, BatchLimits, send_by_region};
 use crate::store::Extras;
 use crate::{Error, Timestamp};
 
-/// How many keys one request takes.
+/// Maximum number of keys per request.
 const KEYS: usize = 512;
 
 pub(super) fn batch_limits(core: &Core) -> BatchLimits {
     BatchLimits::of_items(KEYS, core.settings.concurrency)
 }
 
-/// Gives back keys that were held, and leaves no mark.
+/// Releases pessimistic locks without leaving a mark.
 pub(super) async fn release(core: &Core, start: Timestamp, for_update: Timestamp, keys: Vec<Bytes>) {
     let mut budget = core.cleanup_budget("release");
     let part = budget.part();
@@ -41,7 +41,7 @@ pub(super) async fn release(core: &Core, start: Timestamp, for_update: Timestamp
     }
 }
 
-/// Rolls keys back, and leaves marks: a write of the same transaction that arrives late is refused.
+/// Rolls keys back and leaves rollback marks, so that a late write of the same transaction is refused.
 pub(super) async fn roll_back(core: &Core, start: Timestamp, keys: Vec<Bytes>) {
     let mut budget = core.cleanup_budget("rollback");
     let part = budget.part();

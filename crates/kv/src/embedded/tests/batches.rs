@@ -1,4 +1,4 @@
-//! Commits that wait together, and what waits for them.
+//! Batched commits, and operations that wait for them.
 
 use super::{
     disk::{ClosedGate, Disk, Plan},
@@ -16,8 +16,8 @@ async fn transaction(store: &Embedded, key: &str) -> Box<dyn Transaction> {
     txn
 }
 
-/// A store with one commit of "a" that waits for its sync, that commit, and what it waits for. The gate is the last, so
-/// that it opens before the store is dropped.
+/// Returns a store with a commit of "a" blocked in its sync, that commit, and the gate that blocks it. The
+/// gate comes last, so that it opens before the store is dropped.
 async fn waiting_store() -> (Disk, Embedded, tokio::task::JoinHandle<Outcome>, ClosedGate) {
     let disk = Disk::new();
     let store = open_on(disk.clone()).unwrap();

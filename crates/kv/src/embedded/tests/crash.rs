@@ -1,4 +1,4 @@
-//! Loss of power at any moment, and the end of the process.
+//! Power loss at any moment, and process crashes.
 
 use super::{
     disk::{Disk, Plan},
@@ -13,7 +13,7 @@ use std::{
 
 const SEEDS: u64 = 150;
 
-/// Runs the workload until the power goes, and returns the disk afterwards with what was told before.
+/// Runs the workload until the power fails; returns the resulting disk and the outcomes reported until then.
 async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<Told>) {
     let disk = Disk::new();
     let store = open_on(disk.clone()).unwrap();
@@ -23,7 +23,7 @@ async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<Told>) {
     (disk.after_power_loss(seed), told)
 }
 
-/// How many operations the workload takes when nothing goes wrong.
+/// Returns the number of disk operations in a fault-free workload.
 async fn operations() -> u64 {
     let disk = Disk::new();
     let store = open_on(disk.clone()).unwrap();
@@ -47,7 +47,7 @@ async fn acknowledged_transactions_survive_and_others_are_whole_or_absent() {
     assert!(committed > 20, "most runs got as far as a commit, not {committed}");
 }
 
-/// That the test above would fail if commits were not synced.
+/// Shows that the test above would fail if commits were not synced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_syncs_acknowledged_transactions_are_lost() {
     let operations = operations().await;
@@ -56,7 +56,7 @@ async fn without_syncs_acknowledged_transactions_are_lost() {
         let at = usize::try_from(seed * operations / SEEDS).unwrap();
         let (disk, told) =
             lose_power(Plan { power_off_at: Some(at), lies: true, ..Plan::default() }, seed).await;
-        // Such a disk may hold anything: only what is whole again counts here.
+        // Such a disk may hold anything: only a fully recovered store counts here.
         let checked = tokio::spawn(async move {
             let store = open_on(disk).map_err(|_| ())?;
             Ok::<_, ()>(workload::check(&store, &told).await)

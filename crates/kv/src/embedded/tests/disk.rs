@@ -1,25 +1,25 @@
-//! A disk that can lose power, run full, fail or wait, told to do so in advance.
+//! A simulated disk that can be set up to lose power, fill up, fail or block.
 
 use parking_lot::{Condvar, Mutex};
 use rand::{RngExt, SeedableRng, rngs::SmallRng};
 use redb::StorageBackend;
 use std::{io, sync::Arc};
 
-/// Writes reach the medium in pieces of this size, or not.
+/// Unit of atomic writes to the medium, in bytes.
 const SECTOR: usize = 512;
 
-/// What goes wrong, and when. Operations are counted from 0: writes, changes of length and syncs.
+/// Scheduled faults. Operations (writes, length changes and syncs) are counted from 0.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Plan {
-    /// From this operation on, nothing is done any more.
+    /// First operation after the power loss; none is executed from then on.
     pub(super) power_off_at: Option<usize>,
-    /// From this operation on, writes find no room, until another plan is followed.
+    /// First operation at which the disk is full, until another plan is set.
     pub(super) full_at: Option<usize>,
-    /// The sync with this number fails, and what it was to make durable is forgotten; later ones succeed.
+    /// Number of the sync that fails and discards its pending writes. Later syncs succeed.
     pub(super) failing_sync: Option<usize>,
     /// At this operation the driver panics.
     pub(super) panic_at: Option<usize>,
-    /// Syncs are acknowledged and not done.
+    /// Whether syncs are acknowledged without being executed.
     pub(super) lies: bool,
 }
 
@@ -39,11 +39,11 @@ struct State {
     plan: Plan,
     operations: usize,
     syncs: usize,
-    /// What readers see: the page cache.
+    /// The page cache, which readers see.
     cached: Vec<u8>,
-    /// What survives a loss of power for sure.
+    /// Data that is certain to survive a power loss.
     durable: Vec<u8>,
-    /// What may survive.
+    /// Changes that may survive a power loss.
     pending: Vec<Change>,
 }
 
@@ -60,7 +60,7 @@ struct Gate {
 }
 
 impl Disk {
-    /// An empty disk on which nothing goes wrong.
+    /// Creates an empty disk without faults.
     pub(super) fn new() -> Self {
         Self::holding(Vec::new())
     }
@@ -74,7 +74,7 @@ impl Disk {
         }))
     }
 
-    /// The disk as found after a loss of power: what was synced, and any of the rest.
+    /// Returns the disk after a power loss: all synced data and a random part of the rest.
     pub(super) fn after_power_loss(&self, seed: u64) -> Self {
         let mut random = SmallRng::seed_from_u64(seed);
         let kept = f64::from(random.random_range(0..=4u8)) / 4.0;
@@ -96,13 +96,13 @@ impl Disk {
         Self::holding(content)
     }
 
-    /// Lets the plan go wrong, counting from here.
+    /// Schedules the plan's faults, counting operations from now.
     pub(super) fn follow(&self, plan: Plan) {
         let mut state = self.0.state.lock();
         (state.plan, state.operations, state.syncs) = (plan, 0, 0);
     }
 
-    /// The disk with one bit changed wherever it holds `pattern`.
+    /// Returns a copy of the disk with one bit flipped in each occurrence of `pattern`.
     pub(super) fn rotten(&self, pattern: &[u8]) -> Self {
         let mut content = self.0.state.lock().durable.clone();
         let places: Vec<_> = (0..content.len()).filter(|at| content[*at..].starts_with(pattern)).collect();
@@ -119,7 +119,7 @@ impl Disk {
         self.0.state.lock().syncs
     }
 
-    /// Syncs wait from here on, until the gate is dropped.
+    /// Blocks syncs until the gate is dropped.
     pub(super) fn close_gate(&self) -> ClosedGate {
         self.0.gate.lock().closed = true;
         ClosedGate(self.clone())
@@ -144,7 +144,7 @@ impl Disk {
     }
 }
 
-/// Lets the waiting syncs go on when dropped; also when a test fails, which otherwise waited for the writer for ever.
+/// Unblocks syncs on drop. This includes a failing test, which would otherwise wait for the writer forever.
 #[derive(Debug)]
 pub(super) struct ClosedGate(Disk);
 

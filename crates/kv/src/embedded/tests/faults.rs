@@ -1,4 +1,4 @@
-//! A disk that runs full or fails, while the process goes on.
+//! A disk that fills up or fails while the process keeps running.
 
 use super::{
     disk::{Disk, Plan},
@@ -7,7 +7,7 @@ use super::{
 use crate::ScanOptions;
 use bytes::Bytes;
 
-/// How many operations and syncs the workload takes when nothing goes wrong.
+/// Returns the numbers of operations and syncs in a fault-free workload.
 async fn length_of_workload() -> (usize, usize) {
     let disk = Disk::new();
     let store = open_on(disk.clone()).unwrap();
@@ -47,7 +47,7 @@ async fn assert_halted_if_any_failed(store: &Embedded, told: &[workload::Told]) 
     }
 }
 
-/// After a failed sync the system forgets what was to be written; later syncs succeed, and mean nothing.
+/// After a failed sync the OS discards the pending writes; later syncs succeed but guarantee nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_a_failed_sync_nothing_is_acknowledged() {
     let mut halted = 0;
@@ -61,7 +61,7 @@ async fn after_a_failed_sync_nothing_is_acknowledged() {
         told.extend(workload::run(&store, 1).await);
         drop(store);
 
-        // The medium has what the syncs before made durable, and any of what was written since.
+        // The medium holds the data of earlier syncs and any part of the later writes.
         let store = open_on(disk.after_power_loss(failing_sync as u64));
         let store = store.unwrap_or_else(|error| panic!("sync {failing_sync}: {error}"));
         workload::check(&store, &told).await.unwrap_or_else(|wrong| panic!("sync {failing_sync}: {wrong}"));

@@ -1,4 +1,4 @@
-//! The file: its lock, its format, what it keeps over restarts.
+//! The file: its lock, its format, and persistence across restarts.
 
 use super::*;
 use crate::embedded::format::FORMAT;
@@ -77,7 +77,7 @@ async fn an_open_transaction_keeps_the_store_until_it_is_over() {
     assert!(again.snapshot().await.unwrap().get(b"a").await.unwrap().is_some());
 }
 
-/// A pinned state keeps pages of the file from being used again.
+/// A pinned state prevents pages of the file from being reused.
 #[tokio::test]
 async fn commits_let_go_of_pins_that_are_over() {
     let clock = clock();
@@ -92,7 +92,7 @@ async fn commits_let_go_of_pins_that_are_over() {
     assert_eq!(store.0.shared.pinned(), 0);
 }
 
-/// However many commits come while a page of a listing is looked at.
+/// Growth is bounded however many commits occur between two pages of a listing.
 #[tokio::test]
 async fn the_file_does_not_grow_without_end_while_a_state_is_pinned() {
     let random = SeededRandom::new(1);

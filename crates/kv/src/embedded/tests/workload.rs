@@ -1,4 +1,4 @@
-//! Transactions whose fate can be told from what is found afterwards.
+//! A workload whose transaction outcomes can be verified from the store's content.
 
 use super::*;
 use crate::ScanOptions;
@@ -7,18 +7,18 @@ use tokio::task::JoinSet;
 
 const WRITERS: usize = 3;
 const TURNS: usize = 6;
-/// Keys that one transaction writes: it is there wholly, or not at all.
+/// Number of keys that one transaction writes atomically.
 const KEYS: usize = 3;
 
-/// What a transaction was told.
+/// The reported outcome of a transaction.
 #[derive(Debug)]
 pub(super) struct Told {
     name: String,
     outcome: Outcome,
 }
 
-/// Runs writers beside each other until each has done its turns or been refused a transaction. Rounds on one store
-/// differ in their numbers.
+/// Runs concurrent writers until each has finished or has had a transaction refused. Each round on a store
+/// needs its own number.
 pub(super) async fn run(store: &Embedded, round: usize) -> Vec<Told> {
     let mut writers = JoinSet::new();
     for writer in 0..WRITERS {
@@ -49,7 +49,7 @@ fn key_of(name: &str, key: usize) -> Bytes {
     Bytes::from(format!("{name}/{key}"))
 }
 
-/// What is wrong with the store, given what its writers were told before.
+/// Checks the store's content against the outcomes reported to its writers.
 pub(super) async fn check(store: &Embedded, told: &[Told]) -> Result<(), String> {
     let snapshot = store.snapshot().await.map_err(|error| error.to_string())?;
     for Told { name, outcome } in told {
@@ -68,7 +68,7 @@ pub(super) async fn check(store: &Embedded, told: &[Told]) -> Result<(), String>
     Ok(())
 }
 
-/// That the store takes new transactions, with timestamps above all it gave before.
+/// Asserts that the store accepts new transactions, with timestamps above all earlier ones.
 pub(super) async fn assert_writable(store: &Embedded, told: &[Told]) {
     let mut txn = store.begin(Mode::Optimistic).await.unwrap();
     txn.put(Bytes::from_static(b"shared"), Bytes::from_static(b"after"));
@@ -81,7 +81,7 @@ pub(super) async fn assert_writable(store: &Embedded, told: &[Told]) {
     }
 }
 
-/// Whether a transaction was told that.
+/// Returns whether any transaction had a matching outcome.
 pub(super) fn any(told: &[Told], matching: impl Fn(&Outcome) -> bool) -> bool {
     told.iter().any(|told| matching(&told.outcome))
 }

@@ -6,7 +6,7 @@ use super::row::Write;
 use super::{Abort, Check, Fate, Lock, LockKind, Mutation, MutationKind, Mvcc, Prewrite, Range, Refusal};
 
 impl Mvcc {
-    /// Commits a transaction on `keys`, all or none. Done again it changes nothing.
+    /// Commits a transaction on `keys`, all or none. Idempotent.
     pub(crate) fn commit(&mut self, keys: &[Bytes], start: u64, commit: u64) -> Result<(), Refusal> {
         if commit <= start {
             return Err(Abort::InvalidTimestamps { start, commit }.into());
@@ -68,8 +68,8 @@ impl Mvcc {
         }
     }
 
-    /// Rolls a transaction back on one key, unless its lock still lives at `current` (0: whatever its time), with a
-    /// record that stays.
+    /// Rolls a transaction back on one key, with a protected record, unless its lock is still alive at
+    /// `current` (0: ignore the time to live).
     pub(crate) fn clean_up(&mut self, key: &Bytes, start: u64, current: u64) -> Result<(), Refusal> {
         if let Some(lock) = self.lock(key).filter(|lock| lock.start == start)
             && current != 0
@@ -82,8 +82,8 @@ impl Mvcc {
         Ok(())
     }
 
-    /// Takes a transaction's lock away and records the rollback, whether there was a lock or not. The record stays if
-    /// `keep`, or if the key is the lock's primary. Must not be called for a committed transaction.
+    /// Removes a transaction's lock, if any, and records the rollback. The record is protected if `keep` is
+    /// set or the key is the lock's primary. Must not be called for a committed transaction.
     pub(super) fn roll_back_key(&mut self, key: &Bytes, start: u64, keep: bool) {
         let row = self.row_mut(key);
         let lock = row.lock.take_if(|lock| lock.start == start);
@@ -96,7 +96,7 @@ impl Mvcc {
         }
     }
 
-    /// Takes the lock of a transaction away without a record.
+    /// Removes a transaction's lock without leaving a record.
     pub(super) fn release(&mut self, key: &Bytes, start: u64) {
         if let Some(row) = self.rows.get_mut(key) {
             row.lock.take_if(|lock| lock.start == start);
@@ -119,8 +119,8 @@ impl Mvcc {
         }
     }
 
-    /// Takes away a transaction's pessimistic locks that are no newer than `for_update`. No record is left: the
-    /// transaction may lock again.
+    /// Removes a transaction's pessimistic locks that are no newer than `for_update`. No record is left, so
+    /// the transaction may lock again.
     pub(crate) fn roll_back_pessimistic(&mut self, keys: &[Bytes], start: u64, for_update: u64) {
         for key in keys {
             let lock = self.lock(key).filter(|lock| lock.start == start && lock.for_update <= for_update);
@@ -130,7 +130,7 @@ impl Mvcc {
         }
     }
 
-    /// Forgets a row without content.
+    /// Removes a row if it is empty.
     pub(super) fn prune(&mut self, key: &[u8]) {
         if self.row(key).is_some_and(super::row::Row::is_empty) {
             self.rows.remove(key);

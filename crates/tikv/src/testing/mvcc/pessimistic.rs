@@ -1,11 +1,11 @@
-//! Locks taken ahead of the writes.
+//! Pessimistic locks.
 
 use bytes::Bytes;
 
 use super::row::Row;
 use super::{Abort, Conflict, ConflictReason, Lock, LockKind, Mvcc, Range, Refusal};
 
-/// A request for locks. Keys come with whether they must be new.
+/// A lock request. Each key has a flag for whether it must be absent.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PessimisticLock {
     pub(crate) keys: Vec<(Bytes, bool)>,
@@ -14,7 +14,7 @@ pub(crate) struct PessimisticLock {
     pub(crate) ttl: u64,
     pub(crate) for_update: u64,
     pub(crate) min_commit: u64,
-    /// The answer's values, or at least which keys have one, are wanted.
+    /// Whether the response must include the values, or at least which keys exist.
     pub(crate) reads: bool,
     /// A key without a value is not locked; needs `reads`.
     pub(crate) only_if_exists: bool,
@@ -24,7 +24,7 @@ impl Mvcc {
     /// Locks keys, all or none, and returns their values as of `for_update`, in order.
     ///
     /// # Errors
-    /// The first refusal. `Locked` may be waited out.
+    /// The first refusal. `Locked` can be retried after waiting.
     pub(crate) fn lock_pessimistic(
         &mut self,
         request: &PessimisticLock,
@@ -86,7 +86,7 @@ impl Mvcc {
 
     fn write_pessimistic(&mut self, request: &PessimisticLock, key: &Bytes) {
         let row = self.row_mut(key);
-        // Done again, it only moves forward.
+        // A repeated request only advances the lock's timestamp.
         if row.lock.as_ref().is_some_and(|lock| lock.for_update >= request.for_update) {
             return;
         }
@@ -104,7 +104,7 @@ impl Mvcc {
     }
 }
 
-/// The rules for a key that nobody holds.
+/// Checks a key that is not locked.
 fn check_free(request: &PessimisticLock, key: &Bytes, row: &Row) -> Result<(), Refusal> {
     let start = request.start;
     let newer = row.newest().filter(|&(commit, _)| commit > request.for_update);

@@ -1,4 +1,4 @@
-//! The first phase: a transaction claims its keys; or the only phase, when it asks to be committed at once.
+//! Prewrite: the first phase, which locks a transaction's keys, or the only phase of a one-phase commit.
 
 use bytes::Bytes;
 
@@ -17,14 +17,14 @@ pub(crate) enum MutationKind {
     CheckNotExists,
 }
 
-/// What a pessimistic transaction has the store check of a key.
+/// The check that a pessimistic transaction requests for a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Check {
-    /// Nothing: it was not locked before, and need not have been.
+    /// None: the key was not locked, and need not have been.
     Skip,
-    /// That it was locked before.
+    /// The key must have been locked.
     Locked,
-    /// That it did not change since the transaction began.
+    /// The key must be unchanged since the transaction began.
     Unchanged,
 }
 
@@ -32,14 +32,14 @@ pub(crate) enum Check {
 pub(crate) struct Mutation {
     pub(crate) kind: MutationKind,
     pub(crate) key: Bytes,
-    /// Of a put or insert.
+    /// The value of a put or insert.
     pub(crate) value: Bytes,
-    /// The key must have a value, or none.
+    /// Assertion that the key exists, or does not.
     pub(crate) must_exist: Option<bool>,
     pub(crate) check: Check,
 }
 
-/// A transaction's claim to some of its keys.
+/// A prewrite of some of a transaction's keys.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Prewrite {
     pub(crate) mutations: Vec<Mutation>,
@@ -79,16 +79,16 @@ impl Prewrite {
     }
 }
 
-/// What a prewrite that was done answers.
+/// The result of a successful prewrite.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Prewritten {
-    /// Of an async commit; 0: it is none, or not any more.
+    /// Minimum commit timestamp of an async commit; 0 if it is not one, or no longer.
     pub(crate) min_commit: u64,
-    /// Of a commit in one phase; 0: only locks were written.
+    /// Timestamp of a one-phase commit; 0 if only locks were written.
     pub(crate) one_phase_commit: u64,
 }
 
-/// What is to be done about one mutation.
+/// The action for one mutation.
 enum Step {
     /// A lock of this transaction is there already, with this `min_commit` if it is an async commit's.
     Done(u64),
@@ -97,14 +97,14 @@ enum Step {
     Write(Lock),
 }
 
-/// What a prewrite comes to.
+/// The result of planning a prewrite.
 enum Planned<'a> {
     New(Plan<'a>),
-    /// The request came again after its transaction was committed.
+    /// The request was repeated after its transaction committed.
     CommittedBefore(u64),
 }
 
-/// The writes of a prewrite under way.
+/// The writes of a prewrite in progress.
 struct Plan<'a> {
     request: &'a Prewrite,
     locks: Vec<(Bytes, Lock)>,
@@ -114,11 +114,11 @@ struct Plan<'a> {
 }
 
 impl Mvcc {
-    /// Claims keys for a transaction, all or none; commits them at once if it asks for that and it can be had. Done again
-    /// it changes nothing, also after the commit.
+    /// Locks keys for a transaction, all or none, or commits them in one phase if requested and possible.
+    /// Idempotent, even after the commit.
     ///
     /// # Errors
-    /// All locks met, or the first other refusal.
+    /// All locks encountered, or the first other refusal.
     pub(crate) fn prewrite(
         &mut self,
         request: &Prewrite,
@@ -130,8 +130,8 @@ impl Mvcc {
         })
     }
 
-    /// The locks that a one-phase or async commit has in its store's memory until it is replicated. None if the request is
-    /// refused or the transaction commits in two phases.
+    /// Returns the locks that a one-phase or async commit holds in its store's memory until it is replicated.
+    /// Empty if the request is refused or the transaction commits in two phases.
     pub(crate) fn memory_locks(&self, request: &Prewrite, max_ts: &mut u64) -> Vec<(Bytes, Lock)> {
         match self.plan(request, max_ts) {
             Ok(Planned::New(plan)) if plan.commit.is_some() => plan.locks,
@@ -187,10 +187,11 @@ impl Mvcc {
         })
     }
 
-    /// The transaction's lock on the key, if any.
+    /// Returns the transaction's lock on the key, if any.
     ///
     /// # Errors
-    /// Another's lock is there; or the transaction's own should be, and it is not, and the key has changed meanwhile.
+    /// If another transaction has locked the key, or if this transaction's lock is missing and the key has
+    /// changed since.
     fn own_lock(&self, request: &Prewrite, mutation: &Mutation) -> Result<Option<&Lock>, Refusal> {
         let (key, start) = (&mutation.key, request.start);
         let missing = || Refusal::from(Abort::PessimisticLockNotFound { start, key: key.clone() });
@@ -202,7 +203,7 @@ impl Mvcc {
             }
             Some(lock) => Ok(Some(lock)),
             None if mutation.check != Check::Locked => Ok(None),
-            // The lock was lost; it may be made good if nobody can have been in between.
+            // The lock was lost. It can be restored if no other write can have intervened.
             None => match self.row(key).and_then(Row::newest) {
                 Some((commit, _)) if commit >= start => Err(missing()),
                 _ => Ok(None),
@@ -230,7 +231,8 @@ impl Mvcc {
 }
 
 impl Plan<'_> {
-    /// Takes a mutation's step in. Locks of others are collected, anything else ends the prewrite.
+    /// Adds a mutation's step to the plan. Locks of others are collected; any other refusal ends the
+    /// prewrite.
     fn take(&mut self, key: &Bytes, step: Result<Step, Refusal>, max_ts: u64) -> Result<(), Refusal> {
         match step {
             Err(refusal @ Refusal::Locked { .. }) => self.locked.push(refusal),
@@ -248,8 +250,8 @@ impl Plan<'_> {
         Ok(())
     }
 
-    /// Raises the commit timestamp. A lock that knows of none (0), or a timestamp past the bound, means that the whole
-    /// transaction commits in two phases after all.
+    /// Raises the commit timestamp. A lock without one (0), or a timestamp above the bound, makes the whole
+    /// transaction fall back to two phases.
     fn commit_not_before(&mut self, min_commit: u64) {
         let bound = self.request.max_commit;
         self.commit = match self.commit {
@@ -269,7 +271,7 @@ impl Plan<'_> {
     }
 }
 
-/// Refusals that a prewrite meets too if it comes again after its transaction was committed.
+/// Returns whether a prewrite repeated after its transaction committed would also get this refusal.
 fn may_be_late(refusal: &Refusal) -> bool {
     match refusal {
         Refusal::WriteConflict(conflict) => conflict.conflict_commit > conflict.start,
@@ -285,7 +287,8 @@ fn committed_before(request: &Prewrite, commit: u64) -> Prewritten {
     }
 }
 
-/// A pessimistic transaction owns its keys: what it meets on one that it did not lock is to be resolved at once.
+/// Returns the refusal for another transaction's lock. A pessimistic transaction owns its keys, so a lock on
+/// a key that it did not lock is to be resolved at once.
 fn locked_by_other(request: &Prewrite, key: &Bytes, lock: &Lock) -> Refusal {
     let ttl = if request.is_pessimistic() { 0 } else { lock.ttl };
     Refusal::locked(key, &Lock { ttl, ..lock.clone() })
@@ -329,7 +332,7 @@ fn check_versions(
     Ok(())
 }
 
-/// The rule that a version breaks. `rollback`: it is one, or has one folded in.
+/// Returns the rule that a version violates. `rollback`: the version is a rollback or overlaps one.
 fn conflict_of(request: &Prewrite, check: Check, commit: u64, rollback: bool) -> Option<ConflictReason> {
     if commit == request.start && rollback {
         return Some(ConflictReason::SelfRolledBack);
@@ -355,7 +358,7 @@ fn check_assertion(request: &Prewrite, mutation: &Mutation, row: Option<&Row>) -
     }
 }
 
-/// The lock to write, made from the pessimistic one that is there; `None` if nothing is to be written.
+/// Returns the lock to write, based on the existing pessimistic lock; `None` if nothing is to be written.
 fn lock_of(request: &Prewrite, mutation: &Mutation, own: Option<&Lock>) -> Option<Lock> {
     let kind = match mutation.kind {
         MutationKind::Put | MutationKind::Insert => LockKind::Put,

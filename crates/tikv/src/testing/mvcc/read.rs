@@ -5,47 +5,49 @@ use bytes::Bytes;
 use super::row::Row;
 use super::{Lock, LockKind, Mvcc, Range, Refusal};
 
-/// What a reader sees: the versions up to a timestamp, and locks that it knows how to take.
+/// A reader's view: the versions up to a timestamp, and the locks whose state it knows.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
     pub(crate) at: u64,
-    /// Transactions whose locks do not count.
+    /// Transactions whose locks are ignored.
     pub(crate) resolved: Vec<u64>,
     /// Transactions whose locks count as committed.
     pub(crate) committed: Vec<u64>,
 }
 
 impl View {
-    /// The versions up to a timestamp.
+    /// Creates a view of the versions up to a timestamp.
     #[cfg(test)]
     pub(crate) fn at(at: u64) -> Self {
         Self { at, ..Self::default() }
     }
 
-    /// Whether a lock in a store's memory stops a reader with this view. Committed transactions have none there.
+    /// Returns whether an in-memory lock blocks a reader with this view. Committed transactions have no such
+    /// locks.
     pub(crate) fn stops_at(&self, lock: &Lock) -> bool {
         self.blocked_by(lock)
     }
 
-    /// Whether the lock's transaction may yet commit at or before this view's timestamp, and then change the key.
+    /// Returns whether the lock's transaction may still commit a change to the key at or before this view's
+    /// timestamp.
     fn blocked_by(&self, lock: &Lock) -> bool {
         let changes = matches!(lock.kind, LockKind::Put | LockKind::Delete);
         changes && lock.start <= self.at && lock.min_commit <= self.at && !self.resolved.contains(&lock.start)
     }
 }
 
-/// A walk over a range.
+/// A range scan.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scan<'a> {
     pub(crate) range: Range<'a>,
-    /// Pairs, locked keys included.
+    /// Maximum number of pairs, including locked keys.
     pub(crate) limit: usize,
     pub(crate) reverse: bool,
     pub(crate) key_only: bool,
 }
 
 impl Mvcc {
-    /// The value of a key.
+    /// Returns the value of a key.
     pub(crate) fn get(&self, key: &Bytes, view: &View) -> Result<Option<Bytes>, Refusal> {
         match self.row(key) {
             Some(row) => read(key, row, view),
@@ -53,7 +55,7 @@ impl Mvcc {
         }
     }
 
-    /// The keys of a range that have a value, or are locked, in the order of the walk.
+    /// Returns the keys of a range that have a value or are locked, in scan order.
     pub(crate) fn scan(&self, scan: Scan<'_>, view: &View) -> Vec<(Bytes, Result<Bytes, Refusal>)> {
         let pair = |(key, row): (&Bytes, &Row)| {
             let value = read(key, row, view).transpose()?;
@@ -80,7 +82,8 @@ fn through_lock(key: &Bytes, row: &Row, lock: &Lock, view: &View) -> Result<Opti
     if view.committed.contains(&lock.start) {
         return Ok((lock.kind == LockKind::Put).then(|| lock.value.clone()));
     }
-    // The newest committed value of a primary is what a reader of "now" may have: its transaction is not committed.
+    // A reader at the maximum timestamp may read past the lock of a primary, since its transaction is not
+    // committed.
     if view.at == u64::MAX && lock.primary == key && lock.secondaries.is_none() {
         return Ok(row.value(view.at).cloned());
     }

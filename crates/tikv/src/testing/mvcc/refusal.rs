@@ -1,4 +1,4 @@
-//! Why a command is refused.
+//! Errors of the engine's commands.
 
 use bytes::Bytes;
 
@@ -24,7 +24,7 @@ pub(crate) struct Conflict {
     pub(crate) reason: ConflictReason,
 }
 
-/// Why a transaction cannot go on, in words only.
+/// A reason to abort a transaction, reported only as text.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Abort {
     #[error("transaction {start} is already committed at {commit} on key {key:?}")]
@@ -47,7 +47,7 @@ pub(crate) enum Abort {
     UnevenActions { actions: usize, mutations: usize },
 }
 
-/// Why a command is refused; nothing has changed.
+/// The reason a command was refused. Nothing has changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
     #[error("key {key:?} is locked by transaction {}", lock.start)]

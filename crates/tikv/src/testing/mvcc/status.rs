@@ -1,22 +1,22 @@
-//! Questions about transactions that others met, and what follows from the answers.
+//! Transaction status checks and their side effects.
 
 use bytes::Bytes;
 
 use super::{Fate, Lock, LockKind, Mvcc, Refusal};
 
-/// What was done by the way when a transaction's state was asked for.
+/// The side effect of a status check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TxnAction {
     None,
-    /// The primary's time was over: rolled back.
+    /// The primary had expired and was rolled back.
     ExpireRollback,
-    /// There was no lock: a rollback was recorded, so that none can come.
+    /// There was no lock; a rollback was recorded to prevent a late one.
     MissingRollback,
-    /// The transaction commits after the asker's timestamp.
+    /// The transaction now commits after the caller's timestamp.
     MinCommitPushed,
-    /// The primary's pessimistic lock, whose time was over, was taken away.
+    /// The primary's expired pessimistic lock was removed.
     ExpirePessimisticRollback,
-    /// There was no lock, and a pessimistic lock's fate does not depend on a record.
+    /// There was no lock, and resolving a pessimistic lock needs no record.
     MissingDoNothing,
 }
 
@@ -28,24 +28,24 @@ pub(crate) enum TxnStatus {
     Locked(Box<Lock>, TxnAction),
 }
 
-/// A question for a transaction's state.
+/// A status check request.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CheckTxn {
     pub(crate) primary: Bytes,
     pub(crate) start: u64,
-    /// The asker's timestamp; 0: none.
+    /// The caller's timestamp; 0: none.
     pub(crate) caller: u64,
-    /// The time by which locks expire.
+    /// The current time, for lock expiry.
     pub(crate) current: u64,
     pub(crate) rollback_if_missing: bool,
     /// Treat an async commit as a plain one.
     pub(crate) force_sync_commit: bool,
-    /// The asker met a pessimistic lock.
+    /// Whether the caller encountered a pessimistic lock.
     pub(crate) resolving_pessimistic: bool,
     pub(crate) verify_primary: bool,
 }
 
-/// What a transaction's secondary keys say of it.
+/// The state of a transaction according to its secondary keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Secondaries {
     Locked(Vec<(Bytes, Lock)>),
@@ -54,8 +54,8 @@ pub(crate) enum Secondaries {
 }
 
 impl Mvcc {
-    /// The state of a transaction. An expired one is rolled back; one that lives is made to commit after the asker's
-    /// timestamp, if it takes part in that (its `min_commit` is set).
+    /// Returns the state of a transaction. An expired one is rolled back. A live one is pushed to commit
+    /// after the caller's timestamp, if it allows that (its `min_commit` is set).
     pub(crate) fn check_txn(&mut self, check: &CheckTxn) -> Result<TxnStatus, Refusal> {
         match self.lock(&check.primary).filter(|lock| lock.start == check.start).cloned() {
             Some(lock) if check.verify_primary && lock.primary != check.primary => {
@@ -66,7 +66,8 @@ impl Mvcc {
         }
     }
 
-    /// A stale pessimistic lock on a key that is not the primary any more says nothing of the transaction.
+    /// Handles a lock on a key that is not the primary. A stale pessimistic lock there says nothing about the
+    /// transaction.
     fn check_wrong_primary(&mut self, check: &CheckTxn, lock: Lock) -> Result<TxnStatus, Refusal> {
         if lock.kind != LockKind::Pessimistic || check.resolving_pessimistic {
             return Err(Refusal::PrimaryMismatch { key: check.primary.clone(), lock: Box::new(lock) });
@@ -118,8 +119,8 @@ impl Mvcc {
         Ok(TxnStatus::RolledBack(TxnAction::MissingRollback))
     }
 
-    /// The state of an async commit by some of its secondaries. A secondary without lock or record is rolled back, for
-    /// good: from then on the transaction cannot commit.
+    /// Returns the state of an async commit according to some of its secondaries. A secondary without a lock
+    /// or record is rolled back permanently, so the transaction can no longer commit.
     pub(crate) fn check_secondaries(&mut self, keys: &[Bytes], start: u64, max_ts: &mut u64) -> Secondaries {
         *max_ts = start.max(*max_ts);
         let mut locks = Vec::new();
@@ -140,7 +141,7 @@ impl Mvcc {
         Secondaries::RolledBack
     }
 
-    /// Lengthens the life of a transaction to at least `ttl` milliseconds from its start.
+    /// Extends a transaction's time to live to at least `ttl` milliseconds from its start.
     ///
     /// # Errors
     /// `TxnNotFound` if its primary is not locked.

@@ -1,4 +1,4 @@
-//! What garbage collection needs: finding old locks, dropping old versions, dropping ranges.
+//! Garbage collection commands: finding old locks, dropping old versions, dropping ranges.
 
 use bytes::Bytes;
 
@@ -6,7 +6,7 @@ use super::row::{Row, WriteKind};
 use super::{Lock, Mvcc, Range};
 
 impl Mvcc {
-    /// The first `limit` (0: all) locks of a range whose transactions began at `max_start` or before.
+    /// Returns the first `limit` (0: all) locks of a range whose transactions began at or before `max_start`.
     pub(crate) fn scan_locks(&self, range: Range<'_>, max_start: u64, limit: usize) -> Vec<(Bytes, Lock)> {
         let limit = if limit == 0 { usize::MAX } else { limit };
         let locks = self.range(range).filter_map(|(key, row)| Some((key, row.lock.as_ref()?)));

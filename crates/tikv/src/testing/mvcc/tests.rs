@@ -34,7 +34,7 @@ fn delete(key: &'static str) -> Mutation {
     mutation(MutationKind::Delete, key, "")
 }
 
-/// A claim to keys, the first of which is the primary.
+/// Creates a prewrite whose first key is the primary.
 fn claim(start: u64, mutations: Vec<Mutation>) -> Prewrite {
     let primary = mutations[0].key.clone();
     Prewrite { mutations, primary, start, ttl: 100, ..Prewrite::default() }

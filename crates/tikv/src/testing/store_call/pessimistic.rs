@@ -1,4 +1,4 @@
-//! Locks ahead of writes.
+//! Pessimistic lock calls.
 
 use bytes::Bytes;
 
@@ -12,10 +12,10 @@ use crate::testing::convert::key_error;
 use crate::testing::deadlock::Wait;
 use crate::testing::mvcc::{Abort, PessimisticLock, Refusal};
 
-/// What came of a request for locks.
+/// The result of a lock attempt.
 pub(in crate::testing) enum LockAttempt {
     Done(PessimisticLockResponse),
-    /// Somebody holds a key. The wait is one that may be begun; the refusal is what to answer without it.
+    /// Another transaction holds a key. Contains the possible wait, and the error to return without waiting.
     Busy(Wait, KeyError),
 }
 

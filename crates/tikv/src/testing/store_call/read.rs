@@ -17,7 +17,8 @@ fn view(context: Option<&Context>, at: u64) -> View {
     View { at, resolved: context.resolved_locks, committed: context.committed_locks }
 }
 
-/// A read that met a lock in the store's memory: the error of the whole response, and the pair that old clients look for.
+/// Returns the errors for a read that encountered an in-memory lock: one for the whole response, and the pair
+/// that old clients look for.
 fn stopped(refusal: &Refusal) -> (Option<KeyError>, Vec<KvPair>) {
     let error = Some(key_error(refusal));
     (error.clone(), vec![KvPair { error, ..Default::default() }])
@@ -90,7 +91,7 @@ impl StoreCall for ScanRequest {
         vec![self.start_key.clone()]
     }
 
-    /// The walk begins at a key of the region, or at its end.
+    /// A scan must begin at a key of the region, or at its end.
     fn misplaced(&self, region: &Region) -> Option<Bytes> {
         let at_end = !region.end.is_empty() && self.start_key == region.end;
         let fits = region.contains(&self.start_key) || at_end;
@@ -99,7 +100,7 @@ impl StoreCall for ScanRequest {
 
     fn apply(self, site: &mut Site<'_>) -> ScanResponse {
         site.saw(self.version);
-        // Backwards the empty key is no key above all others, but the least: nothing lies below it.
+        // In a reverse scan, the empty key is the smallest key rather than unbounded: nothing is below it.
         if self.reverse && self.start_key.is_empty() {
             return ScanResponse::default();
         }

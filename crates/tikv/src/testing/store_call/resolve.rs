@@ -1,4 +1,4 @@
-//! What readers do about transactions they meet.
+//! Calls that check and resolve encountered transactions.
 
 use bytes::Bytes;
 
@@ -24,7 +24,7 @@ impl StoreCall for CheckTxnStatusRequest {
         vec![self.primary_key.clone()]
     }
 
-    /// At the greatest of all times every transaction is over.
+    /// At the maximum timestamp, every transaction has expired.
     fn ends(&self) -> Option<(u64, Role)> {
         (self.current_ts == u64::MAX).then_some((self.lock_ts, Role::Settles))
     }

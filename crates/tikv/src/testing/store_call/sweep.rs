@@ -1,4 +1,4 @@
-//! What garbage collection asks of a store.
+//! Garbage collection calls.
 
 use bytes::Bytes;
 
@@ -11,7 +11,7 @@ use crate::testing::call::Call;
 use crate::testing::convert::{key_error, lock_info};
 use crate::testing::regions::Region;
 
-/// Where a walk begins, if it is outside of the region; with the empty key it begins wherever the region does.
+/// Returns the start of a scan if it is outside the region. The empty key means the region's start.
 fn misplaced_start(start: &Bytes, region: &Region) -> Option<Bytes> {
     let fits = start.is_empty() || region.contains(start);
     (!fits).then(|| start.clone())

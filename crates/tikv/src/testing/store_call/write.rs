@@ -1,4 +1,4 @@
-//! The two phases of a commit, and its opposite.
+//! Prewrite, commit and rollback calls.
 
 use bytes::Bytes;
 
@@ -57,7 +57,7 @@ impl StoreCall for PrewriteRequest {
             Ok(request) => request,
             Err(abort) => return failed(vec![key_error(&abort.into())]),
         };
-        // A commit timestamp that was chosen before the replication stays, whoever has read since.
+        // A commit timestamp chosen before replication is kept, regardless of later reads.
         let mut chosen = site.memory_locks().commit_of(request.start).map(|commit| commit - 1);
         let (mvcc, max_ts) = site.mvcc_and_max_ts();
         match mvcc.prewrite(&request, chosen.as_mut().unwrap_or(max_ts)) {
@@ -77,7 +77,8 @@ fn failed(errors: Vec<KeyError>) -> PrewriteResponse {
 
 fn prewrite(request: PrewriteRequest) -> Result<Prewrite, Abort> {
     let (actions, mutations) = (request.pessimistic_actions.len(), request.mutations.len());
-    // Other clients send those of all keys with each request. A store takes too few in silence, and leaves keys out.
+    // Other clients send the actions of all keys with each request. A real store silently accepts too few,
+    // and skips keys.
     if actions != 0 && actions < mutations {
         return Err(Abort::UnevenActions { actions, mutations });
     }

@@ -10,7 +10,7 @@ use crate::testing::shared::{Shared, Visit};
 use crate::testing::store_call::{Site, StoreCall};
 
 impl StoreService {
-    /// Waits until nobody is committing one of `keys`. Reads do not wait: they fail.
+    /// Waits until no commit of one of `keys` is in progress. Reads fail instead of waiting.
     pub(super) async fn latched(&self, keys: &[Bytes]) {
         let mut changes = self.shared.changes();
         while self.shared.state().stores[&self.id].memory_locks.holds_any(keys) {
@@ -41,7 +41,7 @@ impl StoreService {
     }
 }
 
-/// Whether a call only reads.
+/// Returns whether a call only reads.
 pub(super) fn is_read(call: Call) -> bool {
     matches!(call, Call::KvGet | Call::KvBatchGet | Call::KvScan | Call::KvScanLock)
 }
@@ -54,7 +54,7 @@ pub(super) struct Replicating<'a> {
 }
 
 impl Replicating<'_> {
-    /// Whether the store has lost the lead of the region meanwhile.
+    /// Returns whether the store has lost the region's leadership meanwhile.
     pub(super) fn is_lost(&self, site: &mut Site<'_>) -> bool {
         site.memory_locks().commit_of(self.start).is_none()
     }

@@ -1,4 +1,4 @@
-//! Pessimistic locks, which wait for others.
+//! Lock waits of pessimistic lock requests.
 
 use std::time::Duration;
 
@@ -51,8 +51,8 @@ impl StoreService {
         Ok(answer.unwrap_or_else(|error| Answer::refused(*error)))
     }
 
-    /// Waits until a key is free. That is answered as a conflict: the client tries again, and then sees what became of
-    /// the one who held the key.
+    /// Waits until a key is free, then returns a conflict. The client retries and then sees the outcome of
+    /// the previous holder.
     async fn wait(&self, request: &PessimisticLockRequest, wait: Wait, busy: KeyError) -> KeyError {
         let Some(time) = wait_time(request.wait_timeout, self.shared.lock_wait) else {
             return busy;
@@ -87,7 +87,7 @@ impl StoreService {
     }
 }
 
-/// How long to wait; `None`: not at all.
+/// Returns the time to wait; `None`: do not wait.
 fn wait_time(asked: i64, most: Duration) -> Option<Duration> {
     match u64::try_from(asked) {
         Err(_) => None,
@@ -96,7 +96,7 @@ fn wait_time(asked: i64, most: Duration) -> Option<Duration> {
     }
 }
 
-/// Keeps a wait known until it ends, also if its caller goes away.
+/// Keeps a wait registered until it ends or its caller is cancelled.
 struct Waiting<'a> {
     shared: &'a Shared,
     waiter: u64,

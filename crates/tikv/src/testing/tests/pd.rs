@@ -33,7 +33,7 @@ impl Tso {
         self.requests.send(TsoRequest { header: self.header, count, ..Default::default() }).await.unwrap();
     }
 
-    /// The last timestamp of an answer.
+    /// Returns the last timestamp of the next response.
     async fn next(&mut self) -> Result<u64, Status> {
         let answer = self.answers.message().await?.unwrap();
         let timestamp = answer.timestamp.unwrap();

@@ -46,7 +46,7 @@ impl World {
         self.leader(key).await.kv_pessimistic_rollback(request).await.unwrap();
     }
 
-    /// Waits until so many requests wait for locks.
+    /// Waits until `count` requests wait for locks.
     async fn waiting(&self, count: usize) {
         let mut changes = self.cluster.shared.changes();
         while self.cluster.shared.state().waits.len() != count {

@@ -1,4 +1,4 @@
-//! Commit timestamps of the store's choice: one phase and async commit.
+//! Commit timestamps chosen by the store: one-phase and async commits.
 
 use super::*;
 

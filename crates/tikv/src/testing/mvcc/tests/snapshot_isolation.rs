@@ -1,4 +1,4 @@
-//! Transactions by chance, against the simplest model of snapshot isolation.
+//! Random transactions, checked against a minimal model of snapshot isolation.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::*;
 
 const NAMES: [&str; 4] = ["a", "b", "c", "d"];
 
-/// What one of the transactions under way does next.
+/// The next step of a transaction in progress.
 #[derive(Clone, Debug)]
 enum Step {
     Begin {
@@ -26,7 +26,7 @@ enum Step {
     RollBack {
         txn: usize,
     },
-    /// Somebody else resolves the transaction, as its primary says.
+    /// Another client resolves the transaction according to its primary.
     Resolve {
         txn: usize,
     },
@@ -155,7 +155,8 @@ impl World {
         self.txns.remove(&txn);
     }
 
-    /// At every timestamp the engine shows what the model does, unless a transaction under way may yet commit there.
+    /// Checks that the engine matches the model at every timestamp, unless a transaction in progress may
+    /// still commit there.
     fn check_reads(&mut self) {
         let now = self.tick();
         for at in (0..=now).step_by(3).chain([now]) {
