@@ -29,14 +29,14 @@ const CONTRACTS: [&str; 19] = [
 ];
 
 fn main() -> Result<(), Box<dyn Error>> {
-    // Asked at run time: checkouts that share a target folder share this program.
+    // Read at run time, because checkouts that share a target folder also share this program.
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../../proto");
     println!("cargo:rerun-if-changed={}", root.display());
     let descriptors = protox::compile(CONTRACTS, [&root])?;
     let set = Path::new(&env::var("OUT_DIR")?).join("braid.v1.bin");
     fs::write(set, descriptors.encode_to_vec())?;
     let mut generated = tonic_prost_build::configure().btree_map(".");
-    // Whole files, which are not to be copied.
+    // These hold whole files, which should not be copied.
     for message in [
         "ReadFileResponse",
         "KeepFileRequest",

@@ -1,17 +1,17 @@
-//! Consecutive events.
+//! Batches of consecutive events.
 
 use braid_types::{Event, Result, Time};
 use prost::Message;
 
 use crate::stored_event::StoredEvent;
 
-/// A batch takes no more events once it has so many bytes.
+/// Size at which a batch accepts no more events.
 const FULL_BYTES: usize = 256 << 10;
 
 /// Consecutive events of a feed.
 #[derive(Clone, PartialEq, Message)]
 pub struct Batch {
-    /// The offset of the first.
+    /// The offset of the first event.
     #[prost(uint64, tag = "1")]
     pub first: u64,
     #[prost(message, repeated, tag = "2")]
@@ -19,7 +19,8 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// Numbers events from `first` on, in batches of a size for one value of a key-value store.
+    /// Numbers events starting at `first`, and splits them into batches that each fit one value of the
+    /// key-value store.
     pub fn split(first: u64, events: Vec<Event>) -> Vec<Self> {
         Self::of_size(FULL_BYTES, first, events.into_iter().map(StoredEvent::from))
     }
@@ -40,12 +41,12 @@ impl Batch {
         batches
     }
 
-    /// The offset after the last event.
+    /// Returns the offset after the last event.
     pub fn end(&self) -> u64 {
         self.first + self.rows.len() as u64
     }
 
-    /// The time of the newest event.
+    /// Returns the time of the newest event.
     pub fn time(&self) -> Time {
         self.rows.iter().map(StoredEvent::time).max().unwrap_or_default()
     }

@@ -1,4 +1,5 @@
-//! How events of a change feed are stored: recent ones in batches for the key-value store, older ones in Parquet segments.
+//! Storage formats of the change feed: batches in the key-value store for recent events, Parquet segments for
+//! older ones.
 
 mod batch;
 mod segment;

@@ -1,4 +1,4 @@
-//! Segments: sealed events in Parquet. The same events always give the same bytes.
+//! Segments: sealed events in Parquet. The encoding is deterministic.
 
 use braid_files::{FileStore, FileWriter, Footer, Group, Part, damaged};
 use braid_types::{Code, Error, Result};
@@ -8,7 +8,7 @@ use parquet::errors::ParquetError;
 use crate::batch::Batch;
 use crate::stored_event::StoredEvent;
 
-/// Uncompressed bytes of a row group, which one request reads.
+/// Uncompressed size of a row group. Each row group is read in one request.
 const GROUP_BYTES: usize = 2 << 20;
 
 type TextColumn = (&'static str, fn(&mut StoredEvent) -> &mut String);

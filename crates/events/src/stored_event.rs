@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 const NANOS_A_SECOND: i64 = 1_000_000_000;
 
-/// Empty text is no value.
+/// An empty string means that the value is absent.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct StoredEvent {
     #[prost(int64, tag = "1")]

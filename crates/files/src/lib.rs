@@ -1,4 +1,4 @@
-//! Immutable files that Braid keeps beside trees: where they are stored, and how they are written and verified.
+//! Storage, writing and verification of the immutable files that Braid stores besides trees.
 
 mod parquet_reader;
 mod parquet_writer;

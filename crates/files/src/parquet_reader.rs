@@ -1,4 +1,5 @@
-//! Reading parts of a Parquet file. A [`Part`] vouches for the footer, and the footer for each column chunk.
+//! Partial reads of a Parquet file. A [`Part`] holds the checksum of the footer, and the footer that of each
+//! column chunk.
 
 use std::fmt::Display;
 use std::ops::Range;
@@ -36,7 +37,7 @@ pub struct Group {
     content: Arc<Window>,
 }
 
-/// Bytes of a file from an offset on.
+/// Bytes of a file, starting at an offset.
 struct Window {
     start: u64,
     bytes: Bytes,
@@ -59,12 +60,12 @@ impl Footer {
         Ok(Arc::new(Self { name: name.into(), metadata, checksums }))
     }
 
-    /// The numbers of the row groups.
+    /// Returns the indices of the row groups.
     pub fn groups(&self) -> Range<usize> {
         0..self.metadata.num_row_groups()
     }
 
-    /// Bounds of the first column in a row group, both included.
+    /// Returns the inclusive bounds of the first column in a row group.
     pub fn bounds(&self, group: usize) -> Option<(&[u8], &[u8])> {
         let statistics = self.metadata.row_group(group).column(0).statistics()?;
         statistics.min_bytes_opt().zip(statistics.max_bytes_opt())
@@ -102,12 +103,12 @@ fn checksums(metadata: &ParquetMetaData) -> Option<Vec<u64>> {
 }
 
 impl Group {
-    /// The number of rows.
+    /// Returns the number of rows.
     pub fn rows(&self) -> usize {
         self.footer.metadata.row_group(self.number).num_rows() as usize
     }
 
-    /// Returns the error for a row that makes no sense.
+    /// Returns the error for an invalid row.
     pub fn damaged(&self, reason: impl Display) -> Error {
         damaged(&self.footer.name, reason)
     }
@@ -124,7 +125,7 @@ impl Group {
         Ok(defined.into_iter().map(|level| if level > 0 { values.next() } else { None }).collect())
     }
 
-    /// Returns the values of all lists, and which of them each row has.
+    /// Decodes a column of lists into their values and each row's range of them.
     pub fn list<T: DataType>(&mut self) -> Result<Lists<T::T>> {
         let Column { values, defined, repeated } = self.column::<T>()?;
         let (mut starts, mut taken) = (Vec::with_capacity(self.rows() + 1), 0);
@@ -159,7 +160,7 @@ pub struct Lists<T> {
 }
 
 impl<T> Lists<T> {
-    /// The list of one row.
+    /// Returns the list of one row.
     pub fn row(&self, row: usize) -> &[T] {
         &self.values[self.starts[row]..self.starts[row + 1]]
     }

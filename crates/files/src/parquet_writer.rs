@@ -1,4 +1,4 @@
-//! Writing a Parquet file, with a checksum of each column chunk in its footer.
+//! A Parquet writer that stores a checksum of each column chunk in the footer.
 
 use std::sync::Arc;
 
@@ -20,17 +20,17 @@ pub(crate) const CHECKSUMS: &str = "braid.xxh3";
 /// A file ends with the footer's length and four magic bytes.
 pub(crate) const TRAILER_BYTES: usize = 8;
 
-/// A file in memory.
+/// A writer that builds a file in memory.
 pub struct FileWriter {
     writer: SerializedFileWriter<Vec<u8>>,
     checksums: Vec<String>,
 }
 
-/// A row group, which takes its columns in the order of the schema.
+/// A writer of one row group. Columns must be written in schema order.
 pub struct GroupWriter<'a>(SerializedRowGroupWriter<'a, Vec<u8>>);
 
 impl FileWriter {
-    /// Begins a file with a schema in Parquet's text form.
+    /// Starts a file with a schema in Parquet's text form.
     pub fn new(schema: &str) -> Result<Self> {
         let properties = WriterProperties::builder()
             .set_compression(Compression::SNAPPY)
@@ -43,7 +43,7 @@ impl FileWriter {
         Ok(Self { writer, checksums: Vec::new() })
     }
 
-    /// The size so far.
+    /// Returns the number of bytes written so far.
     pub fn bytes(&self) -> usize {
         self.writer.bytes_written()
     }
@@ -62,7 +62,7 @@ impl FileWriter {
         Ok(())
     }
 
-    /// Returns the content, and where its footer is.
+    /// Returns the file's content and the location of its footer.
     pub fn finish(mut self, name: &str) -> Result<(Bytes, Part)> {
         self.writer.append_key_value_metadata(KeyValue::new(CHECKSUMS.to_owned(), self.checksums.join(",")));
         let content = self.writer.into_inner()?;

@@ -1,4 +1,4 @@
-//! Parts of files. Whoever refers to a part keeps its checksum, so bytes are verified before they are parsed.
+//! Parts of files. A reference to a part includes its checksum, so bytes are verified before they are parsed.
 
 use std::fmt::Display;
 
@@ -41,7 +41,7 @@ pub fn is_damage(error: &Error) -> bool {
 }
 
 impl Part {
-    /// The part of `content` from `start` on.
+    /// Returns the part that covers `content` from `start` to its end.
     pub(crate) fn tail(name: &str, content: &[u8], start: usize) -> Self {
         Self {
             name: name.to_owned(),
@@ -67,14 +67,14 @@ impl Part {
     }
 }
 
-/// A file of compressed messages, each of which can be read alone.
+/// A writer of a file of compressed messages, each of which can be read separately.
 pub struct PartsWriter {
     name: String,
     content: Vec<u8>,
 }
 
 impl PartsWriter {
-    /// Begins the file `STEM.zst`.
+    /// Starts the file `STEM.zst`.
     pub fn new(stem: &str) -> Self {
         Self { name: format!("{stem}.zst"), content: Vec::new() }
     }

@@ -11,7 +11,8 @@ pub type Partition = [u8; 12];
 
 const KEY_BYTES: usize = "data/".len() + 20 + 1 + 20;
 
-/// An upload's address without its place. It is random, so it names the object however the place is spelled.
+/// An upload's address without its place. It is random, so it identifies the object however the place is
+/// spelled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address(pub(crate) [u64; 3]);
 
@@ -31,17 +32,18 @@ impl Address {
         [parts[0], parts[1]]
     }
 
-    /// The address's partition.
+    /// Returns the address's partition.
     pub fn partition(self) -> Partition {
         self.parts()[0]
     }
 
-    /// When the address was given out, in Unix seconds: the first four bytes of its id.
+    /// Returns the time at which the address was issued, in Unix seconds: the first four bytes of its id.
     pub(crate) fn time(self) -> i64 {
         i64::from(self.0[1] as u32)
     }
 
-    /// Objects that are written together tend to expire together, so a partition stays in one shard.
+    /// Returns the shard. Objects that are written together tend to expire together, so a partition stays in
+    /// one shard.
     pub(crate) fn shard(self) -> u32 {
         u32::from(xxh3_64(&self.partition()) as u8)
     }
@@ -58,7 +60,8 @@ impl fmt::Display for Address {
     }
 }
 
-/// Objects that stay even if no range of the repository refers to them. Kept as hashes: a collision keeps one object too many.
+/// Objects that are retained even if no range of the repository refers to them. Stored as hashes: a collision
+/// only retains an extra object.
 #[derive(Debug, Clone, Default)]
 pub struct Pins {
     hashes: HashSet<u64>,
@@ -77,7 +80,7 @@ impl Pins {
         self.hashes.contains(&address.digest())
     }
 
-    /// A number that changes when the pins of a shard do.
+    /// Returns a number that changes whenever the pins of a shard change.
     pub(crate) fn fingerprint(&self, shard: u32) -> u64 {
         self.fingerprints.get(&shard).copied().unwrap_or_default()
     }

@@ -1,4 +1,5 @@
-//! The ledger as it is stored: one file for ranges and metaranges, and up to 256 shards of objects. Times are Unix seconds.
+//! The stored ledger: one file for ranges and metaranges, and up to 256 shards of objects. Times are Unix
+//! seconds.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
@@ -11,10 +12,10 @@ use prost::Message;
 use crate::address::Address;
 use crate::object_rows::{ObjectRow, ObjectRows};
 
-/// How long the files of a plan are left to it, in seconds.
+/// Time for which the files of a plan are protected from deletion, in seconds.
 const PLAN_LIFETIME: i64 = 24 * 3600;
 
-/// The files that are a ledger at one time; none by default.
+/// The files that make up one version of a ledger. Empty by default.
 #[derive(Clone, PartialEq, Message)]
 pub struct Manifest {
     #[prost(message, optional, tag = "1")]
@@ -45,7 +46,7 @@ pub(crate) struct FileRow {
     id: Vec<u8>,
     #[prost(bool, tag = "2")]
     is_metarange: bool,
-    /// Of a range, the live trees that have it; of a metarange, 1 if it is live.
+    /// For a range, the number of live trees that contain it. For a metarange, 1 if it is live.
     #[prost(int64, tag = "3")]
     pub(crate) references: i64,
     #[prost(uint64, tag = "4")]
@@ -74,7 +75,7 @@ fn is_due(condemned: Option<i64>, cutoff: i64) -> bool {
 }
 
 impl Manifest {
-    /// Whether nothing was counted yet.
+    /// Returns whether nothing has been counted yet.
     pub fn is_new(&self) -> bool {
         self.files.is_none()
     }
@@ -83,7 +84,7 @@ impl Manifest {
         self.files.iter().chain(self.objects.values())
     }
 
-    /// The condemned files and objects.
+    /// Returns the totals of condemned files and objects.
     pub fn condemned(&self) -> Garbage {
         Garbage {
             commits: 0,
@@ -93,12 +94,12 @@ impl Manifest {
         }
     }
 
-    /// Whether anything was condemned at `cutoff` or before.
+    /// Returns whether anything was condemned at or before `cutoff`.
     pub fn has_due(&self, cutoff: i64) -> bool {
         self.shards().any(|shard| is_due(shard.oldest, cutoff))
     }
 
-    /// The shards with objects that were condemned at `cutoff` or before.
+    /// Returns the shards with objects that were condemned at or before `cutoff`.
     pub fn due_shards(&self, cutoff: i64) -> Vec<u32> {
         self.objects
             .iter()
@@ -108,7 +109,7 @@ impl Manifest {
     }
 }
 
-/// An open ledger. Changes go to new files, and count once the caller has stored the manifest.
+/// An open ledger. Changes go to new files, and take effect once the caller has stored the manifest.
 pub struct Ledger {
     /// The current files.
     pub manifest: Manifest,
@@ -123,7 +124,7 @@ impl Ledger {
         Self { manifest, store, stem: format!("{:016x}-", u64::from_be_bytes(random.bytes())), written: 0 }
     }
 
-    /// The same for a plan, whose files collections leave alone.
+    /// Marks the ledger as opened for a plan, so that collections do not delete its files.
     #[must_use]
     pub fn for_plan(self, now: i64) -> Self {
         Self { stem: format!("plan-{now}-{}", self.stem), ..self }
@@ -228,7 +229,7 @@ impl Ledger {
         self.set_objects(shard, &objects, self.manifest.objects[&shard].pins).await
     }
 
-    /// Deletes the files that the manifest does not name. It must have been stored.
+    /// Deletes the files that the manifest does not list. The manifest must already be stored.
     pub async fn delete_unused(&self, now: i64) -> Result<()> {
         let used: HashSet<&str> = self.manifest.shards().map(|shard| &*shard.part.name).collect();
         let planned_at = |name: &str| name.strip_prefix("plan-")?.split_once('-')?.0.parse::<i64>().ok();

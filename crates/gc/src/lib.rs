@@ -1,8 +1,10 @@
-//! Finding garbage: which commits expire, and which files and objects nothing refers to then. Deleting is the caller's part.
+//! Garbage detection: finds the commits that expire, and the files and objects that are then unreferenced.
+//! The caller deletes them.
 //!
-//! The [`Ledger`] counts references: of live trees to each range, and of live ranges to each object. An [`Update`] reads only the trees and
-//! ranges that came to life or died since the last one. What has no references is *condemned*, with the time at which that was found.
-//! The ledger can be lost: an update of an empty one counts everything again.
+//! The [`Ledger`] counts references from live trees to each range, and from live ranges to each object. An
+//! [`Update`] reads only the trees and ranges that became live or dead since the last update. Anything
+//! without references is *condemned*, with the time at which that was detected. Losing the ledger is safe: an
+//! update of an empty one counts everything again.
 
 mod address;
 mod export;

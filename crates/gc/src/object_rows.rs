@@ -1,4 +1,4 @@
-//! The ledger's rows of objects. A change of a row has the same form, and is added to it.
+//! The ledger's object rows. A delta has the same form as a row, and is added to it.
 
 use std::collections::HashMap;
 
@@ -8,7 +8,7 @@ use prost::Message;
 
 use crate::address::Address;
 
-/// How many directories of a path a plan shows.
+/// Number of leading directories of a path that a plan shows.
 const PREFIX_DEPTH: usize = 2;
 
 #[derive(Clone, PartialEq, Message)]
@@ -19,12 +19,12 @@ pub(crate) struct ObjectRow {
     middle: u64,
     #[prost(fixed64, tag = "3")]
     low: u64,
-    /// Entries of live ranges with this address.
+    /// Number of entries in live ranges that have this address.
     #[prost(sint64, tag = "4")]
     pub(crate) references: i64,
     #[prost(uint64, tag = "5")]
     pub(crate) bytes: u64,
-    /// Which of the repository's places has the object; `None` if it is another's.
+    /// Index of the repository's place that holds the object; `None` if the object is in none of them.
     #[prost(uint32, optional, tag = "6")]
     pub(crate) place: Option<u32>,
     #[prost(int64, optional, tag = "7")]
@@ -41,7 +41,8 @@ pub(crate) struct ObjectRows {
 }
 
 impl ObjectRow {
-    /// A row without references; `None` if the address is not an upload's. The first place is the storage namespace.
+    /// Creates a row without references; `None` if the address is not an upload's. The first place is the
+    /// storage namespace.
     pub(crate) fn new(address: &str, bytes: u64, places: &[String]) -> Option<Self> {
         let (place, Address([high, middle, low])) = Address::parse(address)?;
         let place = places.iter().position(|own| place.is_empty() || own == place).map(|index| index as u32);
@@ -58,7 +59,7 @@ impl ObjectRow {
     }
 }
 
-/// Makes origins that are ordered by generation. Neighbours share their bytes.
+/// A builder of origins that sort by generation. Consecutive equal origins share one buffer.
 pub(crate) struct Origins {
     commit: Vec<u8>,
     last: Bytes,
@@ -84,7 +85,7 @@ impl Origins {
 pub(crate) struct Sums(HashMap<Address, ObjectRow>);
 
 impl Sums {
-    /// Returns whether the address is new.
+    /// Adds a row, and returns whether its address is new.
     pub(crate) fn add(&mut self, row: ObjectRow) -> bool {
         let Some(sum) = self.0.get_mut(&row.address()) else {
             return self.0.insert(row.address(), row).is_none();

@@ -1,4 +1,4 @@
-//! What is condemned, by commit and by prefix.
+//! A report of condemned data, by commit and by prefix.
 
 use std::collections::HashMap;
 
@@ -6,7 +6,7 @@ use braid_types::{Garbage, GcPlan, GcShare, Result};
 
 use crate::ledger::Ledger;
 
-/// The most shares of one kind in a plan.
+/// Maximum number of shares of one kind in a plan.
 const SHARES: usize = 100;
 
 #[derive(Default)]
@@ -29,7 +29,7 @@ impl Shares {
 }
 
 impl Ledger {
-    /// Sums up all that is condemned.
+    /// Summarizes everything that is condemned.
     pub async fn report(&self) -> Result<GcPlan> {
         let (mut by_commit, mut by_prefix, mut uncommitted) =
             (Shares::default(), Shares::default(), Garbage::default());

@@ -1,4 +1,4 @@
-//! Which commits are retained.
+//! Retention of commits.
 
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
@@ -9,7 +9,7 @@ use braid_types::CommitId;
 /// All commits of a repository.
 pub type Graph = HashMap<CommitId, Node>;
 
-/// What the collection needs of a commit.
+/// The fields of a commit that garbage collection needs.
 #[derive(Debug, Clone)]
 pub struct Node {
     /// Its parents.
@@ -22,14 +22,14 @@ pub struct Node {
     pub tree: TreeId,
 }
 
-/// What is to be kept. Times are Unix seconds.
+/// The retention policy. Times are Unix seconds.
 #[derive(Debug, Clone)]
 pub struct Policy {
     /// Heads of branches, each with the time from which all states of the branch are kept.
     pub branches: Vec<(i64, CommitId)>,
-    /// That time for commits that are on no branch's line of first parents.
+    /// The retention cutoff for commits that are not in any branch's first-parent history.
     pub default_since: i64,
-    /// Commits that are kept however old they are.
+    /// Commits that are kept regardless of age.
     pub pinned: Vec<CommitId>,
 }
 
@@ -69,7 +69,8 @@ fn first_parents(graph: &Graph, head: CommitId) -> impl Iterator<Item = (CommitI
     std::iter::successors(find(&head), move |(_, node)| find(node.parents.first()?))
 }
 
-/// A commit can be a merge base only if more kept commits descend from it than from any one of its children.
+/// Adds merge bases to `kept`. A commit can be a merge base only if more kept commits descend from it than
+/// from any one of its children.
 fn add_merge_bases(graph: &Graph, kept: &mut HashSet<CommitId>) {
     let mut order: Vec<_> = graph.iter().collect();
     order.sort_unstable_by_key(|(_, node)| Reverse(node.generation));
@@ -102,7 +103,7 @@ impl Descendants {
         self.words.iter().map(|word| word.count_ones()).sum()
     }
 
-    /// Adds a bit that is greater than all before.
+    /// Inserts a bit, which must be greater than all earlier ones.
     fn insert(&mut self, bit: usize) {
         self.words.resize(bit / 64 + 1, 0);
         self.words[bit / 64] |= 1 << (bit % 64);

@@ -1,4 +1,4 @@
-//! Reading the files of trees past the caches, which a collection would flood.
+//! A reader of tree files that bypasses the caches, which a collection would flood.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -10,26 +10,26 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::address::Address;
 
-/// Files that are read at the same time.
+/// Number of files read concurrently.
 pub(crate) const READ_AHEAD: usize = 8;
 
-/// Is told of long work as it goes on.
+/// A receiver of progress reports from long-running work.
 #[async_trait]
 pub trait Progress: Send + Sync {
     /// Called after each step, with the number of files that it read. An error stops the work.
     async fn step(&self, files_read: u64) -> Result<()>;
 }
 
-/// Reads the trees of one repository.
+/// A reader of one repository's trees.
 #[derive(Clone)]
 pub struct TreeReader {
-    /// Where the files are.
+    /// The store that holds the files.
     pub ranges: Arc<dyn RangeStore>,
-    /// Where they are decoded.
+    /// The thread pool that decodes them.
     pub pool: Pool,
 }
 
-/// Takes a missing file for none.
+/// Maps the error for a missing file to `None`.
 pub(crate) fn if_present<T>(read: Result<T, TreeError>) -> Result<Option<T>> {
     match read {
         Err(TreeError::Missing { .. }) => Ok(None),
@@ -48,7 +48,8 @@ impl TreeReader {
         Ok(Some((Arc::new(self.pool.run(move || Metarange::decode(&id, file)).await?), bytes)))
     }
 
-    /// Returns what `pick` makes of the entries of a range, and the size of its file; `None` if it is missing.
+    /// Applies `pick` to the entries of a range, and returns the results and the size of its file; `None` if
+    /// it is missing.
     pub(crate) async fn entries<T: Send + 'static>(
         &self,
         id: RangeId,
@@ -67,8 +68,8 @@ impl TreeReader {
         self.pool.run(read).await
     }
 
-    /// Calls `visit` with each address of an upload in a tree. Skips the files in `seen`, and adds the others to it. Returns whether all files
-    /// were there.
+    /// Calls `visit` with each upload address in a tree. Skips the files in `seen`, and adds the others to
+    /// it. Returns whether all files exist.
     pub async fn visit_uploads(
         &self,
         tree: MetarangeId,

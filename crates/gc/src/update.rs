@@ -1,6 +1,7 @@
-//! Bringing a ledger up to date: changes of trees become changes of ranges, and those become changes of objects.
+//! Ledger updates: changes of trees become changes of ranges, and those become changes of objects.
 //!
-//! Whatever an expired commit holds is condemned no earlier than the commit expired, so a commit in quarantine is whole.
+//! The contents of an expired commit are condemned no earlier than the commit expired, so a commit in
+//! quarantine is complete.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -16,44 +17,44 @@ use crate::ledger::{FileRow, Ledger};
 use crate::object_rows::{ObjectRow, ObjectRows, Origins, Sums};
 use crate::tree_reader::{Progress, READ_AHEAD, TreeReader, if_present};
 
-/// What a tree is needed for. Of several states of one tree, the greatest counts.
+/// The liveness of a tree. If a tree has several states, the greatest applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TreeState {
-    /// Only expired commits have it.
+    /// Only expired commits refer to the tree.
     Expired {
-        /// When the commit expired, in Unix seconds.
+        /// The time at which the commit expired, in Unix seconds.
         since: i64,
         /// Its generation and id.
         commit: (u32, CommitId),
     },
-    /// A root has it.
+    /// A root refers to the tree.
     Live,
 }
 
-/// What an update works with.
+/// The inputs of an update.
 pub struct Scope<'a> {
-    /// Reads the repository's trees.
+    /// The reader of the repository's trees.
     pub reader: &'a TreeReader,
-    /// Is told of each step.
+    /// The receiver of progress reports.
     pub progress: &'a dyn Progress,
-    /// Where the repository's own uploads are, each ending in `/`; the storage namespace first.
+    /// The locations of the repository's own uploads, each ending in `/`. The storage namespace is first.
     pub places: Arc<[String]>,
-    /// The time, in Unix seconds.
+    /// The current time, in Unix seconds.
     pub now: i64,
-    /// For how many seconds an upload can be linked. It is not condemned before.
+    /// Number of seconds for which an upload can be linked. It is not condemned during that time.
     pub grace: i64,
-    /// Changes of more objects are written to a file.
+    /// Maximum number of object changes buffered in memory. More are spilled to a file.
     pub buffer_rows: usize,
 }
 
-/// A change of a file's references. One by 0 condemns a dead file anew.
+/// A change of a file's reference count. A change of 0 condemns a dead file again.
 #[derive(Clone, Copy, Default)]
 struct Change {
     references: i64,
     commit: Option<(u32, CommitId)>,
 }
 
-/// An update under way.
+/// An update in progress.
 pub struct Update<'a> {
     ledger: &'a mut Ledger,
     scope: Scope<'a>,
@@ -68,7 +69,7 @@ impl<'a> Update<'a> {
     /// Begins an update by counting the references of these trees. Any other tree is dead.
     ///
     /// # Errors
-    /// [`Code::Corrupt`] if a live tree cannot be read: then nobody knows what is garbage.
+    /// [`Code::Corrupt`] if a live tree cannot be read, since garbage cannot then be identified.
     pub async fn begin(
         ledger: &'a mut Ledger,
         scope: Scope<'a>,
@@ -90,12 +91,13 @@ impl<'a> Update<'a> {
         Ok(update)
     }
 
-    /// Notes an object that a listing found.
+    /// Records an object that a listing found.
     pub async fn found_object(&mut self, address: &str, bytes: u64) -> Result<()> {
         self.change_objects(ObjectRow::new(address, bytes, &self.scope.places)).await
     }
 
-    /// Notes a file that a listing found among the trees. One that no tree has is condemned, unless it belongs to a dump.
+    /// Records a tree file that a listing found. If no tree refers to it, it is condemned, unless it belongs
+    /// to a dump.
     pub async fn found_file(&mut self, id: RangeId) -> Result<()> {
         if [id.into(), MetarangeId::from_bytes(*id.as_bytes()).into()]
             .iter()
@@ -126,7 +128,8 @@ impl<'a> Update<'a> {
                 sum.commit = sum.commit.max(change.commit);
             }
         }
-        // Versions of a range have mostly the same objects: in order of paths, their changes meet in the buffer.
+        // Versions of a range have mostly the same objects, so in path order their changes are combined in
+        // the buffer.
         let mut ranges: Vec<_> = ranges.into_iter().collect();
         ranges.sort_unstable_by(|(_, (left, _)), (_, (right, _))| left.cmp(right));
         self.change_ranges(ranges.into_iter().map(|(id, (_, change))| (id, change)).collect()).await
@@ -161,7 +164,7 @@ impl<'a> Update<'a> {
         (was_live, row.references > 0)
     }
 
-    /// Notes the size of a file that was read. Only a dead one may be missing.
+    /// Records the size of a file that was read. Only a dead file may be missing.
     async fn accept<T>(&mut self, file: FileId, read: Option<(T, u64)>) -> Result<Option<T>> {
         self.scope.progress.step(1).await?;
         let row = self.files.get_mut(&file).expect("it was counted");
@@ -229,7 +232,7 @@ impl<'a> Update<'a> {
 }
 
 impl Scope<'_> {
-    /// Decides whether an object is condemned, and from when.
+    /// Decides whether an object is condemned, and since when.
     fn judge(&self, row: &mut ObjectRow, pins: &Pins) {
         if row.references != 0 || pins.contains(row.address()) {
             (row.condemned, row.origin) = (None, Bytes::new());
@@ -262,7 +265,7 @@ fn tree_changes(
     changed.chain(dropped).collect()
 }
 
-/// Returns what the change of a range means for each of its entries.
+/// Returns the delta that a change of a range applies to each of its entries.
 fn object_change(
     change: Change,
     places: Arc<[String]>,

@@ -1,9 +1,9 @@
-//! How requests end, by number: gRPC's codes are below 100, and HTTP's are not.
+//! Numeric status codes of requests. gRPC codes are below 100, and HTTP codes are not.
 
-/// The code of a request whose caller did not wait for the end, in any protocol.
+/// The code of a request that its caller cancelled, in any protocol.
 pub(crate) const CANCELLED: u16 = 1;
 
-/// The code of a gRPC call whose answer does not say how it ended.
+/// The code of a gRPC call whose response has no status.
 pub(crate) const UNKNOWN: u16 = 2;
 
 /// The names of gRPC's codes, by number.
@@ -27,7 +27,7 @@ const NAMES: [&str; 17] = [
     "unauthenticated",
 ];
 
-/// A code as it is in labels.
+/// Returns the label value for a code.
 pub(crate) fn label(code: u16) -> String {
     NAMES.get(usize::from(code)).map_or_else(|| code.to_string(), |name| (*name).to_owned())
 }

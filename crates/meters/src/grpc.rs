@@ -1,4 +1,4 @@
-//! gRPC calls, counted where they reach a server.
+//! Server-side metrics of gRPC calls.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -11,10 +11,10 @@ use crate::code::UNKNOWN;
 use crate::operations::Operations;
 use crate::request::Answering;
 
-/// Says how a call ended: behind its answer, or before it if there is none.
+/// The field with a call's status: in the trailers, or in the headers if the response has no body.
 const STATUS: &str = "grpc-status";
 
-/// Puts [`CountedCalls`] around a server's services.
+/// A layer that wraps a server's services in [`CountedCalls`].
 #[derive(Debug, Clone)]
 pub struct GrpcCalls(Operations);
 
@@ -73,11 +73,11 @@ where
     }
 }
 
-/// The answer to a call, which counts as ended with it.
+/// A response body. The call is counted as finished when the body ends.
 #[derive(Debug)]
 pub struct CountedBody<B> {
     inner: B,
-    /// Until it is known how the call ended.
+    /// Present until the call's status is known.
     call: Option<Answering>,
 }
 
@@ -116,7 +116,8 @@ fn end(call: &mut Option<Answering>, code: u16) {
     }
 }
 
-/// How a call ended that is answered by headers alone; one that is no gRPC has a status of HTTP only.
+/// Returns the code of a call whose response has only headers. A response that is not gRPC has only an HTTP
+/// status.
 fn code_before<B>(response: &Response<B>) -> Option<u16> {
     let is_refused = !response.status().is_success();
     code_in(response.headers()).or_else(|| is_refused.then(|| response.status().as_u16()))

@@ -1,6 +1,7 @@
-//! What servers count of their requests: how many there were of each operation, how they ended, and how long their answers took.
+//! Request metrics of servers: count, status and latency per operation.
 //!
-//! Operations are known before the first request, and others are counted together: callers cannot make up names. Counting takes no lock.
+//! Operations are registered before the first request, and unknown ones are counted together, so callers
+//! cannot create new labels. Counting takes no lock.
 
 mod code;
 mod grpc;

@@ -9,17 +9,17 @@ use crate::code::label;
 use crate::request::Waiting;
 use crate::results::Results;
 
-/// The name of all operations that are not known.
+/// The name under which unknown operations are counted.
 const OTHER: &str = "other";
 
-/// The operations that a server knows. Clones count together.
+/// The operations that a server knows. Clones share their counters.
 #[derive(Debug, Clone)]
 pub struct Operations {
     known: Arc<HashMap<String, Arc<Operation>>>,
     other: Arc<Operation>,
 }
 
-/// What is counted for an operation.
+/// The metrics of one operation.
 #[derive(Debug)]
 pub(crate) struct Operation {
     api: &'static str,
@@ -35,13 +35,13 @@ pub(crate) struct Meters {
 }
 
 impl Operations {
-    /// The operations of `api`: the key by which each is found, and the name that it is counted under.
+    /// Registers the operations of `api`, each as a lookup key and the name that it is counted under.
     pub fn new(api: &'static str, operations: impl IntoIterator<Item = (String, String)>) -> Self {
         let known = operations.into_iter().map(|(key, name)| (key, Operation::new(api, name)));
         Self { known: Arc::new(known.collect()), other: Operation::new(api, OTHER.to_owned()) }
     }
 
-    /// Counts a request from now on.
+    /// Starts measuring a request.
     #[must_use]
     pub fn begin(&self, key: &str) -> Waiting {
         Waiting::begin(self.find(key))
@@ -57,7 +57,8 @@ impl Operation {
         Arc::new(Self { api, name, meters: OnceLock::new(), results: Results::default() })
     }
 
-    /// The meters, made when the operation is asked for first: only then does the process collect them.
+    /// Returns the meters. They are created on the first request, and the process exports them only from then
+    /// on.
     pub(crate) fn meters(&self) -> &Meters {
         self.meters.get_or_init(|| Meters {
             under_way: metrics::gauge!("braid_requests_under_way", "api" => self.api),

@@ -1,4 +1,4 @@
-//! One request, from its beginning to the end of its answer.
+//! Measurement of one request, from its start to the end of its response.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -6,7 +6,7 @@ use std::time::Instant;
 use crate::code::CANCELLED;
 use crate::operations::{Operation, Operations};
 
-/// A request without an answer yet. One that is dropped was given up by its caller.
+/// A request without a response yet. Dropping it counts the request as cancelled.
 #[derive(Debug)]
 pub struct Waiting {
     request: Answering,
@@ -14,14 +14,14 @@ pub struct Waiting {
     _under_way: UnderWay,
 }
 
-/// A request whose answer has begun. One that is dropped was given up by its caller.
+/// A request whose response has started. Dropping it counts the request as cancelled.
 #[derive(Debug)]
 pub struct Answering {
     operation: Arc<Operation>,
     code: u16,
 }
 
-/// Counts a request among those under way.
+/// A guard that counts a request as in flight.
 #[derive(Debug)]
 struct UnderWay(Arc<Operation>);
 
@@ -32,14 +32,14 @@ impl Waiting {
         Self { request: Answering { operation, code: CANCELLED }, begun: Instant::now(), _under_way }
     }
 
-    /// The same request, where its operation is known only by now.
+    /// Assigns the request to an operation that was not known when it started.
     #[must_use]
     pub fn named(mut self, operations: &Operations, key: &str) -> Self {
         self.request.operation = operations.find(key);
         self
     }
 
-    /// Notes how long the answer took to begin.
+    /// Records the time until the response started.
     #[must_use]
     pub fn answered(self) -> Answering {
         self.request.operation.meters().seconds.record(self.begun.elapsed());
@@ -48,7 +48,7 @@ impl Waiting {
 }
 
 impl Answering {
-    /// Notes how the request ended: by a code of gRPC, or by a status of HTTP.
+    /// Records the request's gRPC code or HTTP status.
     pub fn ended(mut self, code: u16) {
         self.code = code;
     }

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use metrics::Counter;
 
-/// A counter for each code that there was, in the order in which they came first. There are few.
+/// One counter for each code seen, in order of first occurrence. There are few codes.
 #[derive(Debug, Default)]
 pub(crate) struct Results {
     first: OnceLock<(u16, Counter)>,
@@ -12,7 +12,7 @@ pub(crate) struct Results {
 }
 
 impl Results {
-    /// The counter of a code, which is made when the code comes first.
+    /// Returns the counter of a code, creating it on first use.
     pub(crate) fn of(&self, code: u16, make: impl Fn() -> Counter) -> &Counter {
         let mut results = self;
         loop {

@@ -1,4 +1,4 @@
-//! What is counted, as a process shows it.
+//! Tests of the metrics that a process exports.
 
 use std::convert::Infallible;
 
@@ -13,14 +13,14 @@ use crate::{GrpcCalls, Operations};
 
 const PATH: &str = "/braid.v1.ObjectService/StatObject";
 
-/// The lines that a process would show after `work`.
+/// Returns the lines that a process would export after `work`.
 fn shown(work: impl FnOnce()) -> Vec<String> {
     let recorder: PrometheusRecorder = PrometheusBuilder::new().build_recorder();
     metrics::with_local_recorder(&recorder, work);
     recorder.handle().render().lines().map(str::to_owned).collect()
 }
 
-/// Calls `path` of a server that answers with `response`, and reads all of the answer if `reads`.
+/// Calls `path` on a server that returns `response`, and reads the whole response if `reads` is set.
 fn call<B>(path: &'static str, response: Response<B>, reads: bool)
 where
     B: http_body::Body<Data = Bytes, Error = Infallible> + Send + Unpin + 'static,

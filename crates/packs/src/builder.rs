@@ -1,4 +1,4 @@
-//! Adding commits to packs.
+//! A builder that adds commits to packs.
 
 use std::collections::HashMap;
 use std::mem::take;
@@ -23,7 +23,7 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// Continues `packs`.
+    /// Creates a builder that extends `packs`.
     pub fn new(packs: &Packs, sizes: Sizes, random: &dyn Random) -> Self {
         let version = packs.manifest.version + 1;
         let builder = u128::from_be_bytes(random.bytes());
@@ -69,7 +69,7 @@ impl Builder {
         Ok(())
     }
 
-    /// Writes what is left, and returns the manifest of the old and the new commits.
+    /// Writes the remaining rows, and returns the manifest of the old and the new commits.
     pub async fn finish(mut self) -> Result<Manifest> {
         self.write_changes().await?;
         self.output.append(&mut self.manifest.graph, self.commits).await?;

@@ -8,7 +8,7 @@ use parquet::errors::ParquetError;
 use crate::Position;
 use crate::run::Row;
 
-/// The first columns, which a [`Graph`](crate::Graph) is made of.
+/// Number of leading columns from which a [`Graph`](crate::Graph) is built.
 pub(crate) const GRAPH_COLUMNS: usize = 4;
 
 /// A packed commit.

@@ -1,4 +1,4 @@
-//! The packed commits in memory. Parents come before their children, so each question is one pass over an array.
+//! The packed commits in memory. Parents come before their children, so each query is one pass over an array.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -11,7 +11,7 @@ use crate::commit_row::GraphColumns;
 /// The number of a packed commit.
 pub type Position = u32;
 
-/// What orders commits in a log: generation, then time in seconds, then the smaller id.
+/// The sort key of commits in a log: generation, then time in seconds, then the smaller id.
 pub type Rank = (u32, i64, Reverse<CommitId>);
 
 const LEFT: u8 = 1;
@@ -23,7 +23,7 @@ const COVERED: u8 = 4;
 #[derive(Debug)]
 pub struct Graph {
     ranks: Vec<Rank>,
-    /// Where each commit's parents start in `parents`, and where the last ones end.
+    /// The start of each commit's parents in `parents`, followed by the end of the last commit's.
     starts: Vec<u32>,
     parents: Vec<Position>,
     /// Sorted by the first bytes of the id.
@@ -55,12 +55,12 @@ impl Graph {
         Ok(Self { ranks, starts, parents, by_id })
     }
 
-    /// Roughly its bytes in memory.
+    /// Returns the approximate size in memory, in bytes.
     pub(crate) fn weight(&self) -> usize {
         self.ranks.len() * (size_of::<Rank>() + 16)
     }
 
-    /// The positions of all commits.
+    /// Returns the positions of all commits.
     pub fn positions(&self) -> Range<Position> {
         0..self.ranks.len() as Position
     }
@@ -73,22 +73,23 @@ impl Graph {
         alike.map(|(_, position)| *position).find(|position| self.id(*position) == *id)
     }
 
-    /// The id of a commit.
+    /// Returns the id of a commit.
     pub fn id(&self, position: Position) -> CommitId {
         self.rank(position).2.0
     }
 
-    /// The rank of a commit.
+    /// Returns the rank of a commit.
     pub fn rank(&self, position: Position) -> Rank {
         self.ranks[position as usize]
     }
 
-    /// The parents of a commit.
+    /// Returns the parents of a commit.
     pub fn parents(&self, position: Position) -> &[Position] {
         &self.parents[self.starts[position as usize] as usize..self.starts[position as usize + 1] as usize]
     }
 
-    /// Returns for each position whether it is one of `heads` or an ancestor of one, if so asked by first parents only.
+    /// Returns for each position whether it is one of `heads` or an ancestor of one. Follows only first
+    /// parents if `first_parent` is set.
     pub fn reachable(&self, heads: &[Position], first_parent: bool) -> Vec<bool> {
         let mut reached = vec![false; self.ranks.len()];
         heads.iter().for_each(|head| reached[*head as usize] = true);
@@ -109,7 +110,7 @@ impl Graph {
         let mut marks = vec![0; self.ranks.len()];
         left.iter().for_each(|head| marks[*head as usize] |= LEFT);
         right.iter().for_each(|head| marks[*head as usize] |= RIGHT);
-        // Below it, all that is reachable is covered.
+        // Every reachable commit below this position is covered.
         let mut lowest = *left.iter().chain(right).min()?;
         let mut best = Vec::new();
         for position in self.positions().rev() {

@@ -8,7 +8,7 @@ use braid_types::Result;
 use bytes::Bytes;
 use prost::Message;
 
-/// The files that are a repository's packs at one time.
+/// The files that make up one version of a repository's packs.
 #[derive(Clone, PartialEq, Message)]
 pub struct Manifest {
     /// Grows by one with each manifest of the repository.
@@ -70,17 +70,17 @@ pub(crate) fn files(runs: &[Run]) -> impl Iterator<Item = &PackFile> {
 }
 
 impl Manifest {
-    /// The number of packed commits.
+    /// Returns the number of packed commits.
     pub fn commits(&self) -> u64 {
         self.graph.iter().map(Run::rows).sum()
     }
 
-    /// The number of changes that they made.
+    /// Returns the number of changes in the packed commits.
     pub fn changes(&self) -> u64 {
         self.paths.iter().map(Run::rows).sum()
     }
 
-    /// The size of all files.
+    /// Returns the total size of the files.
     pub fn bytes(&self) -> u64 {
         self.files().map(|file| file.bytes).sum()
     }
@@ -95,8 +95,9 @@ impl Manifest {
         files(&self.graph).chain(files(&self.paths))
     }
 
-    /// Returns the files that can be deleted: those that were merged away, or left by a failed builder or an earlier repository. This
-    /// must be the newest manifest, read after the files were listed. Files for the next one stay: their builder may be running.
+    /// Returns the files that can be deleted: those replaced by a merge, or left by a failed builder or an
+    /// earlier repository. This must be the newest manifest, read after the files were listed. Files for the
+    /// next manifest are kept, since their builder may be running.
     pub fn unused(&self, mut listed: Vec<String>) -> Vec<String> {
         let used: HashSet<&str> = self.files().map(|file| &*file.name).collect();
         listed.retain(|name| {
@@ -106,7 +107,7 @@ impl Manifest {
     }
 }
 
-/// The name of a builder's file for the manifest of this version.
+/// Returns the name of a builder's file for the manifest of this version.
 pub(crate) fn file_name(folder: &str, version: u64, builder: u128, number: u32) -> String {
     format!("{folder}/{version}-{builder:032x}-{number}.parquet")
 }

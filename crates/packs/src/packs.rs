@@ -1,4 +1,4 @@
-//! Questions to the packs of one manifest.
+//! Queries over the packs of one manifest.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::path_row::{PathRow, TOUCH_COLUMNS};
 use crate::run::Row;
 use crate::{Fingerprint, Graph, Manifest, Touch};
 
-/// Requests of one question that are under way at a time.
+/// Maximum number of requests in flight for one query.
 const READS: usize = 16;
 
 const GRAPH_BYTES: u64 = 256 << 20;
@@ -25,10 +25,11 @@ const TOUCH_BYTES: u64 = 64 << 20;
 /// A row group of a file.
 type GroupRef = (Arc<Footer>, usize);
 
-/// Decoded parts of packs of all repositories, by the names of their files, which are unique. Cheap to clone.
+/// A cache of decoded parts of packs of all repositories, keyed by file name, which is unique. Cheap to
+/// clone.
 #[derive(Clone)]
 pub struct PackCache {
-    /// By the newest file.
+    /// Keyed by the name of the newest file.
     graphs: Cache<String, Arc<Graph>>,
     footers: Cache<String, Arc<Footer>>,
     touches: Cache<(Arc<str>, usize), Arc<[Touch]>>,
@@ -43,7 +44,7 @@ impl Default for PackCache {
             weight(touches.iter().map(|touch| size_of::<Touch>() + touch.path().len()).sum())
         };
         Self {
-            // A new graph must get in, however often the one that it replaces was used.
+            // A new graph must be admitted, however often the one that it replaces was used.
             graphs: Cache::builder()
                 .max_capacity(GRAPH_BYTES)
                 .eviction_policy(EvictionPolicy::lru())
@@ -55,7 +56,7 @@ impl Default for PackCache {
     }
 }
 
-/// The paths from `start` up to `end`, which is not included; all by default.
+/// The paths from `start` (inclusive) to `end` (exclusive). The default covers all paths.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PathSpan {
     /// The first path.
@@ -114,23 +115,24 @@ impl PackCache {
 }
 
 impl Packs {
-    /// The manifest.
+    /// Returns the manifest.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
 
-    /// The packed commits.
+    /// Returns the packed commits.
     pub fn graph(&self) -> &Arc<Graph> {
         &self.graph
     }
 
-    /// Checks that the store has every file, by its footer.
+    /// Checks that the store has every file by reading its footer.
     pub async fn check(&self) -> Result<()> {
         let reads: Vec<_> = self.manifest.files().map(|file| file.footer(&*self.store)).collect();
         stream::iter(reads).buffered(READS).map_ok(drop).try_collect().await
     }
 
-    /// Returns how many changes the files hold that lie wholly in `span`: a lower bound that costs no request.
+    /// Returns the number of changes in the files that lie entirely in `span`. This lower bound needs no
+    /// request.
     pub fn least_changes(&self, span: &PathSpan) -> u64 {
         let inside = files(&self.manifest.paths)
             .filter(|file| span.start <= file.first_path && span.reaches(&file.last_path));
@@ -149,7 +151,8 @@ impl Packs {
         Ok(())
     }
 
-    /// Returns for each position at how many paths the commit has this content. Reads all path packs.
+    /// Returns for each position the number of paths at which the commit has this content. Reads all path
+    /// packs.
     pub async fn copies(&self, content: &Fingerprint) -> Result<Vec<i64>> {
         let read = |(footer, number): GroupRef| footer.group(&*self.store, number, usize::MAX);
         let reads: Vec<_> = self.groups(&PathSpan::default()).await?.into_iter().map(read).collect();

@@ -8,40 +8,40 @@ use parquet::errors::ParquetError;
 use crate::Position;
 use crate::run::Row;
 
-/// The first columns, which a [`Touch`] is made of.
+/// Number of leading columns from which a [`Touch`] is built.
 pub(crate) const TOUCH_COLUMNS: usize = 4;
 
-/// How a commit differs from its first parent at one path.
+/// The difference between a commit and its first parent at one path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathChange {
     /// The path.
     pub path: Vec<u8>,
-    /// What the first parent has.
+    /// The entry in the first parent.
     pub old: Option<Entry>,
-    /// What the commit has.
+    /// The entry in the commit.
     pub new: Option<Entry>,
-    /// Whether another parent has the same as the commit: a merge only took the change over.
+    /// Whether another parent has the same entry as the commit, so that a merge only carried the change over.
     pub is_merged: bool,
 }
 
-/// The data of an object, wherever it is stored.
+/// The identity of an object's data, regardless of where it is stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fingerprint {
     /// Its size in bytes.
     pub size: u64,
-    /// Its checksum, as entries have it.
+    /// Its checksum, in the form used by entries.
     pub checksum: String,
 }
 
 impl PathChange {
-    /// Returns by how many the change raises the number of paths with this content: -1, 0 or 1.
+    /// Returns the change in the number of paths with this content: -1, 0 or 1.
     pub fn copies_added(&self, content: &Fingerprint) -> i64 {
         let has = |entry: &Entry| entry.size == content.size && entry.checksum == content.checksum;
         i64::from(self.new.as_ref().is_some_and(has)) - i64::from(self.old.as_ref().is_some_and(has))
     }
 }
 
-/// Returns a number that is equal for entries that a diff calls equal.
+/// Returns a number that is equal for entries that a diff treats as equal.
 pub fn version_of(entry: &Entry) -> i64 {
     i64::from_be_bytes(*entry.identity().first_chunk().expect("an identity has 32 bytes"))
 }
@@ -59,7 +59,7 @@ pub struct Touch {
 }
 
 impl Touch {
-    /// The path.
+    /// Returns the path.
     pub fn path(&self) -> &[u8] {
         self.path.data()
     }

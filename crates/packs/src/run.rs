@@ -16,10 +16,10 @@ pub(crate) trait Row: Sized + Send + Sync {
     const FOLDER: &str;
     const SCHEMA: &str;
 
-    /// What rows are sorted by.
+    /// Returns the sort key.
     fn key(&self) -> (&[u8], Position);
 
-    /// Roughly its bytes in memory.
+    /// Returns the approximate size in memory, in bytes.
     fn weight(&self) -> usize;
 
     fn write(rows: &[Self], group: &mut GroupWriter<'_>) -> Result<(), ParquetError>;
@@ -27,14 +27,14 @@ pub(crate) trait Row: Sized + Send + Sync {
     fn read(group: Group) -> Result<Vec<Self>>;
 }
 
-/// How large the parts of packs get, in bytes.
+/// Target sizes of the parts of packs, in bytes.
 #[derive(Debug, Clone, Copy)]
 pub struct Sizes {
-    /// A decoded row group: what a lookup reads.
+    /// Size of a decoded row group, the unit that a lookup reads.
     pub group: usize,
-    /// A file.
+    /// Size of a file.
     pub file: usize,
-    /// The changes that are sorted in memory.
+    /// Size of the buffer in which changes are sorted in memory.
     pub buffer: usize,
 }
 
@@ -48,15 +48,16 @@ impl Default for Sizes {
 pub(crate) struct Output {
     pub(crate) store: Arc<dyn FileStore>,
     pub(crate) sizes: Sizes,
-    /// Of the manifest that the files are for.
+    /// The version of the manifest that the files belong to.
     pub(crate) version: u64,
     pub(crate) builder: u128,
     pub(crate) files: u32,
 }
 
 impl Output {
-    /// Adds sorted rows to `runs`. They are merged with the newest runs until each run has more than twice the rows of the next, so
-    /// that the number of runs, and of rewrites of a row, grows with the logarithm of the rows.
+    /// Adds sorted rows to `runs`. They are merged with the newest runs until each run has more than twice
+    /// the rows of the next, so the number of runs, and of rewrites of a row, is logarithmic in the number of
+    /// rows.
     pub(crate) async fn append<R: Row>(&mut self, runs: &mut Vec<Run>, rows: Vec<R>) -> Result<()> {
         if rows.is_empty() {
             return Ok(());

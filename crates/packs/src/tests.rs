@@ -1,4 +1,4 @@
-//! Files, runs and their cost. The catalog's tests compare the answers with a model.
+//! Tests of files, runs and their cost. The catalog's tests compare query results with a model.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use crate::{Builder, Fingerprint, Manifest, PackCache, Packs, PathChange, PathSp
 
 const SMALL: Sizes = Sizes { group: 8 << 10, file: 8 << 10, buffer: 64 << 10 };
 
-/// A chain of commits, of which number n writes n bytes to the path n modulo 100.
+/// A chain of commits in which commit n writes n bytes to path n modulo 100.
 #[derive(Default, Clone)]
 struct Chain {
     store: Arc<MemoryFiles>,

@@ -1,4 +1,4 @@
-//! Addresses of processes, as they are told to each other: `HOST:PORT`.
+//! Addresses that processes advertise to each other: `HOST:PORT`.
 
 use std::time::Duration;
 
@@ -6,21 +6,21 @@ use tonic::transport::Endpoint;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A process that hangs is noticed after both.
+/// A hung process is detected after this interval plus the probe timeout.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Why a process cannot be reached at an address.
+/// The error for an invalid process address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("'{address}' is not the address of a {process}: it is HOST:PORT")]
 pub struct InvalidAddress {
-    /// What was to be reached, such as `worker`.
+    /// The kind of process, such as `worker`.
     pub process: &'static str,
     /// The address.
     pub address: String,
 }
 
-/// Refuses what is not the address of a kind of process.
+/// Validates the address of a process of the given kind.
 ///
 /// # Errors
 /// If it is not `HOST:PORT`.

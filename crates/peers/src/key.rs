@@ -1,4 +1,4 @@
-//! What processes of one installation know each other by.
+//! The key with which processes of one installation authenticate each other.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,8 +15,8 @@ use crate::tls::{PeerTls, tls_reason};
 
 const HEADER: &str = "authorization";
 
-/// A key that only processes with the installation's master key have, and the certificate of this process if connections are
-/// encrypted. As an interceptor, it signs the calls of a client.
+/// A key known only to processes that have the installation's master key, plus this process's certificate if
+/// connections are encrypted. As an interceptor, it signs a client's calls.
 #[derive(Clone)]
 pub struct InstallationKey {
     header: MetadataValue<Ascii>,
@@ -25,37 +25,37 @@ pub struct InstallationKey {
 }
 
 impl InstallationKey {
-    /// A key that was made from the master key.
+    /// Wraps a key derived from the master key.
     pub fn new(key: [u8; 32]) -> Self {
         Self { header: header(&key), accepted: [header(&key)].into(), tls: None }
     }
 
-    /// The same, accepting calls with any of these keys, as during a rotation of the master key.
+    /// Accepts calls with any of these keys, for example during a rotation of the master key.
     #[must_use]
     pub fn accepting(self, keys: &[[u8; 32]]) -> Self {
         Self { accepted: keys.iter().map(header).collect(), ..self }
     }
 
-    /// The same with encrypted connections, if there is a certificate.
+    /// Encrypts connections if a certificate is given.
     #[must_use]
     pub fn with_tls(self, tls: Option<PeerTls>) -> Self {
         Self { tls, ..self }
     }
 
-    /// What a kind of process is reached by at `HOST:PORT`.
+    /// Returns the endpoint of a process of the given kind at `HOST:PORT`.
     ///
     /// # Errors
-    /// If the address is none.
+    /// If the address is invalid.
     pub fn endpoint(&self, process: &'static str, address: &str) -> Result<Endpoint, InvalidAddress> {
         let Some(tls) = &self.tls else { return endpoint(process, address, "http") };
         let invalid = |_| InvalidAddress { process, address: address.to_owned() };
         tls.protect(endpoint(process, address, "https")?).map_err(invalid)
     }
 
-    /// A server for processes of the installation.
+    /// Creates a server for processes of the installation.
     ///
     /// # Errors
-    /// None with a certificate that was checked.
+    /// Never fails with a validated certificate.
     pub fn server(&self) -> Result<Server, transport::Error> {
         let server = self.tls.as_ref().map_or_else(|| Ok(Server::builder()), PeerTls::server)?;
         Ok(server.trace_fn(|call| {
@@ -67,8 +67,8 @@ impl InstallationKey {
         }))
     }
 
-    /// Says in the failure of a call what was wrong with the connection, if that was encrypted on one side or both: the failure itself
-    /// does not.
+    /// Adds the cause of a connection failure to a call's status if either side uses encryption. The original
+    /// status omits it.
     pub fn explain(&self, status: Status) -> Status {
         match tls_reason(&status, self.tls.is_some()) {
             Some(reason) => Status::new(status.code(), reason),
@@ -76,13 +76,14 @@ impl InstallationKey {
         }
     }
 
-    /// Puts the key into a call, and the trace that it is part of.
+    /// Adds the key and the current trace context to a request.
     pub fn sign<T>(&self, request: &mut Request<T>) {
         request.metadata_mut().insert(HEADER, self.header.clone());
         braid_trace_context::inject(request.metadata_mut().as_mut());
     }
 
-    /// Refuses calls from elsewhere. `process` is who was called, such as `worker`.
+    /// Rejects calls from outside the installation. `process` is the kind of process that was called, such as
+    /// `worker`.
     ///
     /// # Errors
     /// `UNAUTHENTICATED` if the caller has another key.

@@ -1,4 +1,4 @@
-//! How processes of one installation reach each other, and know that they are of one.
+//! Connections and mutual authentication between the processes of one installation.
 
 mod address;
 mod key;

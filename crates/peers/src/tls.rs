@@ -1,4 +1,4 @@
-//! Encrypted connections between processes, on which both sides prove themselves by certificates of one authority.
+//! Mutual TLS between processes, with certificates from one authority.
 
 use std::error::Error;
 use std::{fmt, io};
@@ -6,7 +6,7 @@ use std::{fmt, io};
 use tonic::transport::{self, Certificate, ClientTlsConfig, Endpoint, Identity, Server, ServerTlsConfig};
 use tonic::{Code, ConnectError, Status};
 
-/// A certificate, its private key, and the authority that vouches for those of all others.
+/// A certificate, its private key, and the authority that signs the certificates of all peers.
 #[derive(Clone)]
 pub struct PeerTls {
     client: ClientTlsConfig,
@@ -14,10 +14,10 @@ pub struct PeerTls {
 }
 
 impl PeerTls {
-    /// All in PEM. `certificates` are the certificate, and those that vouch for it.
+    /// Parses PEM input. `certificates` is the certificate and its chain.
     ///
     /// # Errors
-    /// If they are of no use, or the key is that of another certificate.
+    /// If the input is invalid, or the key belongs to another certificate.
     pub fn from_pem(
         certificates: &[u8],
         private_key: &[u8],
@@ -48,7 +48,7 @@ impl fmt::Debug for PeerTls {
     }
 }
 
-/// What went wrong with certificates, if that is or may be why a call failed.
+/// Returns the certificate problem that caused, or may have caused, a call to fail.
 pub(crate) fn tls_reason(status: &Status, is_encrypted: bool) -> Option<String> {
     let causes = || std::iter::successors(status.source(), |&error| error.source());
     if let Some(error) = causes().filter_map(tls_error).last() {
@@ -60,7 +60,8 @@ pub(crate) fn tls_reason(status: &Status, is_encrypted: bool) -> Option<String> 
             _ => error.to_string(),
         });
     }
-    // A server looks at the client's certificate last, and ends a connection that the client takes for good.
+    // A server checks the client's certificate last, and so closes a connection that the client already
+    // considers established.
     let is_broken = matches!(status.code(), Code::Unknown | Code::Internal | Code::Cancelled)
         && causes().next().is_some()
         && !causes().any(<dyn Error>::is::<ConnectError>);

@@ -1,4 +1,4 @@
-//! Building an index.
+//! The index builder.
 
 use std::collections::HashMap;
 
@@ -14,7 +14,7 @@ use crate::terms::{visit_entry, visit_words};
 
 const LEVEL: i32 = 1;
 
-/// An index that takes entries in the order of their paths.
+/// A builder that takes entries in path order.
 #[derive(Default)]
 pub struct IndexBuilder {
     rows: u32,

@@ -1,4 +1,5 @@
-//! The index of one range. It stays compressed in memory; a query unpacks only the sections that it names.
+//! The index of one range. It stays compressed in memory; a query decompresses only the sections that it
+//! needs.
 
 use std::sync::Arc;
 
@@ -35,7 +36,7 @@ fn checksum(range: &RangeId, content: &[u8]) -> [u8; 8] {
 }
 
 impl Index {
-    /// The name of a range's index file.
+    /// Returns the name of a range's index file.
     pub fn file_name(range: &RangeId) -> String {
         format!("{range}.v{FORMAT}")
     }
@@ -47,19 +48,19 @@ impl Index {
         file.into()
     }
 
-    /// Reads a file; `None` if it is damaged, or that of another range.
+    /// Decodes a file; `None` if it is damaged or belongs to another range.
     pub fn decode(range: &RangeDescriptor, file: &[u8]) -> Option<Self> {
         let (content, _) =
             file.split_last_chunk().filter(|(content, stored)| checksum(&range.id, content) == **stored)?;
         Sections::decode(content).ok().filter(|sections| u64::from(sections.rows) == range.count).map(Self)
     }
 
-    /// The size in memory, roughly.
+    /// Returns the approximate size in memory.
     pub fn bytes(&self) -> usize {
         self.0.encoded_len() + 64 * self.0.by_name.len()
     }
 
-    /// Finds the entries that match, apart from those at the sorted paths `hidden`.
+    /// Finds the matching entries, except those at the sorted paths in `hidden`.
     pub fn search(self: Arc<Self>, query: &Query, hidden: &[Bytes]) -> Result<Matches> {
         let mut marks = self.evaluate(&query.root)?;
         if !hidden.is_empty() && marks.contains(&true) {

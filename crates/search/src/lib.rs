@@ -1,7 +1,7 @@
 //! Search by path, attributes, size, time and content type.
 //!
-//! A [`Query`] is answered for one entry by looking at it, and for a range by its [`Index`]. Both go through the same terms and the
-//! same tests, so an index never changes an answer.
+//! A [`Query`] is evaluated directly for one entry, and through an [`Index`] for a range. Both use the same
+//! terms and the same tests, so an index never changes a result.
 
 mod builder;
 mod index;

@@ -16,7 +16,7 @@ use braid_types::{Attribute, Code, Error, Time, limits, parse_size};
 use crate::query::{Column, Node, Operand, Query, Test};
 use crate::terms::{ATTRIBUTE, CONTENT_TYPE, WORD, words};
 
-/// Longer ones first.
+/// Longer operators come first.
 const OPERATORS: [&str; 7] = [">=", "<=", "!=", ">", "<", "=", ":"];
 const DAY_SECONDS: i128 = 24 * 3600;
 
@@ -87,7 +87,7 @@ impl Parser<'_> {
         if depth > limits::QUERY_DEPTH {
             return Err(format!("it is nested more than {} deep", limits::QUERY_DEPTH));
         }
-        // Most likely a mistyped option of a command.
+        // This is most likely a mistyped command-line option.
         if self.symbol("--") {
             return Err("'--' is no operator".into());
         }
@@ -204,7 +204,7 @@ fn condition(name: &str, operator: &str, Text { text, is_prefix }: Text) -> Pars
     })
 }
 
-/// The numbers that compare so with a value that stands for `width` of them.
+/// Returns the numbers that satisfy `operator` against a value that covers `width` numbers from `start`.
 fn interval(operator: &str, start: i128, width: i128) -> Range<i128> {
     let end = start + width;
     match operator {

@@ -1,4 +1,4 @@
-//! Queries, and what they match.
+//! Queries and their evaluation.
 
 use std::cmp::Ordering;
 use std::ops::Range;
@@ -43,7 +43,7 @@ pub(crate) enum Test {
     Compare(fn(Ordering) -> bool, Operand),
 }
 
-/// A value of a query, as each type that it can be.
+/// A value in a query, parsed as each type that it is valid for.
 #[derive(Debug, Clone)]
 pub(crate) struct Operand {
     text: String,
@@ -53,7 +53,7 @@ pub(crate) struct Operand {
 }
 
 impl Query {
-    /// The query as it was written.
+    /// Returns the query as it was written.
     pub fn text(&self) -> &str {
         &self.text
     }
@@ -63,7 +63,7 @@ impl Query {
         self.root.matches(path, entry)
     }
 
-    /// The same query, for paths with a prefix only.
+    /// Returns the query restricted to paths with a prefix.
     #[must_use]
     pub fn under(&self, prefix: &str) -> Self {
         Self {
@@ -72,7 +72,7 @@ impl Query {
         }
     }
 
-    /// A prefix of all paths that match.
+    /// Returns a prefix of all matching paths.
     pub fn prefix(&self) -> &str {
         self.root.prefix()
     }
@@ -159,7 +159,7 @@ impl Operand {
         }
     }
 
-    /// Compares a value with this. Text counts as a number or a time where both sides can be read as one.
+    /// Compares a value with this operand. Text is compared as a number or a time if both sides parse as one.
     fn compare(&self, kind: char, value: &str) -> Option<Ordering> {
         match (kind, self.number, self.time) {
             (TEXT | NUMBER, Some(number), _) => {

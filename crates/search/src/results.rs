@@ -1,4 +1,4 @@
-//! Counting all matches, and keeping one page of them.
+//! A collector that counts all matches and keeps one page of them.
 
 use std::collections::BinaryHeap;
 
@@ -8,16 +8,16 @@ use braid_types::{Result, SearchOrder};
 use crate::index::Matches;
 use crate::query::Column;
 
-/// A match. Hits are ordered as results are.
+/// A match. Hits are sorted in result order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hit {
-    /// What it is sorted by.
+    /// The sort key.
     pub rank: i64,
     /// Its path.
     pub path: Vec<u8>,
 }
 
-/// The first matches after some hit.
+/// The first matches after a given hit.
 pub struct Results {
     order: SearchOrder,
     after: Option<Hit>,
@@ -27,7 +27,7 @@ pub struct Results {
 }
 
 impl Results {
-    /// Keeps at most `limit` hits.
+    /// Creates a collector that keeps at most `limit` hits.
     pub fn new(order: SearchOrder, after: Option<Hit>, limit: usize) -> Self {
         Self { order, after, limit, kept: BinaryHeap::new(), total: 0 }
     }
@@ -38,7 +38,7 @@ impl Results {
         self.offer(self.column().map_or(0, |column| self.rank(column.of(entry))), path);
     }
 
-    /// Adds the matches of a range. Its paths are unpacked only if one of them can be kept.
+    /// Adds the matches of a range. Its paths are decompressed only if one of them can be kept.
     pub fn add_range(&mut self, Matches { index, marks }: &Matches) -> Result<()> {
         let count = marks.iter().filter(|mark| **mark).count();
         self.total += count as u64;
@@ -61,13 +61,13 @@ impl Results {
         })
     }
 
-    /// Returns whether a hit would be among the first.
+    /// Returns whether a hit would be on the page.
     pub fn has_room(&self, rank: i64, path: &[u8]) -> bool {
         self.kept.len() < self.limit
             || self.kept.peek().is_some_and(|last| (rank, path) < (last.rank, &last.path))
     }
 
-    /// Returns the hits in order, and the number of all matches.
+    /// Returns the hits in order, and the total number of matches.
     pub fn finish(self) -> (Vec<Hit>, u64) {
         (self.kept.into_sorted_vec(), self.total)
     }

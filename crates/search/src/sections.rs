@@ -1,4 +1,4 @@
-//! The stored form of an index: compressed sections by name. Rows are numbered in the order of their paths.
+//! The stored form of an index: named, compressed sections. Rows are numbered in path order.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -21,7 +21,7 @@ pub(crate) struct Sections {
     pub(crate) by_name: BTreeMap<String, Vec<u8>>,
 }
 
-/// Each path as the length of what it shares with the one before, and the rest.
+/// Prefix-compressed paths: the length of the prefix shared with the previous path, then the rest.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Paths {
     #[prost(uint32, repeated, tag = "1")]
@@ -32,7 +32,7 @@ pub(crate) struct Paths {
     suffixes: Vec<u8>,
 }
 
-/// Each number as its difference from the one before.
+/// Delta-encoded numbers.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Numbers {
     #[prost(sint64, repeated, tag = "1")]
@@ -99,7 +99,7 @@ impl Numbers {
 impl Postings {
     pub(crate) fn new(terms: HashMap<String, Vec<u32>>) -> Self {
         let mut terms: Vec<_> = terms.into_iter().collect();
-        // By first row: the row of a term that only one entry has then takes next to no space.
+        // Sort by first row, so that the row of a term that occurs in only one entry takes almost no space.
         terms.sort_unstable_by(|left, right| (left.1[0], &left.0).cmp(&(right.1[0], &right.0)));
         Self {
             terms: terms.iter().map(|(term, _)| term.as_str()).collect(),

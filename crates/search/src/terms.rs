@@ -1,4 +1,4 @@
-//! The terms that an entry is found by. The first character of a term tells its type.
+//! The search terms of an entry. The first character of a term is its type.
 
 use std::borrow::Cow;
 
@@ -9,19 +9,19 @@ use serde_json::Value as Json;
 /// Fields other than attributes.
 pub(crate) const WORD: &str = "word";
 pub(crate) const CONTENT_TYPE: &str = "type";
-/// What the field of an attribute begins with.
+/// The prefix of an attribute's field name.
 pub(crate) const ATTRIBUTE: &str = "attr.";
 
 pub(crate) const TEXT: char = 's';
 pub(crate) const NUMBER: char = 'n';
 pub(crate) const TIME: char = 't';
-/// A JSON object, array or null, which only exists.
+/// The type of a JSON object, array or null, which can only be tested for existence.
 const STRUCTURE: char = 'j';
 
-/// Takes field, type and value.
+/// A callback that takes field, type and value.
 pub(crate) type Visit<'a> = &'a mut dyn FnMut(&str, char, &str);
 
-/// Runs of letters and digits, in lower case.
+/// Returns the runs of letters and digits, in lower case.
 pub(crate) fn words(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
     let words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
     words.map(
@@ -51,7 +51,8 @@ pub(crate) fn visit_entry(entry: &EntryView<'_>, visit: Visit<'_>) {
     }
 }
 
-/// A member is the attribute `parent.member`; an array has each of its values.
+/// Visits a JSON value. A member becomes the attribute `parent.member`; an array contributes each of its
+/// values.
 fn visit_json(field: &str, value: &Json, visit: Visit<'_>) {
     if field.len() > ATTRIBUTE.len() + limits::ATTRIBUTE_NAME_BYTES {
         return;

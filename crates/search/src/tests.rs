@@ -1,4 +1,4 @@
-//! What queries match, with and without an index.
+//! Tests of query matching, with and without an index.
 
 use std::sync::Arc;
 
@@ -65,7 +65,7 @@ fn index() -> Index {
     builder.finish()
 }
 
-/// The first letters of the matching paths.
+/// Returns the first letters of the matching paths.
 fn found(query: &Query) -> String {
     let mut results = Results::new(SearchOrder::Path, None, 10);
     results.add_range(&Arc::new(index()).search(query, &[]).unwrap()).unwrap();

@@ -1,6 +1,7 @@
-//! Traces that go on in other processes, by the headers of W3C Trace Context.
+//! Trace propagation between processes, using W3C Trace Context headers.
 //!
-//! Spans are those of `tracing`. A process that sends no traces passes none on, but its logs name the trace that a caller sends.
+//! Spans are those of `tracing`. A process that exports no traces propagates none, but its logs include the
+//! caller's trace id.
 
 use std::borrow::Cow;
 
@@ -11,7 +12,7 @@ use opentelemetry_http::{HeaderExtractor, HeaderInjector};
 use tracing::{Span, field};
 use tracing_opentelemetry::OpenTelemetrySpanExt;
 
-/// Puts the current span into the headers of a call.
+/// Writes the current span's context into the headers of a request.
 pub fn inject(headers: &mut HeaderMap) {
     let context = Span::current().context();
     if context.span().span_context().is_valid() {
@@ -21,7 +22,7 @@ pub fn inject(headers: &mut HeaderMap) {
     }
 }
 
-/// Gives the current span the name that is known only now. Its field `otel.name` counts until it is entered.
+/// Renames the current span. The field `otel.name` has an effect only until the span is entered.
 pub fn rename(name: impl Into<Cow<'static, str>>) {
     let span = Span::current();
     if !span.is_disabled() {
@@ -29,8 +30,8 @@ pub fn rename(name: impl Into<Cow<'static, str>>) {
     }
 }
 
-/// Makes `span` a part of the trace that the headers of a call name, if they do, and records its `trace_id`. Call this before the span
-/// is entered.
+/// Attaches `span` to the trace named in the request headers, if any, and records its `trace_id`. Call this
+/// before the span is entered.
 pub fn extract(span: &Span, headers: &HeaderMap) {
     if span.is_disabled() {
         return;
@@ -40,7 +41,7 @@ pub fn extract(span: &Span, headers: &HeaderMap) {
     });
     let mut trace = caller.span().span_context().trace_id();
     if trace != TraceId::INVALID {
-        // It fails where no traces are sent.
+        // This fails if no traces are exported.
         let _ = span.set_parent(caller);
     }
     let own = span.context().span().span_context().trace_id();

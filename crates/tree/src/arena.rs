@@ -1,16 +1,16 @@
-//! Copies of keys and values, many to an allocation.
+//! An arena for copies of keys and values.
 
 use bytes::{Bytes, BytesMut};
 
-/// How much is allocated at a time. A copy that is kept keeps no more than this in memory.
+/// Size of one allocation. A retained copy keeps at most this much memory alive.
 const CHUNK_BYTES: usize = 16 << 10;
 
-/// Copies bytes into pieces of memory that copies share.
+/// Copies bytes into shared chunks of memory.
 #[derive(Debug, Default)]
 pub(crate) struct Arena(BytesMut);
 
 impl Arena {
-    /// A copy.
+    /// Returns a copy of `bytes`.
     pub(crate) fn copy(&mut self, bytes: &[u8]) -> Bytes {
         if self.0.capacity() < bytes.len() {
             self.0.reserve(bytes.len().max(CHUNK_BYTES));

@@ -1,4 +1,4 @@
-//! A stream of changes that is looked at before it is taken from.
+//! A peekable stream of changes.
 
 use std::mem;
 
@@ -16,7 +16,7 @@ pub(crate) fn check_order(previous: &Bytes, key: &Bytes) -> Result<(), TreeError
     }
 }
 
-/// Changes in strictly ascending key order, of which the first is at hand.
+/// Changes in strictly ascending key order, with the first one buffered.
 pub(crate) struct Changes<S> {
     stream: S,
     head: Option<Change>,
@@ -35,7 +35,7 @@ where
     /// Takes the next change, and waits for the one after it.
     ///
     /// # Errors
-    /// [`TreeError::Unordered`] if that one does not come later; the stream's own.
+    /// [`TreeError::Unordered`] if the following change is out of order, and errors of the stream.
     pub(crate) async fn take(&mut self) -> Result<Option<Change>, TreeError> {
         let next = match self.head {
             Some(_) => self.stream.next().await.transpose()?,

@@ -14,29 +14,29 @@ use futures::stream::FuturesOrdered;
 use crate::{FileId, Pool, RangeDescriptor, RangeStore, TreeError, TreeId};
 use file::Report;
 
-/// How many files are read or checked at a time.
+/// Number of files read or checked concurrently.
 const FILES_AT_ONCE: usize = 4;
 
-/// Which ranges are checked.
+/// A filter that selects the ranges to check.
 type Wanted = Box<dyn FnMut(&RangeDescriptor) -> bool + Send>;
 
-/// Something that is wrong with a stored file.
+/// A defect in a stored file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
     /// The file.
     pub file: FileId,
-    /// Where the damaged block starts, in bytes from the start of the file; `None` if it is about the file as a whole.
+    /// The byte offset of the damaged block; `None` if the fault concerns the whole file.
     pub offset: Option<u64>,
-    /// What is wrong.
+    /// A description of the fault.
     pub what: String,
 }
 
-/// How far a check has come.
+/// The progress of a check.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CheckProgress {
     /// Files that were checked, sound or not.
     pub files: u64,
-    /// Files that there are to check, as far as it is known: the metarange tells.
+    /// Total number of files to check, as far as known. It comes from the metarange.
     pub files_total: u64,
     /// Stored bytes of the files that were checked.
     pub bytes: u64,
@@ -46,40 +46,41 @@ pub struct CheckProgress {
     pub faults: u64,
 }
 
-/// What a check has to say.
+/// An event reported by a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CheckEvent {
-    /// Something is wrong.
+    /// A fault was found.
     Fault(Fault),
-    /// One more file is checked; its faults were told before.
+    /// Another file has been checked. Its faults were reported before this event.
     Progress(CheckProgress),
 }
 
-/// Checks a tree's files as they are stored ([`RangeStore::file`]) and changes nothing: first the metarange, then the
-/// ranges in key order.
+/// A read-only check of a tree's stored files ([`RangeStore::file`]): first the metarange, then the ranges in
+/// key order.
 ///
-/// Of each file it reads all blocks, compares their checksums, the order of keys, the separators in the index and what the
-/// properties count, decodes each entry or descriptor, hashes all records to the file's name, and compares what the
-/// metarange says of a range with what is in it. A fault does not hide the others of its file, unless it is in the index or
-/// in what leads to it: nothing else can be found there without. Nor does it hide those of other files: of a damaged
-/// metarange, the ranges in its sound blocks are checked.
+/// For each file, it reads all blocks and verifies their checksums, the key order, the separators in the
+/// index and the counts in the properties. It decodes each entry or descriptor, compares the hash of all
+/// records with the file's name, and compares each range with its descriptor in the metarange. A fault does
+/// not hide other faults in the same file, unless it is in the index or in the data that locates the index,
+/// without which nothing else can be found. Nor does it hide faults in other files: if a metarange is
+/// damaged, the ranges in its intact blocks are still checked.
 ///
-/// It holds a few files at a time, whatever the size of the tree, beside the metarange.
+/// Besides the metarange, it holds only a few files at a time, regardless of the tree's size.
 pub struct Check {
     store: Arc<dyn RangeStore>,
     pool: Pool,
-    /// What is still to be checked.
+    /// The tree that remains to be checked.
     tree: TreeId,
     ranges: vec::IntoIter<RangeDescriptor>,
     wanted: Wanted,
-    /// Files that are read and checked, in order.
+    /// Files being read and checked, in order.
     under_way: FuturesOrdered<BoxFuture<'static, Result<Report, TreeError>>>,
     found: VecDeque<CheckEvent>,
     progress: CheckProgress,
 }
 
 impl Check {
-    /// A check of all files of a tree, which computes on `pool`. Nothing is read yet.
+    /// Creates a check of all files of a tree that computes on `pool`. Nothing is read yet.
     pub fn new(store: Arc<dyn RangeStore>, pool: &Pool, tree: TreeId) -> Self {
         Self {
             store,
@@ -93,25 +94,25 @@ impl Check {
         }
     }
 
-    /// A check of the metarange and of only those ranges that `wanted` wants, which is asked once for each: trees that are
-    /// checked one after the other share most of theirs.
+    /// Restricts the check to the metarange and the ranges that `wanted` accepts. `wanted` is called once per
+    /// range. This is useful because trees that are checked in sequence share most of their ranges.
     #[must_use]
     pub fn only(mut self, wanted: impl FnMut(&RangeDescriptor) -> bool + Send + 'static) -> Self {
         self.wanted = Box::new(wanted);
         self
     }
 
-    /// How far it has come.
+    /// Returns the progress so far.
     pub fn progress(&self) -> CheckProgress {
         self.progress
     }
 
-    /// What is found next; `None` when all files are checked.
+    /// Returns the next event; `None` when all files are checked.
     ///
     /// # Errors
-    /// The store's, when it could not read a file; a file that is missing, or that the store itself finds damaged, is a
-    /// fault. After an error the check goes on with the next file, and [`progress`](Self::progress) tells in the end that not
-    /// all were checked.
+    /// Errors of the store when it cannot read a file. A file that is missing, or that the store itself finds
+    /// damaged, is a fault instead. After an error the check continues with the next file, and at the end
+    /// [`progress`](Self::progress) shows that not all files were checked.
     pub async fn next(&mut self) -> Result<Option<CheckEvent>, TreeError> {
         loop {
             if let Some(event) = self.found.pop_front() {
@@ -125,7 +126,7 @@ impl Check {
         }
     }
 
-    /// Begins with files while there are not too many under way.
+    /// Starts on more files, up to the concurrency limit.
     fn read_on(&mut self) {
         if let Some(tree) = self.tree.take() {
             self.begin(tree.into(), move |file| file::check_metarange(tree, file));

@@ -1,5 +1,5 @@
-//! Where blocks ended in ranges that were written lately: a fold that changes such a range begins at its first change, and neither
-//! decodes nor hashes what comes before.
+//! Block boundaries of recently written ranges. A fold that changes such a range starts at its first change,
+//! and neither decodes nor hashes the blocks before it.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -10,10 +10,10 @@ use parking_lot::Mutex;
 
 use crate::TreeFormat;
 
-/// How many ranges are remembered: some 20 KiB for each.
+/// Number of ranges cached, at about 20 KiB each.
 const RANGES: usize = 256;
 
-/// What a range that is being written has come to where a data block ended.
+/// The state of a range's builder at the end of a data block.
 #[derive(Debug, Clone)]
 pub(crate) struct Checkpoint {
     pub(crate) table: braid_sstable::Checkpoint,
@@ -25,19 +25,19 @@ pub(crate) struct Checkpoint {
 /// The checkpoints of one range, in order.
 pub(crate) type OfRange = Vec<Arc<Checkpoint>>;
 
-/// Checkpoints of the ranges that were written last.
+/// Checkpoints of the most recently written ranges.
 #[derive(Debug, Default)]
 pub(crate) struct Checkpoints(Mutex<Remembered>);
 
 #[derive(Debug, Default)]
 struct Remembered {
     ranges: HashMap<RangeId, (TreeFormat, Arc<OfRange>)>,
-    /// The one first that was written first.
+    /// Oldest first.
     order: VecDeque<RangeId>,
 }
 
 impl Checkpoints {
-    /// Remembers a range.
+    /// Caches the checkpoints of a range.
     pub(crate) fn remember(&self, range: RangeId, format: TreeFormat, checkpoints: OfRange) {
         let mut remembered = self.0.lock();
         if remembered.ranges.insert(range, (format, Arc::new(checkpoints))).is_none() {
@@ -50,7 +50,7 @@ impl Checkpoints {
         }
     }
 
-    /// The checkpoints of a range that was written in this format.
+    /// Returns the checkpoints of a range that was written in this format.
     pub(crate) fn of(&self, range: &RangeId, format: TreeFormat) -> Option<Arc<OfRange>> {
         let remembered = self.0.lock();
         let (written, checkpoints) = remembered.ranges.get(range)?;

@@ -8,19 +8,19 @@ use crate::scan::{Look, Scan};
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, in_order, keeps_dest, takes_source, three_way};
 use crate::{Conflict, Pool, RangeStore, TreeError, TreeId, key_after};
 
-/// Walks the paths that both sides changed since the base, differently, in key order.
+/// Iterates in key order over the paths that the two sides changed differently since the base.
 ///
-/// Where one side has the base's ranges, or both have the same, nothing is read. What is read ahead is bounded as in
-/// [`Diff`](crate::Diff).
+/// Nothing is read where one side has the base's ranges, or both sides have the same ranges. Read-ahead is
+/// bounded as in [`Diff`](crate::Diff).
 pub struct Conflicts(Scan<3, LookForConflicts>);
 
 impl Conflicts {
-    /// All conflicts of merging `source` into `dest`. Nothing is read yet.
+    /// Creates a stream of all conflicts of merging `source` into `dest`. Nothing is read yet.
     pub fn new(store: Arc<dyn RangeStore>, pool: &Pool, base: TreeId, dest: TreeId, source: TreeId) -> Self {
         Self(Scan::new(store, pool, in_order(base, dest, source), LookForConflicts))
     }
 
-    /// Only conflicts of paths after this one.
+    /// Restricts the stream to paths after `key`.
     #[must_use]
     pub fn after(mut self, key: &[u8]) -> Self {
         self.0.restart(Bounds { from: Some(key_after(key)), until: None });
@@ -33,7 +33,7 @@ impl Conflicts {
         self
     }
 
-    /// The next conflict. After an error there is no going on.
+    /// Returns the next conflict. Do not call again after an error.
     pub async fn next(&mut self) -> Result<Option<Conflict>, TreeError> {
         self.0.next().await
     }
@@ -62,7 +62,7 @@ impl Look<3> for LookForConflicts {
 }
 
 impl Recorder {
-    /// The conflict at which the three sides of a merge stand.
+    /// Returns the conflict at the current path of the three sides.
     pub(crate) fn conflict(&mut self, sides: &Sides<'_>) -> Result<Conflict, TreeError> {
         let key = self.key(sides.any());
         let mut record = |side| sides.get(side).map(|run| self.record(&key, run)).transpose();

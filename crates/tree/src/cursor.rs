@@ -15,56 +15,56 @@ use crate::range_file::{index_described, open_described, read_blocks};
 use crate::read_ahead::{ReadAhead, records_a_block};
 use crate::{Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, open_tree};
 
-/// Walks records in key order.
+/// Iterates over records in key order.
 #[async_trait]
 pub trait Cursor: Send {
-    /// Goes before the first record whose key is `key` or after it, forwards or backwards. Reads nothing that the
-    /// next `next` does not need.
+    /// Moves, forwards or backwards, to just before the first record at or after `key`. Reads only what the
+    /// following `next` needs.
     async fn seek(&mut self, key: &[u8]) -> Result<(), TreeError>;
 
-    /// Steps to the next record and returns it; `None` at the end, and ever after until a seek.
+    /// Returns the next record, or `None` at the end and from then on until a seek.
     async fn next(&mut self) -> Result<Option<Record>, TreeError>;
 
-    /// Says what will be taken from now on, so that neither more nor less is read than that takes. Only a hint, and one
-    /// takes the place of the other.
+    /// Announces which records the caller will consume, so that reads can be sized to fit. This is only a
+    /// hint, and it replaces the previous one.
     fn expect(&mut self, wanted: Wanted) {
         let _ = wanted;
     }
 }
 
-/// What a reader will take from a [`Cursor`]. The default is nothing known.
+/// A hint about the records that a reader will consume from a [`Cursor`]. The default means unknown.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wanted {
-    /// No record from this key on: the cursor may end there.
+    /// No record at or after this key is needed, so the cursor may end there.
     pub end: Option<Bytes>,
-    /// So many records after each seek, surely, if there are as many.
+    /// Minimum number of records consumed after each seek, if that many exist.
     pub first: u64,
-    /// Not more records than so many.
+    /// Maximum number of records consumed.
     pub most: Option<u64>,
 }
 
-/// Walks the records of a tree. Reads only blocks that it returns records of, and, the longer it goes on without a seek,
-/// those behind them: one block, then 64 KiB, then four times more each time, then whole ranges, the next one while the
-/// records of this one are taken. So it holds at most two ranges in memory.
+/// A cursor over the records of a tree. It reads the blocks whose records it returns, and reads further ahead
+/// the longer it runs without a seek: one block, then 64 KiB, then four times as much each time, then whole
+/// ranges, fetching the next while the current one is consumed. It holds at most two ranges in memory.
 pub struct TreeCursor {
     store: Arc<dyn RangeStore>,
     tree: TreeId,
     metarange: Option<Arc<Metarange>>,
-    /// The number of the range in which it stands, or before which.
+    /// Index of the range that the cursor is in or before.
     place: usize,
-    /// If that range is not open: it goes on at the first key from here on.
+    /// If that range is not open, the cursor resumes at the first key at or after this one.
     from: Option<Bytes>,
-    /// It ends before this key.
+    /// The exclusive upper bound.
     until: Option<Bytes>,
     open: Option<OpenRange>,
     ahead: ReadAhead,
-    /// What is being read.
+    /// The read in flight.
     fetch: Option<Fetch>,
-    /// The damage that it met.
+    /// The corruption error that the cursor hit.
     failed: Option<TreeError>,
 }
 
-/// Something to read.
+/// A read request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Want {
     Metarange,
@@ -73,7 +73,7 @@ enum Want {
     Blocks(usize, Range<usize>),
 }
 
-/// What was read.
+/// The result of a read.
 enum Fetched {
     Metarange(Arc<Metarange>),
     Index(Arc<TableIndex>),
@@ -81,14 +81,14 @@ enum Fetched {
     Blocks(Range<usize>, Vec<DataBlock>),
 }
 
-/// A read under way.
+/// A read in flight.
 struct Fetch {
     want: Want,
     read: MaybeDone<BoxFuture<'static, Result<Fetched, TreeError>>>,
 }
 
 impl TreeCursor {
-    /// A cursor before the first record. Nothing is read yet.
+    /// Creates a cursor before the first record. Nothing is read yet.
     pub fn new(store: Arc<dyn RangeStore>, tree: TreeId) -> Self {
         Self {
             store,
@@ -104,8 +104,8 @@ impl TreeCursor {
         }
     }
 
-    /// The record of this key. Keys that are asked for one after the other in key order are read as by a scan where they
-    /// are close to each other.
+    /// Returns the record with this key. Nearby keys that are looked up in ascending order are read as in a
+    /// scan.
     pub(crate) async fn find(&mut self, key: &Bytes) -> Result<Option<Record>, TreeError> {
         while self.metarange.is_none() {
             self.fetch().await?;
@@ -118,7 +118,8 @@ impl TreeCursor {
         Ok(found.filter(|record| record.key == key))
     }
 
-    /// Goes before the first record from `key` on. Reading goes on as before if that is at hand, or `is_scan` and close.
+    /// Moves to just before the first record at or after `key`. Read-ahead is not reset if that record is in
+    /// memory, or if `is_scan` is set and the record is near.
     fn go(&mut self, key: Bytes, is_scan: bool) -> Result<(), TreeError> {
         self.failed = None;
         let Some(metarange) = &self.metarange else {
@@ -144,7 +145,7 @@ impl TreeCursor {
         Ok(())
     }
 
-    /// The next record if no read is needed for it, `None` at the end.
+    /// Returns the next record if that needs no read; `None` at the end.
     #[inline]
     fn step(&mut self) -> Result<Option<Step>, TreeError> {
         if let Some(failed) = &self.failed {
@@ -176,7 +177,7 @@ impl TreeCursor {
         Ok((!is_at_end).then_some(Step::Fetch))
     }
 
-    /// Reads what the next step needs, and begins to read what the steps after it will need.
+    /// Reads what the next step needs, and starts reading ahead for later steps.
     async fn fetch(&mut self) -> Result<(), TreeError> {
         let want = self.wanted_now();
         let is_under_way = self.fetch.as_ref().is_some_and(|fetch| fetch.want.begins_as(&want));
@@ -231,7 +232,7 @@ impl TreeCursor {
         }
     }
 
-    /// What is needed after what is at hand, if it is time to read that.
+    /// Returns the read that follows the buffered data, if it is time to start it.
     fn wanted_next(&self) -> Option<Want> {
         let open = self.open.as_ref()?;
         let at_hand = open.at_hand();
@@ -260,7 +261,7 @@ impl TreeCursor {
         Want::Blocks(self.place, start..self.ahead.end(open.index(), start, limit))
     }
 
-    /// Behind the last block in which it may go before its end.
+    /// Returns the index after the last block that the cursor may enter before its upper bound.
     fn last_block(&self, open: &OpenRange) -> usize {
         let last = self.until.as_ref().and_then(|until| open.index().find(until));
         last.map_or(open.index().blocks(), |last| last + 1)
@@ -275,7 +276,7 @@ impl TreeCursor {
         self.metarange.as_ref().expect("the metarange is read first")
     }
 
-    /// Begins a read; it goes on when it is polled.
+    /// Starts a read, which makes progress when it is polled.
     fn start(&self, want: Want) -> Fetch {
         let (store, tree) = (Arc::clone(&self.store), self.tree);
         let described = |place: usize| self.metarange().ranges()[place].clone();
@@ -302,13 +303,13 @@ impl TreeCursor {
         Fetch { want, read: future::maybe_done(read) }
     }
 
-    /// Lets the read that is under way get on, without waiting for it.
+    /// Polls the read in flight without waiting for it.
     async fn tend(&mut self) {
         let Some(fetch) = &mut self.fetch else {
             return;
         };
         future::poll_fn(|context| {
-            // It is kept, and its end is noticed when it is awaited.
+            // The result is retained, and is picked up when the read is awaited.
             let _ = fetch.read.poll_unpin(context);
             Poll::Ready(())
         })
@@ -322,7 +323,7 @@ enum Step {
 }
 
 impl Want {
-    /// Whether both begin with the same block, or are the same.
+    /// Returns whether both reads start with the same block, or are equal.
     fn begins_as(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Blocks(place, blocks), Self::Blocks(other_place, others)) => {

@@ -1,4 +1,4 @@
-//! What differs between two trees.
+//! The diff of two trees.
 
 mod compare;
 
@@ -13,7 +13,7 @@ use crate::scan::{Look, Scan};
 use crate::{Pool, RangeStore, Record, TreeError, TreeId, key_after, prefix_end};
 pub(crate) use compare::compare;
 
-/// How a path differs, seen from left to right.
+/// The kind of a difference, seen from left to right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum DifferenceKind {
     /// Only the right side has it.
@@ -25,7 +25,7 @@ pub enum DifferenceKind {
 }
 
 impl DifferenceKind {
-    /// How a path differs of which the left and the right side have something, or not.
+    /// Returns the kind of difference, given which sides have the path.
     pub(crate) fn of(left: bool, right: bool) -> Self {
         match (left, right) {
             (false, _) => Self::Added,
@@ -40,9 +40,9 @@ impl DifferenceKind {
 pub struct Difference {
     /// The path's raw bytes.
     pub key: Bytes,
-    /// How it differs.
+    /// The kind of difference.
     pub kind: DifferenceKind,
-    /// In a diff of a merge: both sides changed the path, each in its own way.
+    /// In a merge diff, whether the two sides changed the path differently.
     pub conflict: bool,
     /// Its record on the left.
     pub left: Option<Record>,
@@ -62,20 +62,20 @@ impl Difference {
     }
 }
 
-/// Walks the differences of two trees in key order. Ranges that both have are skipped by their ids.
+/// Iterates over the differences of two trees in key order. Ranges that both share are skipped by id.
 ///
-/// Differences are looked for ahead of those that are asked for, on the pool: at first in one range of each tree, then
-/// in more, up to two units for each thread of the pool and two more. A unit is of 4 MiB of records, or one range of
-/// each tree if that is more, so that is what is in memory.
+/// Differences are computed ahead on the pool: first in one range of each tree, then in more, up to two units
+/// per pool thread plus two. A unit is 4 MiB of records, or one range of each tree if that is more. This
+/// bounds memory use.
 pub struct Diff {
     scan: Scan<2, Differences>,
-    /// Where the wanted differences begin.
+    /// The lower bound of the requested differences.
     start: Bytes,
     is_empty: bool,
 }
 
 impl Diff {
-    /// All differences from `left` to `right`. Nothing is read yet.
+    /// Creates a diff from `left` to `right`. Nothing is read yet.
     pub fn new(store: Arc<dyn RangeStore>, pool: &Pool, left: TreeId, right: TreeId) -> Self {
         let scan = Scan::new(store, pool, [left, right], Differences);
         Self { scan, start: Bytes::new(), is_empty: left == right }
@@ -87,13 +87,13 @@ impl Diff {
         self
     }
 
-    /// Only differences of paths that begin so.
+    /// Restricts the diff to paths with this prefix.
     #[must_use]
     pub fn under(self, prefix: &[u8]) -> Self {
         self.between(Bytes::copy_from_slice(prefix), prefix_end(prefix))
     }
 
-    /// Only differences of paths from `start` on, and before `until`.
+    /// Restricts the diff to paths from `start` (inclusive) to `until` (exclusive).
     #[must_use]
     pub fn between(mut self, start: Bytes, until: Option<Bytes>) -> Self {
         let bounds = Bounds { until, ..self.scan.bounds().clone() };
@@ -101,13 +101,13 @@ impl Diff {
         self.starting_at(start)
     }
 
-    /// Only differences of paths after this one.
+    /// Restricts the diff to paths after `key`.
     #[must_use]
     pub fn after(self, key: &[u8]) -> Self {
         self.starting_at(key_after(key))
     }
 
-    /// Goes to the first of the wanted differences whose path is `key` or after it, forwards or backwards.
+    /// Moves, forwards or backwards, to the first requested difference at or after `key`.
     pub fn seek(&mut self, key: &[u8]) {
         let key = self.start.clone().max(Bytes::copy_from_slice(key));
         match self.scan.ready() {
@@ -120,7 +120,7 @@ impl Diff {
         }
     }
 
-    /// The next difference. After an error there is no going on, until a seek.
+    /// Returns the next difference. After an error, seek before calling again.
     pub async fn next(&mut self) -> Result<Option<Difference>, TreeError> {
         match self.is_empty {
             true => Ok(None),
@@ -140,7 +140,7 @@ impl Diff {
     }
 }
 
-/// Looks for all differences.
+/// Finds all differences.
 #[derive(Debug, Clone, Copy)]
 struct Differences;
 
@@ -162,7 +162,7 @@ impl Look<2> for Differences {
 }
 
 impl Recorder {
-    /// The difference at which two runs stand.
+    /// Returns the difference at the current position of two runs.
     pub(crate) fn difference(
         &mut self,
         kind: DifferenceKind,

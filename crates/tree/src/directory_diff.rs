@@ -1,4 +1,4 @@
-//! What differs between two trees, directory by directory.
+//! The diff of two trees, by directory.
 
 mod look;
 mod parts;
@@ -16,29 +16,29 @@ use look::LookForItems;
 pub use parts::{DiffParts, diff_part};
 pub use stored::{decode_items, encode_items};
 
-/// Walks the differences of two trees in key order, rolled up by a delimiter.
+/// Iterates over the differences of two trees in key order, rolled up by a delimiter.
 ///
-/// Ranges that both trees have are not read, nor are ranges that lie under one common prefix with nothing of the other
-/// tree beside them: their records are counted from the metarange. A common prefix is given as soon as it is known to
-/// be complete. What is read ahead is bounded as in [`Diff`](crate::Diff).
+/// Ranges that both trees share are not read. Neither are ranges that lie under one common prefix and overlap
+/// nothing in the other tree: their records are counted from the metarange. A common prefix is returned as
+/// soon as it is known to be complete. Read-ahead is bounded as in [`Diff`](crate::Diff).
 pub struct DirectoryDiff {
     scan: ItemScan,
     rolled: RollUp,
-    /// Complete, and not given yet.
+    /// An item that is complete but not yet returned.
     ready: Option<Changed>,
     is_empty: bool,
 }
 
 /// A scan for items, which may be parts of common prefixes.
 enum ItemScan {
-    /// Of all that differs.
+    /// A scan of all differences.
     Plain(Scan<2, LookForItems>),
-    /// Of what a merge changes.
+    /// A scan of the changes that a merge makes.
     Merge(Scan<3, LookForItems>),
 }
 
 impl DirectoryDiff {
-    /// The items from `left` to `right`. Nothing is read yet.
+    /// Creates a diff from `left` to `right`. Nothing is read yet.
     pub fn new(
         store: Arc<dyn RangeStore>,
         pool: &Pool,
@@ -50,8 +50,9 @@ impl DirectoryDiff {
         Self::of_scan(ItemScan::Plain(scan), left == right, query)
     }
 
-    /// What merging `source` into `dest` changes in `dest`, and where it conflicts. What only `dest` changed since `base`, or both
-    /// alike, is left out. Nothing is read yet.
+    /// Creates a diff of the changes and conflicts that merging `source` into `dest` causes in `dest`.
+    /// Changes since `base` that only `dest` made, or that both made identically, are omitted. Nothing is
+    /// read yet.
     pub fn of_merge(
         store: Arc<dyn RangeStore>,
         pool: &Pool,
@@ -76,7 +77,7 @@ impl DirectoryDiff {
         Self { scan, rolled, ready: None, is_empty }
     }
 
-    /// The same, of which large parts are computed elsewhere.
+    /// Offloads large parts of the diff to other processes.
     #[must_use]
     pub fn in_parts(mut self, parts: &Arc<dyn DiffParts>) -> Self {
         match &mut self.scan {
@@ -95,7 +96,7 @@ impl DirectoryDiff {
         self
     }
 
-    /// The next item. After an error there is no going on.
+    /// Returns the next item. Do not call again after an error.
     pub async fn next(&mut self) -> Result<Option<Changed>, TreeError> {
         if self.is_empty {
             return Ok(None);
@@ -118,7 +119,7 @@ impl DirectoryDiff {
         }
     }
 
-    /// Whether there is a common prefix, and nothing under it can come any more.
+    /// Returns whether there is a common prefix and no more paths can follow under it.
     async fn is_complete(&mut self) -> Result<bool, TreeError> {
         let Some(prefix) = self.rolled.open() else {
             return Ok(false);

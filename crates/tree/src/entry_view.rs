@@ -6,14 +6,14 @@ use crate::ValueError;
 use crate::protobuf::{Fields, Refusal};
 use crate::stored_entry::{ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE};
 
-/// An entry whose texts are those of its stored form.
+/// An entry that borrows its strings from its stored form.
 #[derive(Debug, Clone, Copy)]
 pub struct EntryView<'a> {
     /// As [`Entry::address`].
     pub address: &'a str,
     /// As [`Entry::address_type`].
     pub address_type: AddressType,
-    /// Bytes of the object.
+    /// Size of the object in bytes.
     pub size: u64,
     /// As [`Entry::checksum`].
     pub checksum: &'a str,
@@ -28,7 +28,8 @@ pub struct EntryView<'a> {
 /// The user metadata of an [`EntryView`].
 #[derive(Debug, Clone, Copy, Default)]
 pub struct MetadataView<'a> {
-    /// The message from its first field of metadata to its last; they have been read once, so they can be read.
+    /// The message from its first metadata field to its last. These fields were parsed once already, so they
+    /// are valid.
     fields: &'a [u8],
 }
 
@@ -41,7 +42,7 @@ impl<'a> EntryView<'a> {
         parse(data).map_err(|what| ValueError::NotAnEntry { what })
     }
 
-    /// The entry, which owns its texts.
+    /// Returns an owned copy of the entry.
     pub fn to_entry(&self) -> Entry {
         Entry {
             address: self.address.to_owned(),
@@ -56,13 +57,13 @@ impl<'a> EntryView<'a> {
 }
 
 impl<'a> MetadataView<'a> {
-    /// Whether there is no metadata.
+    /// Returns whether there is no metadata.
     pub fn is_empty(&self) -> bool {
         self.fields.is_empty()
     }
 
-    /// Keys and values as they are stored: in key order in what Braid wrote, in any order in what lakeFS wrote. Of equal
-    /// keys, the last one counts.
+    /// Returns keys and values in stored order: sorted by key if written by Braid, in any order if written by
+    /// lakeFS. For duplicate keys, the last one wins.
     pub fn iter(&self) -> impl Iterator<Item = (&'a str, &'a str)> + use<'a> {
         let mut fields = Fields::new(self.fields);
         std::iter::from_fn(move || {
@@ -85,7 +86,7 @@ fn parse(data: &[u8]) -> Result<EntryView<'_>, String> {
     })
 }
 
-/// The fields as they are stored. Those that are not stored are empty or zero; of those stored twice, the last one counts.
+/// The stored fields. Absent fields are empty or zero. If a field is stored twice, the last value wins.
 #[derive(Default)]
 struct Parts<'a> {
     address: &'a str,
@@ -124,7 +125,7 @@ impl<'a> Parts<'a> {
         }
     }
 
-    /// `google.protobuf.Timestamp`.
+    /// Reads a `google.protobuf.Timestamp`.
     fn read_time(&mut self, mut fields: Fields<'_>) -> Result<(), Refusal> {
         while let Some((number, wire_type)) = fields.next()? {
             match number {
@@ -137,7 +138,7 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// The next pair of metadata among the fields of an entry.
+/// Returns the next metadata pair among the fields of an entry.
 fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, Refusal> {
     while let Some((number, wire_type)) = fields.next()? {
         if number == METADATA {
@@ -148,7 +149,7 @@ fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, 
     Ok(None)
 }
 
-/// An entry of a map from text to text.
+/// Reads an entry of a string-to-string map.
 fn pair(mut fields: Fields<'_>) -> Result<(&str, &str), Refusal> {
     let mut pair = ("", "");
     while let Some((number, wire_type)) = fields.next()? {

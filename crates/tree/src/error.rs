@@ -1,4 +1,4 @@
-//! What can go wrong with a tree, with the file or key it went wrong on.
+//! Errors of tree operations, each with the affected file or key.
 
 use std::fmt;
 
@@ -18,7 +18,7 @@ pub enum FileId {
 }
 
 impl FileId {
-    /// The id: a hash of the file's content.
+    /// Returns the id: a hash of the file's content.
     pub fn as_bytes(&self) -> &[u8; 32] {
         match self {
             Self::Range(id) => id.as_bytes(),
@@ -26,7 +26,7 @@ impl FileId {
         }
     }
 
-    /// The file's name: its id in hexadecimal.
+    /// Returns the file's name: its id in hexadecimal.
     pub fn to_hex(self) -> String {
         match self {
             Self::Range(id) => id.to_hex(),
@@ -56,39 +56,39 @@ impl From<MetarangeId> for FileId {
     }
 }
 
-/// Why a tree could not be read or written.
+/// An error in reading or writing a tree.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TreeError {
-    /// The file's bytes are not what they should be. They were not served.
+    /// The file is corrupt. Its bytes were not served.
     #[error("{file} is corrupted: {what}")]
     Corrupt {
         /// The damaged file.
         file: FileId,
-        /// What is wrong with it, and where.
+        /// A description of the damage and its location.
         what: String,
-        /// Where in the file the damaged part begins, in bytes, where that is known.
+        /// The byte offset of the damage, if known.
         offset: Option<u64>,
     },
     /// The file is not in the store.
     #[error("{file} is missing")]
     Missing {
-        /// The file looked for.
+        /// The missing file.
         file: FileId,
     },
     /// Changes or records must come in strictly ascending key order.
     #[error("key '{}' does not come after '{}'", key.escape_ascii(), previous.escape_ascii())]
     Unordered {
-        /// The key that came before.
+        /// The previous key.
         previous: Bytes,
-        /// The key that should have come later.
+        /// The key that is out of order.
         key: Bytes,
     },
-    /// A record's value is not what a value should be.
+    /// A record's value is malformed.
     #[error("value of '{}' is malformed: {reason}", key.escape_ascii())]
     Malformed {
         /// The record's key.
         key: Bytes,
-        /// What is wrong with its value.
+        /// The defect in its value.
         reason: ValueError,
     },
     /// A record cannot be written to a range, because of its size for instance.
@@ -96,7 +96,7 @@ pub enum TreeError {
     Unwritable {
         /// The record's key.
         key: Bytes,
-        /// Why not.
+        /// The cause.
         reason: WriteError,
     },
     /// The store failed.
@@ -104,12 +104,12 @@ pub enum TreeError {
     Store {
         /// The file that was read or written.
         file: FileId,
-        /// What kind of failure it is; it says whether a retry may help.
+        /// The error code, which indicates whether a retry may help.
         code: Code,
-        /// What the store said.
+        /// The store's error message.
         reason: String,
     },
-    /// Where changes or records come from failed.
+    /// The source of the changes or records failed.
     #[error(transparent)]
     Source(#[from] braid_types::Error),
 }
@@ -123,12 +123,12 @@ impl TreeError {
         Self::Corrupt { file: file.into(), what: corruption.to_string(), offset: Some(corruption.offset) }
     }
 
-    /// The error of a range whose records end before the greatest key that it claims.
+    /// Returns the error for a range whose records end before its declared maximum key.
     pub(crate) fn ends_early(range: RangeId) -> Self {
         Self::corrupt(range, "it ends before its greatest key")
     }
 
-    /// Whether the same call may succeed later.
+    /// Returns whether a retry may succeed.
     pub fn is_retryable(&self) -> bool {
         braid_types::Error::from(self.clone()).is_retryable()
     }
@@ -139,7 +139,7 @@ impl From<TreeError> for braid_types::Error {
         let message = error.to_string();
         let (code, subject) = match error {
             TreeError::Source(error) => return error,
-            // A tree refers only to files that were durable before it, so a missing one is lost data.
+            // A tree refers only to files that were durable before it, so a missing file means data loss.
             TreeError::Corrupt { file, .. } | TreeError::Missing { file } => (Code::Corrupt, file.to_hex()),
             TreeError::Store { file, code, .. } => (code, file.to_hex()),
             TreeError::Malformed { key, .. } => (Code::Corrupt, key.escape_ascii().to_string()),

@@ -1,4 +1,4 @@
-//! Looking through all entries of a range.
+//! Scans over all entries of a range.
 
 use braid_sstable::Table;
 use braid_types::RangeId;
@@ -28,7 +28,7 @@ pub fn visit_entries(
     Ok(())
 }
 
-/// The path of the first entry that `wanted` wants, in a range whose file this is.
+/// Returns the path of the first entry in a range file that `wanted` accepts.
 ///
 /// # Errors
 /// [`TreeError::Corrupt`] if the file cannot be read.

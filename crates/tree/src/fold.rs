@@ -1,10 +1,10 @@
-//! From a tree and changes to a tree.
+//! The fold: applies changes to a tree and writes a new tree.
 //!
-//! The base's ranges that changes touch, and changes that lie between them, are cut into units ([`cut`]). Units are
-//! folded side by side, each for itself: a range without effective changes is reused by its id, of any other the
-//! records and the changes are merged into ranges that end where the format says ([`mod@unit`]). What they make is then
-//! put together in key order ([`stitch`]), so that the new tree breaks where [`build`] would break it, however the
-//! work was cut.
+//! The base ranges that changes touch, and the changes between them, are split into units ([`cut`]). Units
+//! are folded concurrently and independently. A range without effective changes is reused by id. For any
+//! other range, records and changes are merged into new ranges with the boundaries that the format defines
+//! ([`mod@unit`]). The results are then joined in key order ([`stitch`]), so the new tree has the same
+//! boundaries as [`build`] would produce, however the work was split.
 
 mod assembly;
 mod cut;
@@ -35,33 +35,33 @@ use crate::{Change, Pool, RangeStore, Record, TreeError, TreeFormat, TreeId, ope
 pub struct Folded {
     /// The tree.
     pub tree: TreeId,
-    /// What it took.
+    /// Statistics of the fold.
     pub summary: Summary,
 }
 
-/// What a fold changed, read and wrote.
+/// Counts of what a fold changed, read and wrote.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Summary {
     /// Paths that the base did not have.
     pub added: u64,
-    /// Paths whose content is another now.
+    /// Paths whose content changed.
     pub changed: u64,
-    /// Paths that are gone.
+    /// Paths that were removed.
     pub removed: u64,
     /// Ranges of the base that were read.
     pub ranges_read: u64,
     /// Ranges that were written.
     pub ranges_written: u64,
-    /// Ranges of the base that are part of the new tree as they were.
+    /// Ranges of the base that the new tree reuses unchanged.
     pub ranges_reused: u64,
-    /// Ranges of the source of a merge that are part of the new tree as they were.
+    /// Ranges of a merge's source that the new tree reuses unchanged.
     pub ranges_taken: u64,
     /// Bytes of all files written.
     pub bytes_written: u64,
 }
 
 impl Summary {
-    /// Whether the new tree is the base.
+    /// Returns whether the new tree equals the base.
     pub fn is_unchanged(&self) -> bool {
         self.added + self.changed + self.removed == 0
     }
@@ -69,17 +69,18 @@ impl Summary {
 
 /// Applies changes, in strictly ascending key order, to a tree.
 ///
-/// A put of the content that the base has keeps the base's record. Changes without any effect give the base's own id,
-/// and nothing is written. A tree that was built in this format comes out as [`build`] would write it; one that breaks
-/// elsewhere keeps the ends of its ranges.
+/// A put of content that the base already has keeps the base's record. If no change has an effect, the base's
+/// id is returned and nothing is written. A tree built in this format comes out as [`build`] would write it.
+/// A tree with other range boundaries keeps them.
 ///
-/// Memory does not grow with the tree or the changes, but for the trees' descriptors: at a time there are units in
-/// memory, one for each thread of the pool and two more, each of at most 8 MiB of records of ranges and changes (up to
-/// four times that where changes are dense), the ranges that they make, and up to 8 ranges on their way to the store.
+/// Apart from the trees' descriptors, memory use does not grow with the tree or the changes. At any time it
+/// holds one unit per pool thread plus two, the ranges that they produce, and up to 8 ranges being uploaded.
+/// Each unit has at most 8 MiB of records from ranges and changes (up to four times that where changes are
+/// dense).
 ///
 /// # Errors
-/// [`TreeError::Unordered`] if the changes are not in order; those of the stream and the store. Ranges that were
-/// written by then stay in the store.
+/// [`TreeError::Unordered`] if the changes are out of order, and errors of the stream and the store. Ranges
+/// written before the error stay in the store.
 pub async fn fold(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,
@@ -90,7 +91,7 @@ pub async fn fold(
     fold_within(Limits::of_fold(pool), store, pool, format, base, changes).await
 }
 
-/// Writes the tree of these records, which come in strictly ascending key order.
+/// Writes a tree of these records, which must be in strictly ascending key order.
 ///
 /// # Errors
 /// As [`fold`].

@@ -1,26 +1,26 @@
-//! Where ranges break.
+//! Range boundaries.
 //!
-//! A range ends after a record once it has at least the minimum size and the hash of the record's key says so, or once
-//! it has the maximum size. Nothing else counts, so equal sets of records have equal ranges whatever led to them.
-//! The numbers belong to the repository's format version and never change for it.
+//! A range ends after a record if it has at least the minimum size and the hash of the record's key selects a
+//! boundary, or if it has reached the maximum size. Nothing else matters, so equal sets of records have equal
+//! ranges regardless of their history. The parameters are fixed by the repository's format version.
 
 use braid_sstable::{BlockEnds, Compression, WriterOptions};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::RangeDescriptor;
 
-/// How trees of one format version are laid out.
+/// The layout of trees in one format version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TreeFormat {
-    /// The format version that has these numbers.
+    /// The format version that defines these parameters.
     pub version: u32,
-    /// A range may end once it has so many bytes: keys and values, uncompressed.
+    /// Size at which a range may end, in bytes of uncompressed keys and values.
     pub min_bytes: u64,
-    /// A range ends once it has so many bytes.
+    /// Size at which a range must end, in bytes.
     pub max_bytes: u64,
-    /// Of so many keys, one ends a range that may end. At least 1.
+    /// One in this many keys ends a range that has the minimum size. At least 1.
     pub break_one_in: u64,
-    /// How the files are written. No id depends on it.
+    /// Options for writing the files. No id depends on them.
     pub table: WriterOptions,
 }
 
@@ -28,7 +28,7 @@ impl TreeFormat {
     /// The version that new repositories get.
     pub const LATEST: u32 = 1;
 
-    /// The format of a version, if there is such a version.
+    /// Returns the format of a version, if that version exists.
     pub fn version(version: u32) -> Option<Self> {
         match version {
             1 => Some(Self {
@@ -47,12 +47,12 @@ impl TreeFormat {
         }
     }
 
-    /// Whether a range of `size` bytes ends after a last record with this key.
+    /// Returns whether a range of `size` bytes ends after a record with this key.
     pub(crate) fn ends_after(&self, size: u64, key: &[u8]) -> bool {
         size >= self.max_bytes || (size >= self.min_bytes && xxh3_64(key).is_multiple_of(self.break_one_in))
     }
 
-    /// Whether a range ends where it does for its own sake, and not because the tree ends there.
+    /// Returns whether a range ends at a boundary of the format, and not merely because the tree ends.
     pub(crate) fn is_closed(&self, range: &RangeDescriptor) -> bool {
         self.ends_after(range.size, &range.max_key)
     }

@@ -1,8 +1,8 @@
-//! Where keys lie to each other.
+//! Successors of keys and prefixes.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// The first key after `key`.
+/// Returns the first key after `key`.
 pub fn key_after(key: &[u8]) -> Bytes {
     let mut after = BytesMut::with_capacity(key.len() + 1);
     after.put_slice(key);
@@ -10,7 +10,7 @@ pub fn key_after(key: &[u8]) -> Bytes {
     after.freeze()
 }
 
-/// The first key after all keys that begin with `prefix`; `None` if there can be none.
+/// Returns the first key after all keys that start with `prefix`; `None` if no such key exists.
 pub fn prefix_end(prefix: &[u8]) -> Option<Bytes> {
     let last = prefix.iter().rposition(|&byte| byte < u8::MAX)?;
     let mut end = prefix[..=last].to_vec();

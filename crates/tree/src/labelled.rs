@@ -1,7 +1,7 @@
-//! Trees of other things than entries: lakeFS dumps references as such trees.
+//! Trees whose records are not entries. lakeFS dumps references as such trees.
 //!
-//! Their files are those of any tree, with labels that say what the records are; labels are part of the files' ids. Where
-//! ranges break is the writer's choice: nothing needs these trees to be canonical.
+//! Their files are ordinary tree files, with labels that describe the records. Labels are part of the files'
+//! ids. The writer chooses the range boundaries, since these trees need not be canonical.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,12 +22,12 @@ const ENTITY: &str = "entity";
 const SCHEMA_NAME: &str = "schema_name";
 const SCHEMA_DEFINITION: &str = "schema_definition";
 
-/// What the records of a tree are, in lakeFS's words.
+/// A description of a tree's records, in lakeFS's terms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Labels {
-    /// The kind of thing, such as `commit`.
+    /// The kind of entity, such as `commit`.
     pub entity: &'static str,
-    /// The full name of the protobuf message that the data of each record is.
+    /// The full name of the protobuf message type of each record's data.
     pub schema_name: &'static str,
     /// That message's descriptor as JSON.
     pub schema_definition: &'static str,
@@ -44,7 +44,7 @@ impl Labels {
     }
 }
 
-/// Writes a tree with labels, record by record. One range of it is in memory at a time.
+/// Writes a labelled tree record by record, with one range in memory at a time.
 pub struct LabelledWriter {
     store: Arc<dyn RangeStore>,
     format: TreeFormat,
@@ -54,16 +54,17 @@ pub struct LabelledWriter {
 }
 
 impl LabelledWriter {
-    /// A tree without records. Its tables have lakeFS's shape; ranges are as large as those of `format`.
+    /// Starts an empty tree. Its tables use lakeFS's layout, and its ranges the sizes of `format`.
     pub fn new(store: Arc<dyn RangeStore>, format: TreeFormat, labels: Labels) -> Self {
         let format = TreeFormat { table: WriterOptions::default(), ..format };
         Self { store, format, labels: labels.properties(), open: None, ranges: Vec::new() }
     }
 
-    /// Adds a record, whose key comes after the one added last. When a range is full this returns once it is durable.
+    /// Adds a record, whose key must come after the previous one. If that fills a range, waits until the
+    /// range is durable.
     ///
     /// # Errors
-    /// [`TreeError::Unordered`], [`TreeError::Unwritable`], and those of the store.
+    /// [`TreeError::Unordered`], [`TreeError::Unwritable`], and errors of the store.
     pub async fn add(&mut self, record: &Record) -> Result<(), TreeError> {
         self.check_order(&record.key)?;
         let range =
@@ -74,10 +75,10 @@ impl LabelledWriter {
         Ok(())
     }
 
-    /// Writes what is left, then the metarange, also when there are no records.
+    /// Writes the remaining records, then the metarange, even if there are no records.
     ///
     /// # Errors
-    /// Those of the store.
+    /// Errors of the store.
     pub async fn finish(mut self) -> Result<MetarangeId, TreeError> {
         self.end_range().await?;
         let (id, file) = metarange::encode_labelled(&self.ranges, &self.labels, self.format.table);
@@ -85,7 +86,7 @@ impl LabelledWriter {
         Ok(id)
     }
 
-    /// Within a range the table's writer minds the order.
+    /// Within a range, the table writer checks the order.
     fn check_order(&self, key: &Bytes) -> Result<(), TreeError> {
         match (&self.open, self.ranges.last()) {
             (None, Some(last)) if *key <= last.max_key => {
@@ -115,8 +116,8 @@ pub struct LabelledRecord {
     pub record: Record,
 }
 
-/// Reads a tree with labels in key order. Files are read as they are durable and hashed to their names before any record of
-/// theirs is given; one is in memory at a time.
+/// Reads a labelled tree in key order, with one file in memory at a time. Each file is read from durable
+/// storage, and its hash is verified before any of its records is returned.
 pub struct LabelledReader {
     store: Arc<dyn RangeStore>,
     pool: Pool,
@@ -126,10 +127,11 @@ pub struct LabelledReader {
 }
 
 impl LabelledReader {
-    /// Opens the tree of this name, whose records are to be of the kind `entity`.
+    /// Opens the tree with this id. Its records must be of the kind `entity`.
     ///
     /// # Errors
-    /// [`TreeError::Corrupt`], also if its records are of another kind; [`TreeError::Missing`]; those of the store.
+    /// [`TreeError::Corrupt`], also if its records are of another kind; [`TreeError::Missing`]; errors of the
+    /// store.
     pub async fn open(
         store: Arc<dyn RangeStore>,
         pool: Pool,
@@ -143,16 +145,16 @@ impl LabelledReader {
         Ok(Self { store, pool, count, ranges, open: None })
     }
 
-    /// How many records there are.
+    /// Returns the number of records.
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// The next record.
+    /// Returns the next record.
     ///
     /// # Errors
-    /// [`TreeError::Corrupt`], [`TreeError::Missing`] and [`TreeError::Malformed`], those of the store. After an error there
-    /// is no going on.
+    /// [`TreeError::Corrupt`], [`TreeError::Missing`], [`TreeError::Malformed`], and errors of the store. Do
+    /// not call again after an error.
     pub async fn next(&mut self) -> Result<Option<LabelledRecord>, TreeError> {
         loop {
             if let Some((range, cursor)) = &mut self.open {
@@ -183,7 +185,7 @@ impl LabelledReader {
     }
 }
 
-/// Ranges need no such look: the metarange names them by hashes, which their labels are part of.
+/// Ranges need no such check: the metarange refers to them by hashes that cover their labels.
 fn check_entity(id: MetarangeId, file: Bytes, expected: &str) -> Result<(), TreeError> {
     let table = Table::open(file).map_err(|corruption| TreeError::corruption(id, &corruption))?;
     let found = table.properties().get(ENTITY).map(|entity| String::from_utf8_lossy(entity));
@@ -194,7 +196,7 @@ fn check_entity(id: MetarangeId, file: Bytes, expected: &str) -> Result<(), Tree
     }
 }
 
-/// Tells from its content what the file named `id` is; `None` if it has labels, or is no file of a tree.
+/// Identifies the file named `id` from its content; `None` if it has labels or is not a tree file.
 pub fn identify_unlabelled(id: [u8; 32], file: Bytes) -> Option<FileId> {
     let table = Table::open(file).ok().filter(|table| !table.properties().contains_key(ENTITY))?;
     match std::str::from_utf8(table.properties().get("type")?).ok()? {

@@ -1,15 +1,15 @@
-//! How much an operation works on at a time.
+//! Limits on the work that an operation has in progress.
 
 use crate::Pool;
 use crate::intervals::Ramp;
 
-/// What an operation may have under way.
+/// Limits on an operation's units in progress.
 ///
-/// It is what bounds the operation's memory, whatever the sizes of trees and changes: so many units, each of so many
-/// bytes of records (or one range of each tree, if that is more) and what is made of them.
+/// They bound the operation's memory regardless of the size of trees and changes: a fixed number of units,
+/// each with a bounded size of records (or one range of each tree, if that is more), plus their output.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Limits {
-    /// How many units are read, computed, or done and not taken, at a time.
+    /// Maximum number of units being read, being computed, or finished but not yet consumed.
     pub(crate) units: usize,
     /// Size of the first unit: bytes of its records before compression.
     pub(crate) first_bytes: u64,
@@ -18,12 +18,13 @@ pub(crate) struct Limits {
 }
 
 impl Limits {
-    /// Of what walks differences: all threads are busy while others' ranges are fetched.
+    /// Returns the limits for scans of differences. They keep all threads busy while the ranges of other
+    /// units are fetched.
     pub(crate) fn of_scan(pool: &Pool) -> Self {
         Self { units: 2 * pool.threads() + 2, first_bytes: 512 << 10, most_bytes: 4 << 20 }
     }
 
-    /// Of what writes a tree. Larger units leave less to stitch.
+    /// Returns the limits for writing a tree. Larger units leave less to stitch.
     pub(crate) fn of_fold(pool: &Pool) -> Self {
         Self { units: pool.threads() + 2, first_bytes: 1 << 20, most_bytes: 8 << 20 }
     }

@@ -4,16 +4,17 @@ use bytes::Bytes;
 
 use crate::{Cursor, Record, TreeError, Wanted, key_after, prefix_end};
 
-/// What to list.
+/// The parameters of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListQuery {
-    /// Only paths that begin so.
+    /// Only paths with this prefix are listed.
     pub prefix: Bytes,
-    /// Paths are listed up to and with the first delimiter after the prefix, once each. An empty one is none.
+    /// Paths are listed up to and including the first delimiter after the prefix, without duplicates. An
+    /// empty delimiter is ignored.
     pub delimiter: Option<Bytes>,
-    /// Only items (paths, or common prefixes as they are listed) that come after this.
+    /// Only items (paths or common prefixes) after this one are listed.
     pub after: Option<Bytes>,
-    /// At most so many items.
+    /// Maximum number of items.
     pub limit: usize,
 }
 
@@ -28,12 +29,12 @@ impl ListQuery {
 pub enum Listed {
     /// A path.
     Record(Record),
-    /// All paths that begin so.
+    /// All paths with this prefix.
     CommonPrefix(Bytes),
 }
 
 impl Listed {
-    /// What the item is listed as: the path or the common prefix.
+    /// Returns the item's name: the path or the common prefix.
     pub fn name(&self) -> &Bytes {
         match self {
             Self::Record(record) => &record.key,
@@ -42,12 +43,12 @@ impl Listed {
     }
 }
 
-/// A part of a listing.
+/// A page of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListPage {
     /// The items, in order.
     pub items: Vec<Listed>,
-    /// What to give as `after` for the next page; `None` if there are no more items.
+    /// The `after` value for the next page; `None` if there are no more items.
     pub next_after: Option<Bytes>,
 }
 
@@ -82,7 +83,7 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
     Ok(page)
 }
 
-/// The first key that may be part of the first item; `None` if no key can be.
+/// Returns the lowest key that may belong to the first item; `None` if no key can.
 pub(crate) fn start(query: &ListQuery) -> Option<Bytes> {
     let Some(after) = &query.after else {
         return Some(query.prefix.clone());
@@ -95,7 +96,8 @@ pub(crate) fn start(query: &ListQuery) -> Option<Bytes> {
     Some(start.max(query.prefix.clone()))
 }
 
-/// What a key is rolled up into, if it is in the query's prefix and has a delimiter behind that.
+/// Returns the common prefix of a key, if the key starts with the query's prefix and has a delimiter after
+/// it.
 pub(crate) fn common_prefix(key: &Bytes, query: &ListQuery) -> Option<Bytes> {
     let delimiter = query.delimiter()?;
     let rest = key.strip_prefix(&query.prefix[..])?;

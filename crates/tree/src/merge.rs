@@ -1,9 +1,9 @@
 //! Three-way merge of trees.
 //!
-//! The intervals of keys in which the trees differ are found out from their metaranges. Where only the destination
-//! differs from the base its ranges stay, and where only the source does its ranges are taken, unread. What is left is
-//! looked into interval by interval, side by side: the three sides are compared path by path, and what the source
-//! changed is folded into the destination's ranges.
+//! The key intervals in which the trees differ are computed from their metaranges. Where only the destination
+//! differs from the base, its ranges stay. Where only the source differs, its ranges are taken without being
+//! read. The remaining intervals are processed concurrently: the three sides are compared path by path, and
+//! the source's changes are folded into the destination's ranges.
 
 mod jobs;
 
@@ -23,16 +23,16 @@ pub(crate) use jobs::MergeJobs;
 /// One of the two sides of a merge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Side {
-    /// What is merged.
+    /// The side that is merged.
     Source,
-    /// What it is merged into.
+    /// The side that is merged into.
     Dest,
 }
 
-/// What becomes of conflicts.
+/// The strategy for resolving conflicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum Strategy {
-    /// They are listed, and nothing is merged.
+    /// Conflicts are listed, and nothing is merged.
     #[default]
     Refuse,
     /// The source's content is taken.
@@ -48,7 +48,8 @@ pub struct Choices(Arc<SideOfKey>);
 type SideOfKey = dyn Fn(&[u8]) -> Option<Side> + Send + Sync;
 
 impl Choices {
-    /// Asks `side` whose content a conflicting path gets; `None` leaves it to the strategy. Only paths that conflict are asked for.
+    /// Creates choices from `side`, which returns the winning side for a path, or `None` to leave it to the
+    /// strategy. It is called only for conflicting paths.
     pub fn new(side: impl Fn(&[u8]) -> Option<Side> + Send + Sync + 'static) -> Self {
         Self(Arc::new(side))
     }
@@ -70,22 +71,22 @@ impl fmt::Debug for Choices {
     }
 }
 
-/// What to merge, and how.
+/// The inputs and options of a merge.
 #[derive(Debug, Clone, Default)]
 pub struct Merge {
     /// The common ancestor.
     pub base: TreeId,
-    /// What is merged into.
+    /// The tree to merge into.
     pub dest: TreeId,
-    /// What is merged.
+    /// The tree to merge.
     pub source: TreeId,
-    /// What becomes of conflicts that no choice resolves.
+    /// The strategy for conflicts that no choice resolves.
     pub strategy: Strategy,
-    /// What becomes of conflicts of single paths.
+    /// Resolutions for individual paths.
     pub choices: Choices,
 }
 
-/// A path that both sides changed since the base, differently.
+/// A path that the two sides changed differently since the base.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Conflict {
     /// The path's raw bytes.
@@ -98,13 +99,13 @@ pub struct Conflict {
     pub source: Option<Record>,
 }
 
-/// What a merge came to.
+/// The result of a merge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MergeResult {
-    /// The merged tree. The summary counts what changed from the destination, but not within ranges of the source that
-    /// were taken unread.
+    /// The merged tree. The summary counts changes relative to the destination, except within source ranges
+    /// that were taken without being read.
     Merged(Folded),
-    /// Every conflict that is left, in key order. There is no merged tree.
+    /// All unresolved conflicts, in key order. There is no merged tree.
     Conflicts(Vec<Conflict>),
 }
 
@@ -114,16 +115,16 @@ impl From<Result<Folded, Vec<Conflict>>> for MergeResult {
     }
 }
 
-/// Merges what `source` changed since `base` into `dest`. Where one side did not change at all the answer is the
-/// other's tree, by id, with nothing read and an empty summary. Where both have the same content the destination's
-/// record stays, or the source's in ranges that are taken whole.
+/// Merges the changes from `base` to `source` into `dest`. If one side is unchanged, returns the id of the
+/// other side's tree with an empty summary, and reads nothing. Where both sides have the same content, the
+/// destination's record is kept, except in source ranges that are taken whole.
 ///
-/// Conflicts are all listed; [`Conflicts`](crate::Conflicts) gives them as a stream. What is in memory at a time is
-/// bounded as in [`fold()`](crate::fold()), for each of the three trees; the list of conflicts is not.
+/// All conflicts are listed; [`Conflicts`](crate::Conflicts) returns them as a stream. Memory use is bounded
+/// as in [`fold()`](crate::fold()) for each of the three trees, but the list of conflicts is unbounded.
 ///
 /// # Errors
-/// Those of [`fold()`](crate::fold()). Ranges that were written before an error, or before the first conflict, stay in the store;
-/// after the first conflict nothing more is written.
+/// As [`fold()`](crate::fold()). Ranges written before an error or before the first conflict stay in the
+/// store. Nothing is written after the first conflict.
 pub async fn merge(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,
@@ -152,7 +153,7 @@ pub(crate) async fn merge_within(
 }
 
 impl Merge {
-    /// The metaranges of the three trees, as [`in_order`] has them.
+    /// Opens the metaranges of the three trees, in the order of [`in_order`].
     pub(crate) async fn open(&self, store: &dyn RangeStore) -> Result<[Arc<Metarange>; 3], TreeError> {
         let open = |tree| open_tree(store, tree);
         let (base, dest, source) =
@@ -160,7 +161,7 @@ impl Merge {
         Ok(in_order(base, dest, source))
     }
 
-    /// The merged tree, where that follows from the ids alone.
+    /// Returns the merged tree if the ids alone determine it.
     pub(crate) fn known_result(&self) -> Option<TreeId> {
         if self.source == self.base || self.source == self.dest {
             return Some(self.dest);

@@ -1,4 +1,4 @@
-//! Merging one object that both sides changed.
+//! The merge of one object that both sides changed.
 
 use braid_types::{Entry, check_metadata, merge_attributes};
 

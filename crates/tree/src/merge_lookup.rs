@@ -1,4 +1,4 @@
-//! What a merge does with single paths.
+//! The effect of a merge on individual paths.
 
 use std::sync::Arc;
 
@@ -9,21 +9,21 @@ use crate::record::same_content;
 
 use crate::{Difference, RangeStore, Record, TreeCursor, TreeError, TreeId};
 
-/// Compares what the source of a merge has at single paths with the base and the destination.
+/// Compares individual paths of a merge's source with the base and the destination.
 pub struct MergeLookup {
     base: TreeCursor,
     dest: TreeCursor,
 }
 
 impl MergeLookup {
-    /// For a merge into `dest`, where `base` is the common ancestor. Nothing is read yet.
+    /// Creates a lookup for a merge into `dest` with the common ancestor `base`. Nothing is read yet.
     pub fn new(store: &Arc<dyn RangeStore>, base: TreeId, dest: TreeId) -> Self {
         let cursor = |tree| TreeCursor::new(Arc::clone(store), tree);
         Self { base: cursor(base), dest: cursor(dest) }
     }
 
-    /// What a merge changes at a path where its source has `source`; `None` if the destination stays as it is. Paths that are asked
-    /// for in key order are read as by a scan where they are close to each other.
+    /// Returns the merge's change at a path where the source has `source`; `None` if the destination is
+    /// unchanged. Nearby paths that are looked up in key order are read as in a scan.
     pub async fn difference(
         &mut self,
         key: &Bytes,

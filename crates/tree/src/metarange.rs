@@ -12,10 +12,10 @@ use crate::{TreeError, Value};
 
 pub(crate) const KIND: &str = "metaranges";
 
-/// What a descriptor's stored value, which its keys are slices of, has beside those: the id and lengths.
+/// Size of a descriptor's stored value apart from its keys, which are slices of it: the id and the lengths.
 const VALUE_FRAME_BYTES: usize = 90;
 
-/// What a metarange says of one of its ranges.
+/// A metarange's description of one range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RangeDescriptor {
     /// The first key.
@@ -24,24 +24,24 @@ pub struct RangeDescriptor {
     pub max_key: Bytes,
     /// The range's name.
     pub id: RangeId,
-    /// Bytes of all its keys and values, uncompressed; only an estimate in what lakeFS wrote.
+    /// Uncompressed size of all its keys and values. Only an estimate if written by lakeFS.
     pub size: u64,
-    /// How many records it has. At least 1.
+    /// Number of records. At least 1.
     pub count: u64,
-    /// The sum of its entries' sizes: bytes of the objects that they stand for. `None` in what lakeFS wrote, and where a
-    /// record is no entry.
+    /// Total size of the objects that its entries refer to. `None` if written by lakeFS, or if a record is
+    /// not an entry.
     pub data_bytes: Option<u64>,
 }
 
-/// A decoded metarange: descriptors of ranges that do not overlap, in key order. A tree's is in memory whole, with some 45 KiB
-/// for a million entries.
+/// A decoded metarange: descriptors of non-overlapping ranges, in key order. It is held entirely in memory,
+/// at about 45 KiB per million entries.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metarange {
     ranges: Vec<RangeDescriptor>,
 }
 
-/// lakeFS's protobuf `RangeData`. lakeFS ignores fields that it does not know; ours have numbers that it will hardly come
-/// to use.
+/// lakeFS's protobuf `RangeData`. lakeFS ignores unknown fields, and ours have numbers that it is unlikely to
+/// use.
 #[derive(Clone, PartialEq, Message)]
 struct StoredDescriptor {
     #[prost(bytes = "bytes", tag = "1")]
@@ -70,45 +70,47 @@ impl Metarange {
         Ok(Self { ranges })
     }
 
-    /// The ranges, in key order.
+    /// Returns the ranges in key order.
     pub fn ranges(&self) -> &[RangeDescriptor] {
         &self.ranges
     }
 
-    /// Index of the first range that may hold `key` or a key after it; the number of ranges if there is none.
+    /// Returns the index of the first range that may hold `key` or a later key; the number of ranges if there
+    /// is none.
     pub fn position(&self, key: &[u8]) -> usize {
         self.ranges.partition_point(|range| range.max_key < key)
     }
 
-    /// The only range that may hold `key`.
+    /// Returns the only range that may hold `key`.
     pub fn covering(&self, key: &[u8]) -> Option<&RangeDescriptor> {
         self.ranges.get(self.position(key)).filter(|range| range.min_key <= key)
     }
 
-    /// How many records the tree has.
+    /// Returns the number of records in the tree.
     pub fn count(&self) -> u64 {
         self.ranges.iter().map(|range| range.count).sum()
     }
 
-    /// About how many bytes of memory it takes.
+    /// Returns the approximate size in memory, in bytes.
     pub fn memory_bytes(&self) -> usize {
         let keys: usize = self.ranges.iter().map(|range| range.min_key.len() + range.max_key.len()).sum();
         keys + self.ranges.len() * (size_of::<RangeDescriptor>() + VALUE_FRAME_BYTES)
     }
 
-    /// Bytes of all keys and values of the tree.
+    /// Returns the size of all keys and values of the tree, in bytes.
     pub fn size(&self) -> u64 {
         self.ranges.iter().map(|range| range.size).sum()
     }
 }
 
-/// Writes the metarange of these ranges, which must be in key order and not none: the empty tree has no metarange.
+/// Encodes the metarange of these ranges, which must be in key order. There must be at least one, since the
+/// empty tree has no metarange.
 pub(crate) fn encode(ranges: &[RangeDescriptor], options: WriterOptions) -> (MetarangeId, Bytes) {
     assert!(!ranges.is_empty(), "the empty tree has no metarange");
     encode_labelled(ranges, &BTreeMap::new(), options)
 }
 
-/// The same with labels that are part of its id, of any number of ranges.
+/// Encodes a metarange with labels, which are part of its id. Accepts any number of ranges.
 pub(crate) fn encode_labelled(
     ranges: &[RangeDescriptor],
     labels: &BTreeMap<String, String>,
@@ -131,7 +133,7 @@ pub(crate) fn encode_labelled(
     (MetarangeId::from_bytes(hasher.finish(&own_properties(KIND, labels))), file.into())
 }
 
-/// What a metarange says of a range.
+/// Returns the stored form of a range's descriptor.
 pub(crate) fn stored_value(range: &RangeDescriptor) -> Value {
     let data = StoredDescriptor {
         min_key: range.min_key.clone(),
@@ -164,8 +166,9 @@ fn read(file: Bytes) -> Result<(Vec<RangeDescriptor>, MetarangeId), String> {
     Ok((ranges, MetarangeId::from_bytes(hasher.finish(&properties))))
 }
 
-/// Whether counts and sizes fit 64 bits together, so that whoever adds up any of them need not ask. Bytes of data are what
-/// entries claim, which a tree may hold whatever they are; who adds them up minds that.
+/// Returns whether the sums of the counts and of the sizes fit 64 bits, so that callers can add them without
+/// overflow checks. Data sizes are not covered: entries may state any size, so callers that add those must
+/// handle overflow.
 fn can_be_added_up(ranges: &[RangeDescriptor]) -> bool {
     let add = |[count, size]: [u64; 2], range: &RangeDescriptor| {
         Some([count.checked_add(range.count)?, size.checked_add(range.size)?])
@@ -173,7 +176,7 @@ fn can_be_added_up(ranges: &[RangeDescriptor]) -> bool {
     ranges.iter().try_fold([0; 2], add).is_some()
 }
 
-/// What a record of a metarange says.
+/// Decodes a record of a metarange.
 pub(crate) fn descriptor(key: &[u8], value: Bytes) -> Result<RangeDescriptor, String> {
     let value = Value::from_bytes(value).map_err(|error| error.to_string())?;
     // Its keys are slices of the value, so that a descriptor is one allocation.

@@ -1,4 +1,4 @@
-//! A range whose records are read, block by block.
+//! A range that is read block by block.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,48 +10,48 @@ use bytes::Bytes;
 use crate::arena::Arena;
 use crate::{RangeDescriptor, Record, TreeError, Value};
 
-/// A range of which some blocks are at hand, or all.
+/// A range with some or all of its blocks in memory.
 pub(crate) struct OpenRange {
     id: RangeId,
     max_key: Bytes,
     blocks: Blocks,
-    /// The block in which it stands, or before which.
+    /// The block that the reader is in or before.
     at: usize,
-    /// Where in that block to begin, once it is at hand.
+    /// The key at which to start in that block, once it is loaded.
     from: Option<Bytes>,
-    /// The records of that block that are still to come.
+    /// The remaining records of that block.
     records: Option<DataCursor>,
-    /// Whether the range's greatest key was met.
+    /// Whether the range's greatest key was reached.
     met_max_key: bool,
-    /// Where keys are copied to.
+    /// The arena for copies of keys.
     keys: Arena,
 }
 
-/// Where blocks come from.
+/// The source of blocks.
 enum Blocks {
     /// The whole file.
     Whole(Table),
-    /// What was read of it last: neighbours, the first of which has this number.
+    /// The most recently read blocks. They are consecutive, starting at index `first`.
     Read { index: Arc<TableIndex>, first: usize, run: Vec<DataBlock> },
 }
 
-/// What a step in a range came to.
+/// The result of a step in a range.
 pub(crate) enum Stepped {
     /// A record.
     Record(Record),
-    /// The block with the next record is not at hand.
+    /// The block with the next record is not loaded.
     Unread,
     /// There are no more records.
     End,
 }
 
 impl OpenRange {
-    /// A range whose file is in memory.
+    /// Opens a range whose file is in memory.
     pub(crate) fn whole(range: &RangeDescriptor, table: Table) -> Self {
         Self::new(range, Blocks::Whole(table))
     }
 
-    /// A range of which only the index is read.
+    /// Opens a range of which only the index has been read.
     pub(crate) fn indexed(range: &RangeDescriptor, index: Arc<TableIndex>) -> Self {
         Self::new(range, Blocks::Read { index, first: 0, run: Vec::new() })
     }
@@ -76,7 +76,7 @@ impl OpenRange {
         }
     }
 
-    /// What it takes to read blocks of it.
+    /// Returns the id and index needed to read its blocks.
     pub(crate) fn source(&self) -> (RangeId, Arc<TableIndex>) {
         match &self.blocks {
             Blocks::Whole(_) => unreachable!("of a whole file nothing is read any more"),
@@ -84,12 +84,12 @@ impl OpenRange {
         }
     }
 
-    /// The block that is needed next.
+    /// Returns the index of the block that is needed next.
     pub(crate) fn at(&self) -> usize {
         self.at
     }
 
-    /// The numbers of the blocks at hand.
+    /// Returns the indices of the loaded blocks.
     pub(crate) fn at_hand(&self) -> Range<usize> {
         match &self.blocks {
             Blocks::Whole(table) => 0..table.index().blocks(),
@@ -97,7 +97,8 @@ impl OpenRange {
         }
     }
 
-    /// Goes before the first record from a key on, which is not above the range's greatest, or before the first of all.
+    /// Moves to just before the first record at or after `from`, or to the start if it is `None`. `from` must
+    /// not exceed the range's greatest key.
     pub(crate) fn seek(&mut self, from: Option<Bytes>) -> Result<(), TreeError> {
         self.at = match &from {
             Some(key) => self.index().find(key).ok_or_else(|| TreeError::ends_early(self.id))?,
@@ -108,7 +109,7 @@ impl OpenRange {
         Ok(())
     }
 
-    /// Takes blocks that were read, the first of which has this number, and lets go those that were at hand.
+    /// Replaces the loaded blocks with `blocks`, the first of which has index `start`.
     pub(crate) fn load(&mut self, start: usize, blocks: Vec<DataBlock>) {
         let Blocks::Read { first, run, .. } = &mut self.blocks else {
             unreachable!("of a whole file nothing is read any more");
@@ -116,7 +117,7 @@ impl OpenRange {
         (*first, *run) = (start, blocks);
     }
 
-    /// Steps to the next record. After an error there is no going on but by a seek.
+    /// Steps to the next record. After an error, seek before calling again.
     #[inline]
     pub(crate) fn step(&mut self) -> Result<Stepped, TreeError> {
         loop {
@@ -141,7 +142,7 @@ impl OpenRange {
         }
     }
 
-    /// Begins with the block that is needed next, if it is at hand.
+    /// Enters the block that is needed next, if it is loaded.
     fn enter(&mut self) -> Result<bool, Corruption> {
         let block = match &self.blocks {
             Blocks::Whole(table) => table.data_block(self.at)?,

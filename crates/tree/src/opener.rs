@@ -1,4 +1,4 @@
-//! Opens the ranges of intervals that are looked into one after the other.
+//! An opener for the ranges of consecutive intervals.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,11 +13,10 @@ use crate::{RangeDescriptor, RangeStore, Table, TreeError};
 
 type Opening = Shared<BoxFuture<'static, Result<Table, TreeError>>>;
 
-/// Opens ranges, each once: one that several trees have serves all of them, and one across the end of an interval the next
-/// interval too.
+/// Opens each range only once, even if several trees share it or it extends into the next interval.
 pub(crate) struct Opener {
     store: Arc<dyn RangeStore>,
-    /// The last ranges of the interval before.
+    /// The last ranges of the previous interval.
     recent: Vec<(RangeId, Opening)>,
     opened: u64,
 }
@@ -27,12 +26,12 @@ impl Opener {
         Self { store, recent: Vec::new(), opened: 0 }
     }
 
-    /// How many ranges the store was asked for.
+    /// Returns the number of ranges requested from the store.
     pub(crate) fn opened(&self) -> u64 {
         self.opened
     }
 
-    /// Opens, all at once, the ranges that some trees have in an interval.
+    /// Concurrently opens the trees' ranges in an interval.
     pub(crate) fn open<const K: usize>(
         &mut self,
         ranges: [&[RangeDescriptor]; K],

@@ -1,8 +1,9 @@
-//! New trees in parts that are computed apart, by other processes for instance.
+//! Folds and merges split into independent parts, which other processes can compute.
 //!
-//! [`fold_part`] and [`merge_part`] compute the keys within some bounds and write their ranges. [`assemble`] puts the parts together to
-//! the tree that [`fold()`](crate::fold()) or [`merge()`](crate::merge()) makes of all keys at once: where the keys were cut does not
-//! show, nor how often a part was computed.
+//! [`fold_part`] and [`merge_part`] compute the keys within given bounds and write their ranges. [`assemble`]
+//! joins the parts into the same tree that [`fold()`](crate::fold()) or [`merge()`](crate::merge()) would
+//! produce from all keys. The result does not depend on where the keys were split, or on how often a part was
+//! computed.
 
 mod cuts;
 mod stored;
@@ -20,7 +21,8 @@ use crate::run::Bounds;
 use crate::window::Window;
 use crate::{Change, Merge, MergeResult, Pool, RangeStore, TreeError, TreeFormat, TreeId, open_tree};
 
-/// Applies changes, in strictly ascending key order and all within `bounds`, to the keys of a tree within them.
+/// Applies changes to the part of a tree within `bounds`. The changes must be within `bounds` and in strictly
+/// ascending key order.
 ///
 /// # Errors
 /// As [`fold()`](crate::fold()).
@@ -79,11 +81,11 @@ pub(crate) async fn merge_part_within(
     Ok(part)
 }
 
-/// Puts parts, which are in key order and have all keys together, in the place of the tree `base`: for a merge, the one that is
-/// merged into. All are awaited at once.
+/// Joins parts into a tree that replaces `base`, which for a merge is the destination. The parts must be in
+/// key order and together cover all keys. They are awaited concurrently.
 ///
 /// # Errors
-/// Those of the parts and of the store.
+/// Errors of the parts and of the store.
 pub async fn assemble(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,

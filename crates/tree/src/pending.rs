@@ -1,4 +1,4 @@
-//! What changes would make of a tree.
+//! The effect that changes would have on a tree.
 
 use std::sync::Arc;
 
@@ -7,9 +7,9 @@ use futures::Stream;
 use crate::changes::Changes;
 use crate::{Change, Difference, RangeStore, Record, TreeCursor, TreeError, TreeId};
 
-/// Walks the differences that changes make to a tree, in key order: those that have an effect.
+/// Iterates in key order over the differences that changes make to a tree, skipping changes without effect.
 ///
-/// A put of the content that is there already has none, nor has a delete of nothing.
+/// A put of unchanged content has no effect, nor does a delete of a missing path.
 pub struct Pending<S> {
     base: TreeCursor,
     changes: Source<S>,
@@ -24,12 +24,12 @@ impl<S> Pending<S>
 where
     S: Stream<Item = Result<Change, TreeError>> + Send + Unpin,
 {
-    /// Compares a tree with changes, which come in strictly ascending key order. Nothing is read yet.
+    /// Compares a tree with changes, which must be in strictly ascending key order. Nothing is read yet.
     pub fn new(store: Arc<dyn RangeStore>, tree: TreeId, changes: S) -> Self {
         Self { base: TreeCursor::new(store, tree), changes: Source::Unread(Some(changes)) }
     }
 
-    /// The next change that has an effect. After an error there is no going on.
+    /// Returns the next change that has an effect. Do not call again after an error.
     pub async fn next(&mut self) -> Result<Option<Difference>, TreeError> {
         while let Some(change) = self.changes.take().await? {
             let left = self.base.find(&change.key).await?;

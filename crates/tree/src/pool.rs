@@ -1,7 +1,7 @@
-//! Where work that keeps a processor busy runs.
+//! A thread pool for CPU-bound work.
 //!
-//! Folds, merges and diffs are polled by whoever awaits them, on threads that must not be kept busy. What they compute
-//! over whole ranges they hand to a [`Pool`].
+//! Folds, merges and diffs are polled on their caller's threads, which must not be blocked. They hand
+//! computations over whole ranges to a [`Pool`].
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -17,24 +17,24 @@ use crate::checkpoints::Checkpoints;
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// An operation's first work, if it is over so many bytes of records or fewer, is done where it is awaited: it takes a millisecond or two
-/// at most, and much less as a rule, while to hand it to another thread can take as long where all processors are busy.
+/// An operation's first job runs inline if it covers at most this many bytes of records. It takes a
+/// millisecond or two at most, usually much less, and handing it to another thread can take as long when all
+/// processors are busy.
 const SMALL_BYTES: u64 = 3 << 19;
 
-/// Threads that work is done on; clones share them. They are started when there is work for them, and end with the
-/// last clone.
+/// A thread pool. Clones share the threads, which start on demand and end when the last clone is dropped.
 ///
-/// The queue of a pool has no bound of its own: each operation bounds how many jobs it has in it.
+/// The queue is unbounded. Each operation limits its own number of queued jobs.
 #[derive(Clone)]
 pub struct Pool {
     threads: usize,
     /// `None` computes on the caller's thread.
     shared: Option<Arc<Handle>>,
-    /// What its folds found out about ranges that they wrote.
+    /// Checkpoints of the ranges that this pool's folds wrote.
     checkpoints: Arc<Checkpoints>,
 }
 
-/// Ends the threads once no pool is left that could give them work.
+/// Stops the threads when the last clone of the pool is dropped.
 struct Handle(Arc<Shared>);
 
 #[derive(Default)]
@@ -52,19 +52,19 @@ struct Queue {
 }
 
 impl Pool {
-    /// A pool of so many threads, at least one.
+    /// Creates a pool with `threads` threads, at least one.
     pub fn new(threads: usize) -> Self {
         let shared = Some(Arc::new(Handle(Arc::default())));
         Self { threads: threads.max(1), shared, checkpoints: Arc::default() }
     }
 
-    /// A pool without threads: work is done where it is awaited, when it is awaited.
+    /// Creates a pool without threads. Work runs inline when it is awaited.
     pub fn inline() -> Self {
         Self { threads: 1, shared: None, checkpoints: Arc::default() }
     }
 
-    /// As [`run`](Self::run), for an operation's work over so many bytes of records: little is computed at once, but no more than the
-    /// first of several such works, which are to be done side by side.
+    /// As [`run`](Self::run), for a job over `bytes` bytes of records. A small job runs inline, but only if
+    /// it is the operation's first, so that several jobs still run concurrently.
     pub(crate) async fn run_over<T: Send + 'static>(
         &self,
         bytes: u64,
@@ -81,16 +81,16 @@ impl Pool {
         &self.checkpoints
     }
 
-    /// How many jobs can be under way at a time.
+    /// Returns the number of jobs that can run concurrently.
     pub fn threads(&self) -> usize {
         self.threads
     }
 
-    /// Computes `work` and gives its result. If the answer is not awaited to the end, work that has not begun is
-    /// dropped.
+    /// Runs `work` and returns its result. If the future is dropped before the work starts, the work is
+    /// cancelled.
     ///
     /// # Panics
-    /// As `work` does.
+    /// If `work` panics.
     pub async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
         let Some(handle) = &self.shared else {
             return work();
@@ -98,7 +98,7 @@ impl Pool {
         let (answer, result) = oneshot::channel();
         let job = Box::new(move || {
             if !answer.is_canceled() {
-                // Nobody awaits the answer any more if it cannot be given.
+                // Sending fails only if the caller has stopped waiting.
                 let _ = answer.send(panic::catch_unwind(AssertUnwindSafe(work)));
             }
         });
@@ -141,7 +141,7 @@ impl Shared {
         }
     }
 
-    /// The next job; `None` once there will be none.
+    /// Returns the next job; `None` once the pool is closed.
     fn take(&self) -> Option<Job> {
         let mut queue = self.queue.lock();
         loop {
@@ -192,7 +192,7 @@ mod tests {
             let all = Arc::clone(&all);
             pool.run(move || all.wait().is_leader())
         });
-        // The barrier opens only if all three are under way at once.
+        // The barrier opens only if all three jobs run concurrently.
         assert_eq!(block_on(join_all(jobs)).into_iter().filter(|leads| *leads).count(), 1);
         assert_eq!((pool.threads(), Pool::new(0).threads()), (3, 1));
     }
@@ -221,7 +221,7 @@ mod tests {
             drop(dropped);
             hold.wait();
             first.await;
-            // The only thread takes jobs in order: behind this one lies the one that was dropped.
+            // The single thread takes jobs in order, so this job runs after the dropped one.
             pool.run(|| ()).await;
         });
         assert_eq!(begun.load(Ordering::SeqCst), 0);

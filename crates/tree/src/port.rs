@@ -1,4 +1,4 @@
-//! The port: where ranges and metaranges are kept.
+//! The storage interface for ranges and metaranges.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,22 +11,23 @@ use bytes::Bytes;
 use crate::range_file::range_blocks;
 use crate::{FileId, Metarange, TreeError, Value};
 
-/// Names a whole tree by its metarange. `None` is the empty tree, which is written nowhere.
+/// Identifies a tree by its metarange. `None` is the empty tree, which is never stored.
 pub type TreeId = Option<MetarangeId>;
 
-/// Keeps the files of trees, which never change, under the hashes of their content.
+/// A store of immutable tree files, addressed by content hash.
 ///
-/// What every implementation keeps:
+/// Every implementation guarantees the following:
 ///
-/// 1. Bytes that are damaged or cut short are never served, but [`TreeError::Corrupt`]: a metarange is checked to the hash
-///    that is its name ([`Metarange::decode`]), a range by the checksum of each block that is read. Whether a sound range
-///    is the one of its name is held against the metarange, by whoever reads it there; only [`Check`](crate::Check) and
-///    [`verify_range`](crate::verify_range) hash its records, which takes as long as all other reading.
-/// 2. A file that is not there is [`TreeError::Missing`].
-/// 3. A put returns when the file is durable. A put of a file that is there already succeeds.
+/// 1. Damaged or truncated bytes are never served, but reported as [`TreeError::Corrupt`]. A metarange is
+///    verified against the hash that is its name ([`Metarange::decode`]), and a range by the checksum of each
+///    block that is read. Readers compare an intact range with its descriptor in the metarange to check that
+///    it is the right one. Only [`Check`](crate::Check) and [`verify_range`](crate::verify_range) hash its
+///    records, which takes as long as the rest of reading it.
+/// 2. A missing file is reported as [`TreeError::Missing`].
+/// 3. A put returns once the file is durable. A put of an existing file succeeds.
 #[async_trait]
 pub trait RangeStore: Send + Sync {
-    /// Opens a whole range, with one read of its file: for those who need most of it.
+    /// Opens a whole range with one read of its file. For callers that need most of it.
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError>;
 
     /// Opens a range's index, with one read of the end of its file.
@@ -34,8 +35,8 @@ pub trait RangeStore: Send + Sync {
         Ok(Arc::new(self.range(id).await?.index().clone()))
     }
 
-    /// Reads these blocks of a range whose index is at hand, with one read of what stands from the first to the last of those
-    /// that are not in memory.
+    /// Reads these blocks of a range whose index is loaded. One read covers the span from the first to the
+    /// last block that is not in memory.
     async fn blocks(
         &self,
         id: &RangeId,
@@ -49,18 +50,18 @@ pub trait RangeStore: Send + Sync {
     /// Opens a metarange.
     async fn metarange(&self, id: &MetarangeId) -> Result<Arc<Metarange>, TreeError>;
 
-    /// Has a range at hand for those who ask later, if the store keeps what it reads.
+    /// Loads a range for later reads, if the store has a cache.
     async fn prefetch(&self, id: &RangeId) -> Result<(), TreeError> {
         self.range(id).await.map(drop)
     }
 
-    /// Opens a tree's metarange for who looks for a path, or gives what the tree has there, if that is sooner.
+    /// Opens a tree's metarange for a path lookup, or returns the path's value directly if that is faster.
     async fn known(&self, tree: &MetarangeId, key: &[u8]) -> Result<Known, TreeError> {
         let _ = key;
         self.metarange(tree).await.map(Known::Tree)
     }
 
-    /// The bytes of a file as they are durable, read from there and not from memory, unchecked: for verification.
+    /// Returns the unverified bytes of a file from durable storage, bypassing memory. For verification.
     async fn file(&self, file: FileId) -> Result<Bytes, TreeError>;
 
     /// Writes a range.
@@ -70,16 +71,16 @@ pub trait RangeStore: Send + Sync {
     async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError>;
 }
 
-/// What is known of a path of a tree.
+/// The information available about a path in a tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Known {
-    /// Where it would be.
+    /// The metarange in which to look the path up.
     Tree(Arc<Metarange>),
-    /// What the tree has there.
+    /// The path's value, if it exists.
     Value(Option<Value>),
 }
 
-/// Opens a tree's metarange; the empty tree's has no ranges.
+/// Opens a tree's metarange. That of the empty tree has no ranges.
 pub async fn open_tree(store: &dyn RangeStore, tree: TreeId) -> Result<Arc<Metarange>, TreeError> {
     match tree {
         Some(id) => store.metarange(&id).await,

@@ -1,8 +1,9 @@
-//! Reads protobuf's wire format in place. Source: <https://protobuf.dev/programming-guides/encoding/>.
+//! A zero-copy reader of protobuf's wire format. Source: <https://protobuf.dev/programming-guides/encoding/>.
 //!
-//! It takes and refuses the same bytes as the `prost` crate, whose types write what is read here; tests compare the two.
+//! It accepts and rejects the same bytes as the `prost` crate, which writes the data read here. Tests compare
+//! the two.
 
-/// What is wrong with the bytes.
+/// The reason why the bytes are invalid.
 pub(crate) type Refusal = &'static str;
 
 pub(crate) const VARINT: u8 = 0;
@@ -12,14 +13,14 @@ const START_GROUP: u8 = 3;
 const END_GROUP: u8 = 4;
 const THIRTY_TWO_BITS: u8 = 5;
 
-/// How deep messages and groups may stand in each other.
+/// Maximum nesting depth of messages and groups.
 const MAX_DEPTH: u32 = 100;
 
-/// The fields of a message, read one after the other.
+/// A sequential reader of a message's fields.
 #[derive(Debug, Clone)]
 pub(crate) struct Fields<'a> {
     rest: &'a [u8],
-    /// How many messages this one stands in.
+    /// The nesting depth of this message.
     depth: u32,
 }
 
@@ -28,12 +29,13 @@ impl<'a> Fields<'a> {
         Self { rest: message, depth: 0 }
     }
 
-    /// What is not read yet.
+    /// Returns the unread bytes.
     pub(crate) fn rest(&self) -> &'a [u8] {
         self.rest
     }
 
-    /// The number and the wire type of the next field, whose content is to be read next; `None` at the end.
+    /// Returns the number and wire type of the next field; `None` at the end. The field's content must be
+    /// read next.
     #[inline]
     pub(crate) fn next(&mut self) -> Result<Option<(u32, u8)>, Refusal> {
         if self.rest.is_empty() {
@@ -47,32 +49,32 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// The content of a field that is a number.
+    /// Reads a numeric field.
     #[inline]
     pub(crate) fn number(&mut self, wire_type: u8) -> Result<u64, Refusal> {
         expect_type(VARINT, wire_type)?;
         self.take_varint()
     }
 
-    /// The content of a field that is text.
+    /// Reads a string field.
     #[inline]
     pub(crate) fn text(&mut self, wire_type: u8) -> Result<&'a str, Refusal> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
         std::str::from_utf8(self.take_bytes()?).map_err(|_| "a text is not UTF-8")
     }
 
-    /// The content of a field that is a message.
+    /// Reads a message field.
     pub(crate) fn message(&mut self, wire_type: u8) -> Result<Self, Refusal> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
         self.map_entry()
     }
 
-    /// The content of a field that is an entry of a map: `prost` does not look at its wire type.
+    /// Reads a map entry. Like `prost`, it ignores the wire type.
     pub(crate) fn map_entry(&mut self) -> Result<Self, Refusal> {
         Ok(Self { rest: self.take_bytes()?, depth: self.depth + 1 })
     }
 
-    /// Passes over the content of a field of any type.
+    /// Skips a field of any type.
     #[inline]
     pub(crate) fn skip(&mut self, number: u32, wire_type: u8) -> Result<(), Refusal> {
         match wire_type {
@@ -86,7 +88,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Passes over a group and those in it, without recursion.
+    /// Skips a group and its nested groups, without recursion.
     #[cold]
     fn skip_group(&mut self, number: u32) -> Result<(), Refusal> {
         let mut open = vec![number];

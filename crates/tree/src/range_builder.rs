@@ -1,4 +1,4 @@
-//! Writes one range.
+//! The writer of one range.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,12 +21,12 @@ pub(crate) struct RangeBuilder {
     /// The sum of the entries' sizes, as long as each record had one.
     data_bytes: Option<u64>,
     checkpoints: OfRange,
-    /// What the file says of itself beside its kind; part of its id.
+    /// Properties of the file besides its kind. They are part of its id.
     labels: BTreeMap<String, String>,
 }
 
 impl RangeBuilder {
-    /// A range that begins with the record of `min_key`, which is still to be added.
+    /// Starts a range whose first key is `min_key`. That record must still be added.
     pub(crate) fn new(format: TreeFormat, min_key: &[u8]) -> Self {
         Self {
             format,
@@ -39,13 +39,13 @@ impl RangeBuilder {
         }
     }
 
-    /// The same for records that are no entries: the file carries labels, which are part of its id.
+    /// Starts a range of records that are not entries. The file carries labels, which are part of its id.
     pub(crate) fn labelled(format: TreeFormat, min_key: &[u8], labels: &BTreeMap<String, String>) -> Self {
         Self { data_bytes: None, labels: labels.clone(), ..Self::new(format, min_key) }
     }
 
-    /// Goes on with another range, of which `table` is the table, at the last of these checkpoints of its. `None` if the table is laid
-    /// out otherwise.
+    /// Resumes another range, stored in `table`, from the last of the given checkpoints. Returns `None` if
+    /// the table has a different layout.
     pub(crate) fn resume(
         format: TreeFormat,
         min_key: &Bytes,
@@ -67,7 +67,7 @@ impl RangeBuilder {
         }))
     }
 
-    /// Adds a record, and says whether the range ends with it.
+    /// Adds a record, and returns whether the range ends with it.
     pub(crate) fn add(&mut self, key: &[u8], value: &[u8]) -> Result<bool, TreeError> {
         let blocks = self.writer.blocks();
         self.writer.add(key, value).map_err(|error| refused(key, error))?;
@@ -79,9 +79,9 @@ impl RangeBuilder {
         Ok(self.format.ends_after(self.writer.raw_bytes(), key))
     }
 
-    /// Adds the records of another range's block as it is stored there, if it would be stored so here too and the range does not end
-    /// within it. Says whether the range ends with it; `None`: nothing was added. `each` is called with each of the records that are
-    /// added, or were tried to be.
+    /// Copies a stored block of another range, if it would be stored identically here and the range does not
+    /// end inside it. Returns whether the range ends with the block, or `None` if nothing was added. Calls
+    /// `each` with every record that it adds or attempts to add.
     pub(crate) fn add_block(
         &mut self,
         table: &Table,
@@ -110,7 +110,7 @@ impl RangeBuilder {
         Ok(Some(ends))
     }
 
-    /// Notes that the block stored last ended just behind what is hashed.
+    /// Records a checkpoint: the last stored block ends exactly after the records hashed so far.
     fn mark(&mut self) {
         if let Some(table) = self.writer.checkpoint().cloned() {
             let (hasher, data_bytes) = (self.hasher.clone(), self.data_bytes);
@@ -118,22 +118,22 @@ impl RangeBuilder {
         }
     }
 
-    /// The format it is written in.
+    /// Returns the range's format.
     pub(crate) fn format(&self) -> TreeFormat {
         self.format
     }
 
-    /// Where blocks ended.
+    /// Takes the checkpoints at block boundaries.
     pub(crate) fn take_checkpoints(&mut self) -> OfRange {
         std::mem::take(&mut self.checkpoints)
     }
 
-    /// Whether no record was added yet.
+    /// Returns whether no record has been added yet.
     pub(crate) fn is_empty(&self) -> bool {
         self.writer.count() == 0
     }
 
-    /// The finished file and what the metarange says of it.
+    /// Returns the range's descriptor and its finished file.
     pub(crate) fn finish(self) -> Result<(RangeDescriptor, Bytes), TreeError> {
         let max_key = Bytes::copy_from_slice(self.writer.last_key().unwrap_or_default());
         let (count, size) = (self.writer.count(), self.writer.raw_bytes());

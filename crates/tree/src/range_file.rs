@@ -1,4 +1,4 @@
-//! Range files: opening and checking them, and what they say of themselves.
+//! Range files: opening, verification and properties.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -80,7 +80,7 @@ pub fn verify_range(id: &RangeId, table: &Table) -> Result<(), TreeError> {
     Ok(())
 }
 
-/// Opens the range that a metarange describes, and checks that it is that one.
+/// Opens a range, and checks it against its descriptor.
 pub(crate) async fn open_described(
     store: &dyn RangeStore,
     range: &RangeDescriptor,
@@ -90,7 +90,7 @@ pub(crate) async fn open_described(
     Ok(table)
 }
 
-/// Opens the index of the range that a metarange describes, and checks that it is that one.
+/// Opens a range's index, and checks it against its descriptor.
 pub(crate) async fn index_described(
     store: &dyn RangeStore,
     range: &RangeDescriptor,
@@ -100,7 +100,7 @@ pub(crate) async fn index_described(
     Ok(index)
 }
 
-/// Reads blocks of a range of which there is at least one.
+/// Reads one or more blocks of a range.
 pub(crate) async fn read_blocks(
     store: &dyn RangeStore,
     id: &RangeId,
@@ -131,7 +131,7 @@ fn check_kind(
     hashed_properties(properties, KIND).map_err(|what| TreeError::corrupt(*id, what))
 }
 
-/// The properties, beside the table's own, that a range or metarange carries.
+/// Returns the properties that a range or metarange carries in addition to the table's own.
 pub(crate) fn user_properties(
     kind: &str,
     min_key: &[u8],
@@ -148,20 +148,20 @@ pub(crate) fn user_properties(
     ])
 }
 
-/// The properties that are part of the id of a file of this kind with these labels.
+/// Returns the properties that are part of the id of a file with this kind and these labels.
 pub(crate) fn own_properties(kind: &str, labels: &BTreeMap<String, String>) -> BTreeMap<String, String> {
     let mut properties = labels.clone();
     properties.insert("type".to_owned(), kind.to_owned());
     properties
 }
 
-/// Adds labels to what a file carries.
+/// Adds labels to a file's properties.
 pub(crate) fn add_labels(properties: &mut BTreeMap<String, Vec<u8>>, labels: &BTreeMap<String, String>) {
     debug_assert!(labels.keys().all(|name| HASHED.contains(&&**name)), "readers hash these and no others");
     properties.extend(labels.iter().map(|(name, value)| (name.clone(), value.clone().into_bytes())));
 }
 
-/// The properties that are part of a file's id, if the file is of this kind.
+/// Returns the properties that are part of a file's id, if the file is of this kind.
 pub(crate) fn hashed_properties(
     properties: &BTreeMap<String, Vec<u8>>,
     kind: &str,

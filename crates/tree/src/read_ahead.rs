@@ -1,24 +1,25 @@
-//! How much of a range to read at a time.
+//! Read-ahead for ranges.
 
 use braid_sstable::TableIndex;
 
 use crate::Wanted;
 
-/// What a reader that went on behind its first block reads next, in bytes; each read after that is larger.
+/// Size in bytes of the first read after a reader leaves its first block. Each later read is larger.
 const FIRST_WINDOW: u64 = 64 << 10;
 const GROWTH: u64 = 4;
-/// From this window on a reader reads while it has records at hand; above it, it takes all of a range at once.
+/// From this window size on, a reader prefetches while it still has buffered records. Above it, whole ranges
+/// are read.
 const LARGEST_WINDOW: u64 = 1 << 20;
 
-/// Decides how much to read, from how far a reader went without a jump and from what it said it will take.
+/// Sizes reads from the distance that a reader has gone without a jump, and from its hints.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ReadAhead {
-    /// Bytes of the next read; zero, which is one block, after a jump until a record is taken: what is sought may stand at the
-    /// start of the block behind the one where it would be.
+    /// Size of the next read in bytes. After a jump it is zero, meaning one block, until a record is
+    /// consumed, because the key sought may be at the start of the block after the expected one.
     window: u64,
-    /// Records that the reader will surely take after a jump.
+    /// Minimum number of records that the reader consumes after a jump.
     first: u64,
-    /// Records that the reader may still take, if it knows.
+    /// Maximum number of records that the reader may still consume, if known.
     left: Option<u64>,
 }
 
@@ -27,12 +28,12 @@ impl ReadAhead {
         (self.first, self.left) = (wanted.first, wanted.most);
     }
 
-    /// The reader goes to where nothing was read ahead.
+    /// Records a jump to a position that was not read ahead.
     pub(crate) fn jump(&mut self) {
         self.window = 0;
     }
 
-    /// The reader took a record.
+    /// Records that the reader consumed a record.
     #[inline]
     pub(crate) fn took(&mut self) {
         if self.window == 0 {
@@ -43,12 +44,12 @@ impl ReadAhead {
         }
     }
 
-    /// A read was done.
+    /// Grows the window after a read.
     pub(crate) fn grow(&mut self) {
         self.window = self.window.saturating_mul(GROWTH);
     }
 
-    /// Where the next read of blocks from `start` on ends: behind `start`, and not behind `limit`.
+    /// Returns the end of the next read of blocks from `start`: greater than `start`, and at most `limit`.
     pub(crate) fn end(&self, index: &TableIndex, start: usize, limit: usize) -> usize {
         let most = self.left.map_or(limit, |left| start.saturating_add(blocks_of(index, left)));
         let limit = limit.min(most).max(start + 1);
@@ -66,23 +67,23 @@ impl ReadAhead {
         }
     }
 
-    /// Whether to read on before it is needed, with so many records at hand.
+    /// Returns whether to prefetch when `at_hand` records are buffered.
     pub(crate) fn runs_ahead(&self, at_hand: u64) -> bool {
         self.window >= LARGEST_WINDOW && self.left.is_none_or(|left| left > at_hand)
     }
 
-    /// Whether to read a whole range of so many records at once.
+    /// Returns whether to read a whole range of `count` records at once.
     pub(crate) fn takes_whole(&self, count: u64) -> bool {
         self.window > LARGEST_WINDOW && self.left.is_none_or(|left| left >= count)
     }
 }
 
-/// How many records a block has, about.
+/// Returns the approximate number of records per block.
 pub(crate) fn records_a_block(index: &TableIndex) -> u64 {
     (index.count() / (index.blocks() as u64).max(1)).max(1)
 }
 
-/// How many blocks hold so many records, the first of which may be the last of its block.
+/// Returns the number of blocks that hold `records` records, if the first may be the last of its block.
 fn blocks_of(index: &TableIndex, records: u64) -> usize {
     let blocks = records.div_ceil(records_a_block(index)) + 1;
     usize::try_from(blocks).unwrap_or(usize::MAX)
@@ -97,7 +98,7 @@ mod tests {
 
     use super::*;
 
-    /// An index of a table of some megabytes, in blocks of 4 KiB.
+    /// Returns the index of a table of a few megabytes, in blocks of 4 KiB.
     fn index() -> TableIndex {
         let mut writer = Writer::new(WriterOptions::default());
         for number in 0..60_000_u64 {
@@ -116,7 +117,7 @@ mod tests {
         ahead
     }
 
-    /// How many blocks each of some reads in a row takes.
+    /// Returns the number of blocks in each of several consecutive reads.
     fn reads(ahead: &mut ReadAhead, index: &TableIndex, reads: usize) -> Vec<usize> {
         let mut start = 0;
         let mut sizes = Vec::new();

@@ -5,7 +5,7 @@ use bytes::Bytes;
 
 use crate::{EntryView, TreeError, Value};
 
-/// One path of a tree and what it maps to. Clones share their bytes.
+/// One path of a tree and its value. Clones share their bytes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
     /// The path's raw bytes.
@@ -15,12 +15,12 @@ pub struct Record {
 }
 
 impl Record {
-    /// The record that maps `path` to `entry`.
+    /// Creates a record that maps `path` to `entry`.
     pub fn new(path: impl Into<Bytes>, entry: &Entry) -> Self {
         Self { key: path.into(), value: Value::of(entry) }
     }
 
-    /// Takes stored bytes as a record.
+    /// Creates a record from stored bytes.
     ///
     /// # Errors
     /// [`TreeError::Malformed`] if the value is not well framed.
@@ -31,7 +31,7 @@ impl Record {
         }
     }
 
-    /// What makes two records of one path the same content.
+    /// Returns the identity. Two records of one path have the same content if their identities are equal.
     pub fn identity(&self) -> &[u8] {
         self.value.identity()
     }
@@ -53,7 +53,7 @@ impl Record {
     }
 }
 
-/// Whether two sides of a path are the same content, absence included.
+/// Returns whether two sides of a path have the same content, or are both absent.
 pub(crate) fn same_content(left: Option<&Record>, right: Option<&Record>) -> bool {
     left.map(Record::identity) == right.map(Record::identity)
 }
@@ -63,7 +63,7 @@ pub(crate) fn same_content(left: Option<&Record>, right: Option<&Record>) -> boo
 pub struct Change {
     /// The path's raw bytes.
     pub key: Bytes,
-    /// What it maps to from now on; `None` deletes it.
+    /// The new value; `None` deletes the path.
     pub value: Option<Value>,
 }
 

@@ -1,18 +1,19 @@
-//! Differences, counted together where their paths begin alike.
+//! Differences aggregated by common prefix.
 
 use bytes::Bytes;
 
 use crate::list::{common_prefix, start};
 use crate::{Difference, DifferenceKind, ListQuery};
 
-/// Which differences, and how they are rolled up.
+/// The selection of differences, and the delimiter that rolls them up.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DirectoryQuery {
-    /// Only paths that begin so.
+    /// Only paths with this prefix are included.
     pub prefix: Bytes,
-    /// Paths with this behind the prefix are counted together, up to and with the first one. An empty one is none.
+    /// Paths with this delimiter after the prefix are grouped, up to and including its first occurrence. An
+    /// empty delimiter is ignored.
     pub delimiter: Bytes,
-    /// Only items (paths, or common prefixes as they are listed) that come after this.
+    /// Only items (paths or common prefixes) after this one are included.
     pub after: Option<Bytes>,
 }
 
@@ -21,14 +22,14 @@ pub struct DirectoryQuery {
 pub enum Changed {
     /// A path that differs.
     Path(Difference),
-    /// Differing paths that begin alike.
+    /// Differing paths with a common prefix.
     CommonPrefix(PrefixChanges),
 }
 
-/// How many paths under a prefix differ.
+/// Counts of the differing paths under a prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PrefixChanges {
-    /// What the paths begin with: it ends with the delimiter.
+    /// The common prefix, which ends with the delimiter.
     pub prefix: Bytes,
     /// Paths that only the right side has.
     pub added: u64,
@@ -36,12 +37,12 @@ pub struct PrefixChanges {
     pub removed: u64,
     /// Paths whose content differs.
     pub changed: u64,
-    /// How many of all these conflict, in a diff of a merge.
+    /// In a merge diff, the number of these paths that conflict.
     pub conflicts: u64,
 }
 
 impl Changed {
-    /// What the item is listed as: the path or the common prefix.
+    /// Returns the item's name: the path or the common prefix.
     pub fn name(&self) -> &Bytes {
         match self {
             Self::Path(difference) => &difference.key,
@@ -51,7 +52,7 @@ impl Changed {
 }
 
 impl PrefixChanges {
-    /// So many paths that differ alike.
+    /// Creates counts of `paths` differences of one kind.
     pub(crate) fn of(prefix: Bytes, kind: DifferenceKind, paths: u64) -> Self {
         let mut changes = Self { prefix, added: 0, removed: 0, changed: 0, conflicts: 0 };
         changes.count(kind, paths);
@@ -64,7 +65,7 @@ impl PrefixChanges {
         self.conflicts += u64::from(conflict);
     }
 
-    /// Counts so many paths more that differ like this.
+    /// Counts `paths` more differences of this kind.
     fn count(&mut self, kind: DifferenceKind, paths: u64) {
         match kind {
             DifferenceKind::Added => self.added += paths,
@@ -82,12 +83,12 @@ impl PrefixChanges {
 }
 
 impl DirectoryQuery {
-    /// What a key is counted under, if it is not an item of its own.
+    /// Returns the common prefix that a key is counted under, unless the key is an item of its own.
     pub(crate) fn common_prefix(&self, key: &Bytes) -> Option<Bytes> {
         common_prefix(key, &self.listing())
     }
 
-    /// The item that a difference is, or is part of.
+    /// Returns the item that a difference is, or is part of.
     pub(crate) fn item(&self, difference: Difference) -> Changed {
         match self.common_prefix(&difference.key) {
             Some(prefix) => {
@@ -99,7 +100,7 @@ impl DirectoryQuery {
         }
     }
 
-    /// The first key that may be part of an item; `None` if no key can be.
+    /// Returns the lowest key that may belong to an item; `None` if no key can.
     pub(crate) fn start(&self) -> Option<Bytes> {
         start(&self.listing())
     }
@@ -118,28 +119,29 @@ pub struct RollUp {
 }
 
 impl RollUp {
-    /// For differences within the query's prefix and behind its `after`.
+    /// Creates a roll-up for differences under the query's prefix and past its `after`.
     pub fn new(query: &DirectoryQuery) -> Self {
         Self { query: query.clone(), open: None }
     }
 
-    /// The first key whose difference may be part of the first item; `None` if there can be no item.
+    /// Returns the lowest key whose difference may belong to the first item; `None` if there can be no item.
     pub fn start(&self) -> Option<Bytes> {
         self.query.start()
     }
 
-    /// Takes the next difference. Gives the items that are complete now, in order: a common prefix, then a path.
+    /// Adds the next difference. Returns the items that are now complete, in order: a common prefix, then a
+    /// path.
     pub fn add(&mut self, difference: Difference) -> [Option<Changed>; 2] {
         let item = self.query.item(difference);
         self.merge(item)
     }
 
-    /// Gives the last item, if that is a common prefix.
+    /// Returns the last item, if it is a common prefix.
     pub fn finish(&mut self) -> Option<Changed> {
         self.open.take().map(Changed::CommonPrefix)
     }
 
-    /// Takes the next item, which may be part of a common prefix.
+    /// Adds the next item, which may be part of a common prefix.
     pub(crate) fn merge(&mut self, item: Changed) -> [Option<Changed>; 2] {
         match (item, &mut self.open) {
             (Changed::Path(path), _) => [self.finish(), Some(Changed::Path(path))],
@@ -155,7 +157,7 @@ impl RollUp {
         }
     }
 
-    /// The common prefix that may not be complete yet.
+    /// Returns the common prefix that may still be incomplete.
     pub(crate) fn open(&self) -> Option<&Bytes> {
         self.open.as_ref().map(|open| &open.prefix)
     }

@@ -1,4 +1,4 @@
-//! The records of ranges that are open, one range after the other.
+//! Iteration over the records of consecutive open ranges.
 
 use std::vec;
 
@@ -10,34 +10,34 @@ use crate::arena::Arena;
 use crate::value::identity;
 use crate::{RangeDescriptor, Record, TreeError, Value, ValueError};
 
-/// Some keys of a tree. `None` is no bound.
+/// A key interval of a tree. `None` means unbounded.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Bounds {
-    /// The first key, if it is there.
+    /// The inclusive lower bound.
     pub from: Option<Bytes>,
-    /// The first key behind them.
+    /// The exclusive upper bound.
     pub until: Option<Bytes>,
 }
 
 impl Bounds {
-    /// Whether keys of the range lie before the bounds.
+    /// Returns whether the range has keys before the bounds.
     pub(crate) fn cut_start_of(&self, range: &RangeDescriptor) -> bool {
         self.from.as_ref().is_some_and(|from| range.min_key < from)
     }
 
-    /// Whether keys of the range lie behind the bounds.
+    /// Returns whether the range has keys after the bounds.
     pub(crate) fn cut_end_of(&self, range: &RangeDescriptor) -> bool {
         self.until.as_ref().is_some_and(|until| range.max_key >= until)
     }
 
-    /// Where the bounds cut the range.
+    /// Returns only the bounds that cut the range.
     pub(crate) fn within(&self, range: &RangeDescriptor) -> Self {
         let from = self.from.clone().filter(|_| self.cut_start_of(range));
         let until = self.until.clone().filter(|_| self.cut_end_of(range));
         Self { from, until }
     }
 
-    /// Whether all keys of the range are meant.
+    /// Returns whether the bounds cover the whole range.
     pub(crate) fn hold(&self, range: &RangeDescriptor) -> bool {
         !self.cut_start_of(range) && !self.cut_end_of(range)
     }
@@ -50,7 +50,7 @@ pub(crate) struct Opened {
     pub(crate) table: Table,
 }
 
-/// Walks the records within bounds of ranges that follow each other.
+/// Iterates over the records of consecutive ranges, within bounds.
 pub(crate) struct Run {
     ranges: vec::IntoIter<Opened>,
     bounds: Bounds,
@@ -60,25 +60,25 @@ pub(crate) struct Run {
 struct OpenRange {
     id: RangeId,
     cursor: Cursor,
-    /// Where the run ends, if that is within the range.
+    /// The end of the run, if it is inside the range.
     until: Option<Bytes>,
-    /// Of the record at which the run stands.
+    /// The identity of the current record.
     identity: Vec<u8>,
 }
 
 impl Run {
-    /// A run before its first record.
+    /// Creates a run positioned before its first record.
     pub(crate) fn new(ranges: Vec<Opened>, bounds: Bounds) -> Self {
         Self { ranges: ranges.into_iter(), bounds, open: None }
     }
 
-    /// Whether both are before the first record of the same ranges.
+    /// Returns whether both runs are before the first record of the same ranges.
     pub(crate) fn begins_as(&self, other: &Self) -> bool {
         let ids = |run: &Self| run.ranges.as_slice().iter().map(|opened| opened.range.id).collect::<Vec<_>>();
         self.open.is_none() && other.open.is_none() && ids(self) == ids(other)
     }
 
-    /// Steps to the next record, and says whether there is one.
+    /// Advances to the next record, and returns whether there is one.
     #[inline]
     pub(crate) fn advance(&mut self) -> Result<bool, TreeError> {
         loop {
@@ -93,8 +93,8 @@ impl Run {
         }
     }
 
-    /// Steps to the first record whose key is `key` or after it, and says whether there is one. If the run stands behind that
-    /// already, it steps to the next one. Ranges and blocks that have smaller keys alone are not read.
+    /// Advances to the first record at or after `key`, and returns whether there is one. If the run is
+    /// already past it, advances by one record. Ranges and blocks with only smaller keys are not read.
     pub(crate) fn advance_to(&mut self, key: &[u8]) -> Result<bool, TreeError> {
         loop {
             if let Some(open) = &mut self.open
@@ -111,37 +111,37 @@ impl Run {
         }
     }
 
-    /// The key of the record at which the run stands; `None` at the end and before the first.
+    /// Returns the current record's key; `None` before the first record and at the end.
     #[inline]
     pub(crate) fn key(&self) -> Option<&[u8]> {
         self.open.as_ref()?.cursor.key()
     }
 
-    /// The value of the record at which the run stands.
+    /// Returns the current record's value.
     ///
     /// # Panics
-    /// If it stands at none.
+    /// If there is no current record.
     #[inline]
     pub(crate) fn value(&self) -> Bytes {
         self.open.as_ref().and_then(|open| open.cursor.value()).expect("the run stands at a record")
     }
 
-    /// What makes the record at which the run stands the same content as another.
+    /// Returns the current record's identity, by which contents are compared.
     ///
     /// # Panics
-    /// If it stands at none.
+    /// If there is no current record.
     #[inline]
     pub(crate) fn identity(&self) -> &[u8] {
         &self.open.as_ref().expect("the run stands at a record").identity
     }
 
-    /// The error of the record at which the run stands.
+    /// Returns the corruption error for the current record.
     fn corrupt(&self, what: &ValueError) -> TreeError {
         let open = self.open.as_ref().expect("the run stands at a record");
         corrupt_value(open.id, open.cursor.key().unwrap_or_default(), what)
     }
 
-    /// The range in which the run stands; at first, the first one.
+    /// Returns the current range, initially the first.
     fn at_hand(&mut self) -> Result<Option<&mut OpenRange>, TreeError> {
         if self.open.is_none() {
             self.enter()?;
@@ -149,7 +149,7 @@ impl Run {
         Ok(self.open.as_mut())
     }
 
-    /// Goes before the first record of the next range.
+    /// Moves to just before the first record of the next range.
     fn enter(&mut self) -> Result<bool, TreeError> {
         self.open = None;
         let Some(Opened { range, table }) = self.ranges.next() else {
@@ -177,7 +177,7 @@ impl OpenRange {
         self.stand()
     }
 
-    /// Takes note of the record at which the cursor stands, and says whether there is one within the bounds.
+    /// Makes the cursor's record the current one, and returns whether there is one within the bounds.
     #[inline]
     fn stand(&mut self) -> Result<bool, TreeError> {
         let Some((key, value)) = self.cursor.record() else {
@@ -193,7 +193,7 @@ impl OpenRange {
     }
 }
 
-/// Steps over blocks that two runs have in common. Both have looked at all records up to where they stand.
+/// Skips blocks that two runs have in common. Both must have visited all records up to their positions.
 pub(crate) fn skip_equal(one: &mut Run, other: &mut Run) -> Result<(), TreeError> {
     let (Some(one), Some(other)) = (one.at_hand()?, other.at_hand()?) else {
         return Ok(());
@@ -210,17 +210,17 @@ fn corrupt_value(id: RangeId, key: &[u8], what: &ValueError) -> TreeError {
     TreeError::corrupt(id, format!("value of '{}': {what}", key.escape_ascii()))
 }
 
-/// Makes records of their own of those at which runs stand.
+/// Creates owned copies of the current records of runs.
 #[derive(Debug, Default)]
 pub(crate) struct Recorder(Arena);
 
 impl Recorder {
-    /// The key of the record at which a run stands.
+    /// Copies the key of a run's current record.
     pub(crate) fn key(&mut self, run: &Run) -> Bytes {
         self.0.copy(run.key().expect("the run stands at a record"))
     }
 
-    /// The record at which a run stands, whose key was copied before.
+    /// Returns a run's current record, whose key was copied before.
     pub(crate) fn record(&mut self, key: &Bytes, run: &Run) -> Result<Record, TreeError> {
         let value = Value::from_bytes(self.0.copy(&run.value())).map_err(|error| run.corrupt(&error))?;
         Ok(Record { key: key.clone(), value })

@@ -1,4 +1,4 @@
-//! Looks through the intervals in which trees differ, several at a time.
+//! A concurrent scan of the intervals in which trees differ.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,15 +14,16 @@ use crate::run::{Bounds, Run};
 use crate::window::Window;
 use crate::{Metarange, Pool, RangeStore, TreeError, TreeId, open_tree};
 
-/// What is looked for in the intervals of `K` trees.
+/// A search over the intervals of `K` trees.
 pub(crate) trait Look<const K: usize>: Clone + Send + 'static {
-    /// One thing found.
+    /// One result.
     type Found: Send + 'static;
 
-    /// What there is in an interval, if that is known without reading it.
+    /// Returns the results for an interval if they are known without reading it.
     fn unread(&self, intervals: &ChangedIntervals<K>, interval: &Interval<K>) -> Option<Vec<Self::Found>>;
 
-    /// What there is in an interval, if another process is to find out. It may leave that to this one.
+    /// Requests the results for an interval from another process, if applicable. That process may leave the
+    /// work to this one.
     fn elsewhere(
         &self,
         intervals: &ChangedIntervals<K>,
@@ -32,12 +33,13 @@ pub(crate) trait Look<const K: usize>: Clone + Send + 'static {
         None
     }
 
-    /// What there is among the records, in key order.
+    /// Returns the results among the records, in key order.
     fn look(&self, runs: [Run; K]) -> Result<Vec<Self::Found>, TreeError>;
 }
 
-/// Walks what is found, in key order. Ranges are fetched and looked through ahead of that, within [`Limits`]: at first
-/// one small unit, so that the first things are there early and who wants few of them does not read the trees.
+/// Iterates over the results in key order. Ranges are fetched and searched ahead, within [`Limits`]. The scan
+/// starts with one small unit, so that first results arrive early and a caller that needs only a few does not
+/// read the whole trees.
 pub(crate) struct Scan<const K: usize, L: Look<K>> {
     store: Arc<dyn RangeStore>,
     pool: Pool,
@@ -50,7 +52,7 @@ pub(crate) struct Scan<const K: usize, L: Look<K>> {
     ready: vec::IntoIter<L::Found>,
 }
 
-/// What is under way.
+/// The work in progress.
 struct Ahead<const K: usize, T> {
     intervals: ChangedIntervals<K>,
     opener: Opener,
@@ -60,7 +62,7 @@ struct Ahead<const K: usize, T> {
 }
 
 impl<const K: usize, L: Look<K>> Scan<K, L> {
-    /// A scan of whole trees. Nothing is read yet.
+    /// Creates a scan of whole trees. Nothing is read yet.
     pub(crate) fn new(store: Arc<dyn RangeStore>, pool: &Pool, trees: [TreeId; K], look: L) -> Self {
         Self {
             store,
@@ -75,7 +77,7 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
         }
     }
 
-    /// Has others look, too, at so many intervals at a time.
+    /// Lets other processes search too, `at_once` intervals at a time.
     pub(crate) fn ask_elsewhere(&mut self, at_once: usize, ask: impl FnOnce(&mut L)) {
         self.limits.units = self.limits.units.max(at_once);
         ask(&mut self.look);
@@ -90,24 +92,24 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
         &self.bounds
     }
 
-    /// Starts again, within other bounds.
+    /// Restarts the scan with new bounds.
     pub(crate) fn restart(&mut self, bounds: Bounds) {
         self.bounds = bounds;
         self.ahead = None;
         self.ready = Vec::new().into_iter();
     }
 
-    /// What was found next, if that is at hand.
+    /// Takes the next result if it is ready.
     pub(crate) fn take_ready(&mut self) -> Option<L::Found> {
         self.ready.next()
     }
 
-    /// What is at hand.
+    /// Returns the results that are ready.
     pub(crate) fn ready(&self) -> &[L::Found] {
         self.ready.as_slice()
     }
 
-    /// What was found next. After an error there is no going on.
+    /// Returns the next result. Do not call again after an error.
     pub(crate) async fn next(&mut self) -> Result<Option<L::Found>, TreeError> {
         loop {
             if let Some(found) = self.ready.next() {
@@ -122,12 +124,12 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
         }
     }
 
-    /// Behind what is at hand nothing comes before this key; `None` if nothing comes.
+    /// Returns a lower bound on the keys of results after the ready ones; `None` if there are no more.
     pub(crate) async fn goes_on_at(&mut self) -> Result<Option<&Bytes>, TreeError> {
         Ok(self.go_ahead().await?.starts.front())
     }
 
-    /// Begins what there is room for.
+    /// Starts as much work as the limits allow.
     async fn go_ahead(&mut self) -> Result<&mut Ahead<K, L::Found>, TreeError> {
         if self.metaranges.is_none() {
             let opened = try_join_all(self.trees.map(|tree| open_tree(&*self.store, tree))).await?;

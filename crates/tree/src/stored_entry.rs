@@ -1,4 +1,4 @@
-//! Entries as they are stored: lakeFS's protobuf `Entry`.
+//! The stored form of entries: lakeFS's protobuf `Entry`.
 //!
 //! The field numbers are lakeFS's. Maps are written in key order, so that equal entries have equal bytes; unknown
 //! fields are ignored. [`EntryView`](crate::EntryView) reads what is written here.
@@ -45,7 +45,7 @@ struct Timestamp {
     nanos: i32,
 }
 
-/// Sizes beyond the signed 64 bits of the format are held at its greatest, as in the identity.
+/// Encodes an entry. Sizes that exceed the format's signed 64 bits are clamped, as in the identity.
 pub(crate) fn encode(entry: &Entry) -> Vec<u8> {
     let stored = StoredEntry {
         address: entry.address.clone(),
@@ -59,8 +59,8 @@ pub(crate) fn encode(entry: &Entry) -> Vec<u8> {
     stored.encode_to_vec()
 }
 
-/// The size that a stored entry states, in bytes, without reading the rest of it; `None` if it states none that is
-/// possible, or its fields cannot be told apart. Data that is an entry always has one.
+/// Returns the size in bytes that a stored entry states, without decoding the rest; `None` if the size is
+/// invalid or the fields cannot be parsed. A valid entry always has a size.
 #[inline]
 pub(crate) fn size(data: &[u8]) -> Option<u64> {
     let mut fields = Fields::new(data);
@@ -121,7 +121,7 @@ mod tests {
         EntryView::parse(data).ok().map(|view| view.to_entry())
     }
 
-    /// What `prost` makes of the bytes.
+    /// Decodes the bytes with `prost`.
     fn decode_by_prost(data: &[u8]) -> Option<Entry> {
         let stored = StoredEntry::decode(data).ok()?;
         let time = stored.last_modified.unwrap_or_default();
@@ -138,7 +138,8 @@ mod tests {
         })
     }
 
-    /// Bytes that are often read as fields: keys of all numbers and wire types, short lengths, and other bytes.
+    /// Generates bytes that often parse as fields: keys of all numbers and wire types, short lengths, and
+    /// other bytes.
     fn field_bytes() -> impl Strategy<Value = Vec<u8>> {
         let key = (0_u8..9, 0_u8..8).prop_map(|(number, wire_type)| number << 3 | wire_type);
         vec(prop_oneof![2 => key, 2 => 0_u8..6, 1 => any::<u8>()], 0..24)

@@ -1,4 +1,4 @@
-//! Stores for tests, and what must hold whatever bytes are read.
+//! Stores for tests, and invariants for arbitrary input.
 
 mod any_bytes;
 mod counting;

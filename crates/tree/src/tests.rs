@@ -1,4 +1,4 @@
-//! Trees against plain maps.
+//! Tests that compare trees with plain maps.
 
 mod check;
 mod corruption;

@@ -1,4 +1,4 @@
-//! What a merge has to do, path by path.
+//! The path-by-path comparison of a three-way merge.
 
 use std::cmp::Ordering;
 
@@ -7,54 +7,53 @@ use crate::merge_entries::merge_entries;
 use crate::run::{Run, skip_equal};
 use crate::{DifferenceKind, TreeError, Value};
 
-/// Of three trees that are gone through together, the one that is merged into. It is the first, so that intervals end
-/// where its ranges begin.
+/// Index of the destination among the three trees. It is first, so that intervals end where its ranges start.
 pub(crate) const DEST: usize = 0;
-/// The common ancestor.
+/// Index of the common ancestor.
 pub(crate) const BASE: usize = 1;
-/// What is merged.
+/// Index of the source.
 pub(crate) const SOURCE: usize = 2;
 
-/// Three trees, or what is theirs, in that order.
+/// Arranges three trees, or per-tree values, by these indices.
 pub(crate) fn in_order<T>(base: T, dest: T, source: T) -> [T; 3] {
     [dest, base, source]
 }
 
-/// What is to be done with a path whose content in the source is neither the base's nor the destination's.
+/// The outcome for a path whose content in the source differs from both the base and the destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Outcome {
-    /// The destination did not change it: it becomes what the source has.
+    /// The destination did not change the path, so it gets the source's content.
     TakeSource,
-    /// Both changed only attributes, and different ones: it becomes [`Sides::merged`].
+    /// The two sides changed only attributes, and different ones. The path gets [`Sides::merged`].
     Combine,
     /// The destination changed it to something else.
     Conflict,
 }
 
-/// Three runs that stand at one path.
+/// Three runs positioned at one path.
 pub(crate) struct Sides<'a> {
     runs: &'a [Run; 3],
     has: [bool; 3],
 }
 
 impl Sides<'_> {
-    /// One side's run, if that side has the path.
+    /// Returns one side's run, if that side has the path.
     pub(crate) fn get(&self, side: usize) -> Option<&Run> {
         self.has[side].then_some(&self.runs[side])
     }
 
-    /// A side that has the path.
+    /// Returns a side that has the path.
     pub(crate) fn any(&self) -> &Run {
         let side = self.has.iter().position(|has| *has).expect("a path is on one side at least");
         &self.runs[side]
     }
 
-    /// How the source differs from the destination.
+    /// Returns how the source differs from the destination.
     pub(crate) fn kind(&self) -> DifferenceKind {
         DifferenceKind::of(self.has[DEST], self.has[SOURCE])
     }
 
-    /// The entry with the attributes of both sides, if there is one.
+    /// Returns the entry with the attributes of both sides, if they can be combined.
     pub(crate) fn merged(&self) -> Option<Value> {
         let value = |side| Value::from_bytes(self.get(side)?.value()).ok();
         merge_entries(value(BASE).as_ref(), &value(DEST)?, &value(SOURCE)?)
@@ -76,7 +75,7 @@ impl Sides<'_> {
     }
 }
 
-/// Calls `step` at each path with which a merge has to do something, in key order.
+/// Calls `step` at each path that the merge must handle, in key order.
 pub(crate) fn three_way(
     mut runs: [Run; 3],
     mut step: impl FnMut(Outcome, &Sides<'_>) -> Result<(), TreeError>,
@@ -111,10 +110,11 @@ pub(crate) fn three_way(
     Ok(())
 }
 
-/// A path that only the destination has, with which a merge has nothing to do.
+/// A path that only the destination has, which the merge ignores.
 const ONLY_DEST: [bool; 3] = [true, false, false];
 
-/// Steps to the first path of the destination that is not before those of the other two. Nothing is to be done with it before.
+/// Advances the destination to its first path that is not before those of the other two runs. Earlier paths
+/// need no action.
 fn follow(dest: &mut Run, base: &Run, source: &Run) -> Result<(), TreeError> {
     let next = match compare_ends(base.key(), source.key()) {
         Ordering::Greater => source.key(),
@@ -123,14 +123,14 @@ fn follow(dest: &mut Run, base: &Run, source: &Run) -> Result<(), TreeError> {
     next.map_or(Ok(false), |next| dest.advance_to(next)).map(drop)
 }
 
-/// Steps over what the source did not change. A path that only the destination has then takes no step, as none of
-/// those that it shares with them would.
+/// Skips paths that the source did not change. Paths that only the destination has in that span need no
+/// action either.
 fn skip_unchanged(runs: &mut [Run; 3]) -> Result<(), TreeError> {
     let [_, base, source] = runs;
     skip_equal(base, source)
 }
 
-/// Which runs stand at the lowest key; `None` if all are at their ends.
+/// Returns which runs are at the lowest key; `None` if all have ended.
 fn at_lowest(runs: &[Run; 3]) -> Option<[bool; 3]> {
     let keys = [runs[0].key(), runs[1].key(), runs[2].key()];
     let (lowest, [first, second]) = match compare_ends(keys[0], keys[1]) {
@@ -145,7 +145,7 @@ fn at_lowest(runs: &[Run; 3]) -> Option<[bool; 3]> {
     }
 }
 
-/// As keys are compared; the end of a run comes after all keys.
+/// Compares keys. The end of a run sorts after all keys.
 fn compare_ends(left: Option<&[u8]>, right: Option<&[u8]>) -> Ordering {
     match (left, right) {
         (Some(left), Some(right)) => left.cmp(right),
@@ -153,12 +153,13 @@ fn compare_ends(left: Option<&[u8]>, right: Option<&[u8]>) -> Ordering {
     }
 }
 
-/// Whether a merge leaves the destination as it is in an interval: the source changed nothing, or to the same.
+/// Returns whether a merge keeps the destination in an interval: the source is unchanged, or equals the
+/// destination.
 pub(crate) fn keeps_dest(intervals: &ChangedIntervals<3>, interval: &Interval<3>) -> bool {
     intervals.same(interval, SOURCE, BASE) || intervals.same(interval, SOURCE, DEST)
 }
 
-/// Whether a merge takes the source as it is in an interval: the destination changed nothing.
+/// Returns whether a merge takes the source unchanged in an interval: the destination changed nothing.
 pub(crate) fn takes_source(intervals: &ChangedIntervals<3>, interval: &Interval<3>) -> bool {
     intervals.same(interval, DEST, BASE)
 }

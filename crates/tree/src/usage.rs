@@ -1,4 +1,4 @@
-//! How much is stored under a prefix.
+//! Storage usage under a prefix.
 
 use std::ops::Range;
 
@@ -9,23 +9,23 @@ use crate::range_file::{index_described, read_blocks};
 use crate::value::entry_size;
 use crate::{RangeDescriptor, RangeStore, TreeError, TreeId, open_tree, prefix_end};
 
-/// How many ranges are read at a time.
+/// Number of ranges read concurrently.
 const RANGES_AT_ONCE: usize = 8;
 
-/// How many bytes of a range are read at a time, about.
+/// Approximate number of bytes of a range read at a time.
 const READ_BYTES: u64 = 1 << 20;
 
-/// What there is under a prefix.
+/// Totals for the paths under a prefix.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// Paths.
+    /// Number of paths.
     pub entries: u64,
-    /// Bytes of the objects that they stand for, each path's counted.
+    /// Total size of their objects in bytes, counted once per path.
     pub data_bytes: u64,
 }
 
 impl Usage {
-    /// Both together. Bytes beyond 64 bits are held at the greatest number.
+    /// Returns the sum of both. The byte count saturates at 64 bits.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         Self {
@@ -35,7 +35,7 @@ impl Usage {
     }
 }
 
-/// Sums up the paths of a tree that begin with `prefix`. As [`usage_between`].
+/// Sums the paths of a tree that start with `prefix`, as [`usage_between`] does.
 ///
 /// # Errors
 /// As [`usage_between`].
@@ -43,13 +43,13 @@ pub async fn usage(store: &dyn RangeStore, tree: TreeId, prefix: &[u8]) -> Resul
     usage_between(store, tree, prefix, prefix_end(prefix).as_deref()).await
 }
 
-/// Sums up the paths of a tree from `from` on, before `until` if that is given.
+/// Sums the paths of a tree from `from` (inclusive) to `until` (exclusive), if given.
 ///
-/// Ranges in between count from their descriptors. What is read are the blocks at both ends of the one or two ranges at the
-/// edges, and ranges whose descriptors do not tell their bytes: those that lakeFS wrote.
+/// Inner ranges are counted from their descriptors. It reads only the blocks at both ends of the one or two
+/// edge ranges, and ranges whose descriptors have no data size, which are those written by lakeFS.
 ///
 /// # Errors
-/// [`TreeError::Corrupt`] also if a record that has to be read is no entry; those of the store.
+/// [`TreeError::Corrupt`], also if a record that must be read is not an entry; errors of the store.
 pub async fn usage_between(
     store: &dyn RangeStore,
     tree: TreeId,
@@ -62,8 +62,8 @@ pub async fn usage_between(
     sum_up(store, tree, Stretch { from, until }, described).await
 }
 
-/// Counts the paths of a tree from `from` on, before `until` if that is given. Reads no more than the blocks at both ends, also of
-/// trees that lakeFS wrote.
+/// Counts the paths of a tree from `from` (inclusive) to `until` (exclusive), if given. Reads at most the
+/// blocks at both ends, even for trees written by lakeFS.
 ///
 /// # Errors
 /// As [`usage_between`].
@@ -77,7 +77,7 @@ pub async fn count_between(
     Ok(sum_up(store, tree, Stretch { from, until }, described).await?.entries)
 }
 
-/// Sums up a stretch. Ranges that are whole in it are read only if they are not `described`.
+/// Sums an interval. Ranges entirely inside it are read only if they are not `described`.
 async fn sum_up(
     store: &dyn RangeStore,
     tree: TreeId,
@@ -95,13 +95,13 @@ async fn sum_up(
             _ => unknown.push(range),
         }
     }
-    // Gathered before they run: the future of a stream that makes them as it goes is not `Send` for callers.
+    // Collected up front, because the future of a stream that creates them lazily is not `Send` for callers.
     let reads: Vec<_> = unknown.into_iter().map(|range| usage_in(store, range, stretch)).collect();
     let read = stream::iter(reads).buffer_unordered(RANGES_AT_ONCE);
     read.try_fold(total, async |sum, usage| Ok(sum.plus(usage))).await
 }
 
-/// Paths from one on, and before another.
+/// A half-open interval of paths.
 #[derive(Clone, Copy)]
 struct Stretch<'a> {
     from: &'a [u8],
@@ -118,7 +118,7 @@ impl Stretch<'_> {
     }
 }
 
-/// Reads a range as far as it is in the stretch.
+/// Reads and sums the part of a range within the interval.
 async fn usage_in(
     store: &dyn RangeStore,
     range: &RangeDescriptor,
@@ -144,7 +144,7 @@ fn span_len(index: &TableIndex, blocks: Range<usize>) -> u64 {
     span.end - span.start
 }
 
-/// Sums up the records of a block that are in the stretch.
+/// Sums the records of a block that are within the interval.
 fn usage_of(range: &RangeDescriptor, block: &DataBlock, stretch: Stretch<'_>) -> Result<Usage, TreeError> {
     let corrupted = |corruption| TreeError::corruption(range.id, &corruption);
     let mut records = block.cursor();

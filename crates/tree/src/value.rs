@@ -1,37 +1,37 @@
-//! Values of records: an identity and data, each with its length in front.
+//! Record values: an identity and data, each prefixed with its length.
 //!
-//! The framing is lakeFS's: `varint(len) identity varint(len) data`, where the varints are zigzag. What follows the
-//! data is ignored. In a range the data is an entry, in a metarange the description of a range.
+//! The framing is lakeFS's: `varint(len) identity varint(len) data`, with zigzag varints. Bytes after the
+//! data are ignored. In a range the data is an entry; in a metarange it is a range's descriptor.
 
 use braid_types::Entry;
 use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::{EntryView, stored_entry};
 
-/// The most bytes an identity, or data, may have.
+/// Maximum size of an identity or of data, in bytes.
 pub const MAX_PART_BYTES: usize = 41_943_040;
 
-/// Why bytes are not a value.
+/// The error for bytes that are not a valid value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ValueError {
     /// The bytes end inside the framing, the identity or the data.
     #[error("{len} bytes end before the {part}")]
     Truncated {
-        /// How many bytes there are.
+        /// Number of bytes available.
         len: usize,
-        /// The part that is not there in full.
+        /// The incomplete part.
         part: &'static str,
     },
     /// A length is negative, above [`MAX_PART_BYTES`], or not a varint.
     #[error("length of the {part} is not a length up to {MAX_PART_BYTES}")]
     Length {
-        /// The part it is the length of.
+        /// The part whose length is invalid.
         part: &'static str,
     },
     /// The data is not an entry.
     #[error("data is not an entry: {what}")]
     NotAnEntry {
-        /// What is wrong with it.
+        /// A description of the defect.
         what: String,
     },
 }
@@ -41,7 +41,7 @@ pub enum ValueError {
 pub struct Value(Bytes);
 
 impl Value {
-    /// The value that an entry is stored as.
+    /// Encodes an entry as a value.
     pub fn of(entry: &Entry) -> Self {
         Self::framed(&entry.identity(), &stored_entry::encode(entry))
     }
@@ -55,23 +55,23 @@ impl Value {
         Self(bytes.freeze())
     }
 
-    /// Takes stored bytes as a value.
+    /// Creates a value from stored bytes.
     pub fn from_bytes(bytes: Bytes) -> Result<Self, ValueError> {
         split(&bytes)?;
         Ok(Self(bytes))
     }
 
-    /// The stored bytes.
+    /// Returns the stored bytes.
     pub fn as_bytes(&self) -> &Bytes {
         &self.0
     }
 
-    /// What makes two values the same content: an entry's identity hash.
+    /// Returns the identity by which contents are compared: an entry's identity hash.
     pub fn identity(&self) -> &[u8] {
         self.parts().0
     }
 
-    /// The data that the identity stands for.
+    /// Returns the data.
     pub fn data(&self) -> &[u8] {
         self.parts().1
     }
@@ -91,17 +91,17 @@ impl Value {
     }
 }
 
-/// The identity in a value's stored bytes.
+/// Returns the identity in a value's stored bytes.
 pub(crate) fn identity(value: &[u8]) -> Result<&[u8], ValueError> {
     Ok(take_part(value, "identity")?.0)
 }
 
-/// The data in a value's stored bytes.
+/// Returns the data in a value's stored bytes.
 pub(crate) fn data(value: &[u8]) -> Result<&[u8], ValueError> {
     Ok(split(value)?.1)
 }
 
-/// The size of the object that a value's stored bytes are the entry of, in bytes; `None` if they are not an entry's.
+/// Returns the object size in bytes from a value's stored bytes; `None` if they do not hold an entry.
 pub(crate) fn entry_size(value: &[u8]) -> Option<u64> {
     stored_entry::size(data(value).ok()?)
 }
@@ -130,7 +130,7 @@ fn take_length<'a>(bytes: &'a [u8], part: &'static str) -> Result<(usize, &'a [u
             return Ok((length, &bytes[index + 1..]));
         }
     }
-    // Five bytes hold any length that is allowed.
+    // Any valid length fits in five bytes.
     match bytes.len() {
         0..5 => Err(ValueError::Truncated { len: bytes.len(), part }),
         _ => Err(ValueError::Length { part }),

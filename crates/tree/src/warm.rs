@@ -1,4 +1,4 @@
-//! Reading ahead of merges that come one after the other.
+//! Prefetching for consecutive merges.
 
 use futures::future;
 
@@ -7,14 +7,14 @@ use crate::limits::Limits;
 use crate::run::Bounds;
 use crate::{Pool, RangeDescriptor, RangeStore, TreeError, TreeId, open_tree};
 
-/// How many places in which trees differ are read ahead, at most.
+/// Maximum number of differing intervals to prefetch.
 const PLACES: usize = 8;
 
-/// Lets the store have at hand what a merge of `tree` into a tree like `beside` is going to read first: ranges that `beside` does
-/// not have. Nothing is given but that they are there, if the store keeps what it reads.
+/// Prefetches the ranges that a merge of `tree` into a tree like `beside` will read first: those that
+/// `beside` does not have. This has an effect only if the store has a cache.
 ///
 /// # Errors
-/// Those of the store.
+/// Errors of the store.
 pub async fn warm(
     store: &dyn RangeStore,
     pool: &Pool,

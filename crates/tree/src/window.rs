@@ -1,4 +1,4 @@
-//! Work that is under way, in order.
+//! An ordered window of concurrent futures.
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -7,10 +7,9 @@ use std::task::{Context, Poll};
 
 use futures::future::{BoxFuture, FutureExt, poll_fn};
 
-/// A bounded number of futures that make progress together, and whose results are taken in the order in which they
-/// were begun.
+/// A bounded set of concurrent futures whose results are returned in the order in which they were started.
 ///
-/// All are polled by whoever takes from the window. Dropping it drops them.
+/// The caller polls all of them when it takes a result. Dropping the window drops them.
 pub(crate) struct Window<T> {
     under_way: VecDeque<Slot<T>>,
     size: usize,
@@ -23,12 +22,12 @@ enum Slot<T> {
 }
 
 impl<T> Window<T> {
-    /// A window for one future at first, and for twice as many each time a result is taken, up to `most`.
+    /// Creates a window for one future that doubles each time a result is taken, up to `most`.
     pub(crate) fn growing(most: usize) -> Self {
         Self { under_way: VecDeque::new(), size: 1, most }
     }
 
-    /// A window for `most` futures.
+    /// Creates a window for `most` futures.
     pub(crate) fn new(most: usize) -> Self {
         Self { under_way: VecDeque::new(), size: most, most }
     }
@@ -37,18 +36,18 @@ impl<T> Window<T> {
         self.under_way.is_empty()
     }
 
-    /// Whether another future may be begun.
+    /// Returns whether another future may be started.
     pub(crate) fn has_room(&self) -> bool {
         self.under_way.len() < self.size
     }
 
-    /// Adds a future; the next time the window is polled it begins.
+    /// Adds a future, which starts the next time the window is polled.
     pub(crate) fn begin(&mut self, work: BoxFuture<'static, T>) {
         debug_assert!(self.has_room(), "who begins work asks for room first");
         self.under_way.push_back(Slot::Running(work));
     }
 
-    /// The result of the oldest future; `None` if there is no future.
+    /// Polls for the result of the oldest future; `None` if the window is empty.
     pub(crate) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Option<T>> {
         self.advance(context);
         match self.under_way.pop_front() {
@@ -69,7 +68,7 @@ impl<T> Window<T> {
         poll_fn(|context| self.poll_next(context)).await
     }
 
-    /// Awaits something else, while the futures make progress.
+    /// Awaits `other` while the futures make progress.
     pub(crate) async fn alongside<F: Future>(&mut self, other: F) -> F::Output {
         let mut other = pin!(other);
         poll_fn(|context| {
@@ -79,7 +78,7 @@ impl<T> Window<T> {
         .await
     }
 
-    /// Lets the futures make progress.
+    /// Polls the futures.
     pub(crate) fn advance(&mut self, context: &mut Context<'_>) {
         for slot in &mut self.under_way {
             if let Slot::Running(work) = slot

@@ -6,58 +6,58 @@ use crate::field::{Field, in_field, message};
 use crate::page::batch;
 use crate::{Link, Object, ObjectMetadata, proto};
 
-/// Does all of it, or nothing.
+/// Applies all changes atomically.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Apply {
-    /// What must hold before anything is done.
+    /// Conditions that must hold before any operation runs.
     pub preconditions: Vec<Precondition>,
-    /// What to do, in order.
+    /// The operations, in order.
     pub operations: Vec<ApplyOperation>,
 }
 
-/// What must hold of a path.
+/// A condition on a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Precondition {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// Of which path.
+    /// The path.
     pub path: ObjectPath,
-    /// What.
+    /// The condition.
     pub rule: Rule,
 }
 
-/// What can be demanded of a path.
+/// A requirement on a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Rule {
     /// There is no object.
     Absent,
     /// There is an object with this checksum.
     Etag(String),
-    /// There is an object of this generation; 0: there is none.
+    /// There is an object of this generation. 0 means that there is none.
     Generation(u64),
 }
 
 /// One operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApplyOperation {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What.
+    /// The operation.
     pub operation: Operation,
 }
 
-/// What can be done.
+/// An operation on an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Operation {
     /// Stage an upload.
     Put(Link),
     /// Delete an object.
     Delete(Removal),
-    /// Make a path show what another one shows.
+    /// Copy an object without copying its data.
     Copy(Copy),
 }
 
@@ -66,36 +66,36 @@ pub enum Operation {
 pub struct Removal {
     /// Its path.
     pub path: ObjectPath,
-    /// Refuse unless the object has this checksum.
+    /// Fail unless the object has this checksum.
     pub if_etag: Option<String>,
-    /// Refuse unless the object has this generation; 0: if there is an object.
+    /// Fail unless the object has this generation. 0 requires that no object exists.
     pub if_generation: Option<u64>,
 }
 
-/// A path that is to show what another one of the repository shows.
+/// A copy of an object within the repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Copy {
-    /// At which state to look for the source; a bare branch name is the branch with its uncommitted changes, those of the
-    /// operations before among them. None: the branch of the copy.
+    /// The ref to read the source from. A bare branch name includes the branch's uncommitted changes, and
+    /// those of earlier operations. `None` means the destination branch.
     pub reference: Option<RefExpression>,
     /// The source's path.
     pub source: ObjectPath,
     /// The path of the copy, of at most 1,024 bytes.
     pub path: ObjectPath,
-    /// What the copy has in place of the source's own keys and values.
+    /// User metadata that replaces the source's in the copy.
     pub metadata: Option<ObjectMetadata>,
-    /// Refuse if there is an object at the path.
+    /// Fail if an object exists at the path.
     pub if_absent: bool,
-    /// Refuse unless the object at the path has this checksum.
+    /// Fail unless the object at the path has this checksum.
     pub if_etag: Option<String>,
-    /// Refuse unless the object at the path has this generation; 0: if there is an object.
+    /// Fail unless the object at the path has this generation. 0 requires that no object exists.
     pub if_generation: Option<u64>,
 }
 
-/// What came of one operation.
+/// The result of one operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ApplyResult {
-    /// The object that was put, or that a path shows as a copy.
+    /// The object that was put or copied.
     Put(Object),
     /// Whether there was an object to delete.
     Deleted(bool),

@@ -10,11 +10,11 @@ use crate::proto::apply_step::Step;
 /// Runs one transaction as `Apply` does, which may also change attributes and depend on them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApplyWithAttributes {
-    /// What must hold before the transaction.
+    /// Conditions that must hold before the transaction.
     pub preconditions: Vec<Precondition>,
     /// Objects that must match queries before the transaction.
     pub conditions: Vec<QueryCondition>,
-    /// Carried out in order, each with one result.
+    /// The steps, run in order. Each has one result.
     pub steps: Vec<ApplyStep>,
 }
 
@@ -27,7 +27,7 @@ pub struct GetRefAttributes {
     pub reference: RefExpression,
 }
 
-/// Changes attributes of a branch or a commit, and returns all.
+/// Changes attributes of a branch or a commit, and returns all its attributes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EditRefAttributes {
     /// The repository.
@@ -38,7 +38,7 @@ pub struct EditRefAttributes {
     pub edit: AttributeEdit,
 }
 
-/// That there is an object that matches a query.
+/// A condition that an object exists and matches a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueryCondition {
     /// The repository.
@@ -47,7 +47,7 @@ pub struct QueryCondition {
     pub branch: BranchName,
     /// The path.
     pub path: ObjectPath,
-    /// As for a search.
+    /// A query in the search syntax.
     pub query: String,
 }
 
@@ -58,7 +58,8 @@ pub struct EditAttributes {
     pub repository: RepositoryName,
     /// The branch.
     pub branch: BranchName,
-    /// An object, or a directory with its final `/`. A directory's attributes are on an empty object of that name.
+    /// An object, or a directory with a trailing `/`. A directory's attributes are stored on an empty object
+    /// of that name.
     pub path: ObjectPath,
     /// The change.
     pub edit: AttributeEdit,

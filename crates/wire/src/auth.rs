@@ -6,12 +6,12 @@ use braid_types::Time;
 
 use crate::field::message;
 
-/// Somebody who may call.
+/// A user of the API.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct User {
     /// The name.
     pub name: String,
-    /// When the user was made.
+    /// The creation time.
     pub created_at: Time,
 }
 
@@ -20,13 +20,13 @@ pub struct User {
 pub struct AccessKey {
     /// Its id.
     pub id: String,
-    /// Whose it is.
+    /// The key's owner.
     pub user: String,
-    /// When it was made.
+    /// The creation time.
     pub created_at: Time,
 }
 
-/// An access key that was made just now.
+/// A newly created access key.
 #[derive(Clone, PartialEq, Eq)]
 pub struct NewAccessKey {
     /// The key.
@@ -35,32 +35,32 @@ pub struct NewAccessKey {
     pub secret: String,
 }
 
-/// Makes a user.
+/// Creates a user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateUser {
     /// The name.
     pub name: String,
 }
 
-/// Asks for a user.
+/// Returns a user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetUser {
     /// The name.
     pub name: String,
 }
 
-/// Asks for some users.
+/// Returns a page of users.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListUsers {
-    /// Only names that begin with it.
+    /// Only names with this prefix.
     pub prefix: String,
-    /// Only names after it.
+    /// Only names after this one.
     pub after: String,
-    /// At most so many.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
 }
 
-/// Some users, by name.
+/// A page of users, sorted by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Users {
     /// The users.
@@ -76,36 +76,36 @@ pub struct DeleteUser {
     pub name: String,
 }
 
-/// Makes a key.
+/// Creates an access key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateAccessKey {
-    /// For whom.
+    /// The key's owner.
     pub user: String,
 }
 
-/// Asks for a key.
+/// Returns a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetAccessKey {
-    /// Whose.
+    /// The key's owner.
     pub user: String,
     /// Its id.
     pub id: String,
 }
 
-/// Asks for some of a user's keys.
+/// Returns a page of a user's keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListAccessKeys {
-    /// Whose.
+    /// The keys' owner.
     pub user: String,
-    /// Only ids that begin with it.
+    /// Only ids with this prefix.
     pub prefix: String,
-    /// Only ids after it.
+    /// Only ids after this one.
     pub after: String,
-    /// At most so many.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
 }
 
-/// Some keys, by id.
+/// A page of keys, sorted by id.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AccessKeys {
     /// The keys.
@@ -117,7 +117,7 @@ pub struct AccessKeys {
 /// Deletes a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteAccessKey {
-    /// Whose.
+    /// The key's owner.
     pub user: String,
     /// Its id.
     pub id: String,

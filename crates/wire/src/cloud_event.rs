@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use crate::{Event, Object};
 
-/// Returns an id that no other event of the repository has. An event that is sent again has the same, unless it is of a new snapshot.
+/// Returns an id that is unique among the repository's events. A redelivered event has the same id, unless it
+/// belongs to a new snapshot.
 pub fn event_id(event: &Event) -> String {
     match &event.position {
         Some(position) if event.kind == EventKind::FeedCheckpoint => format!("{position}-checkpoint"),

@@ -5,61 +5,61 @@ use crate::field::{enumeration, message};
 /// All workers of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ClusterWorkers {
-    /// By their addresses.
+    /// The workers, sorted by address.
     pub workers: Vec<ClusterWorker>,
-    /// Why these may not be all.
+    /// The reason why the list may be incomplete.
     pub doubt: Option<String>,
 }
 
 /// A worker as administrators see it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterWorker {
-    /// `host:port`, by which nodes know it.
+    /// The `host:port` by which nodes identify it.
     pub address: String,
-    /// The zone that it runs in, if it told.
+    /// The zone that it runs in, if reported.
     pub zone: Option<String>,
-    /// Whether it is in use.
+    /// Its state.
     pub state: WorkerState,
-    /// What it says of itself, if it answered.
+    /// Its statistics, if it responded.
     pub figures: Option<WorkerFigures>,
-    /// Why it did not answer.
+    /// The reason why the worker did not respond.
     pub failure: Option<String>,
 }
 
-/// Whether a worker is in use.
+/// The state of a worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WorkerState {
-    /// It keeps files for nodes.
+    /// The worker caches files for nodes.
     Active,
-    /// It runs, and is given no files any more.
+    /// The worker is running, but is no longer assigned files.
     Drained,
-    /// It does not run, and will be drained when it does.
+    /// The worker is not running, and will be drained when it starts.
     Stopped,
 }
 
-/// What a worker says of itself.
+/// Statistics that a worker reports.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct WorkerFigures {
     /// Whether it computes parts of large commits and merges, and does background tasks.
     pub computes: bool,
-    /// Bytes of its cache in memory.
+    /// Size of its memory cache in bytes.
     pub memory_bytes: u64,
-    /// How many there may be.
+    /// Capacity of its memory cache in bytes.
     pub memory_limit_bytes: u64,
-    /// Bytes of its cache on the disk.
+    /// Size of its disk cache in bytes.
     pub disk_bytes: u64,
-    /// How many there may be.
+    /// Capacity of its disk cache in bytes.
     pub disk_limit_bytes: u64,
-    /// Files that were asked for and were in memory.
+    /// Requested files that were in memory.
     pub files_from_memory: u64,
-    /// Files that were on the disk.
+    /// Requested files that were on disk.
     pub files_from_disk: u64,
     /// Files that had to be read from the object store.
     pub files_from_store: u64,
 }
 
 impl WorkerFigures {
-    /// The part of the files that were in the cache; `None` if none was asked for yet.
+    /// Returns the cache hit rate; `None` if no file has been requested yet.
     pub fn hit_rate(&self) -> Option<f64> {
         let hits = self.files_from_memory + self.files_from_disk;
         let all = hits + self.files_from_store;
@@ -67,12 +67,12 @@ impl WorkerFigures {
     }
 }
 
-/// Takes a worker out of the ring, or back into it.
+/// Removes a worker from the ring, or returns it to the ring.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetWorkerDraining {
-    /// The worker's.
+    /// The worker's address.
     pub address: String,
-    /// Whether it is given no files any more.
+    /// Whether to stop assigning files to it.
     pub is_draining: bool,
 }
 
@@ -96,7 +96,7 @@ message!(SetWorkerDraining = SetWorkerDrainingRequest { address, is_draining });
 /// The coordinators of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ClusterCoordinators {
-    /// By their addresses.
+    /// The coordinators, sorted by address.
     pub coordinators: Vec<ClusterCoordinator>,
 }
 
@@ -107,41 +107,41 @@ pub struct ClusterCoordinator {
     pub id: String,
     /// `host:port`.
     pub address: String,
-    /// What it does in the group.
+    /// Its role in the group.
     pub role: CoordinatorRole,
     /// The last entry of the log that it is known to have; 0 if none is known.
     pub last_log_index: u64,
 }
 
-/// What a coordinator does in its group.
+/// The role of a coordinator in its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CoordinatorRole {
-    /// It takes changes.
+    /// It accepts changes.
     Leader,
     /// It votes.
     Follower,
-    /// It gets what the others know, and does not vote.
+    /// It replicates the log, but does not vote.
     Learner,
 }
 
-/// Takes a coordinator into the group.
+/// Adds a coordinator to the group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AddCoordinator {
-    /// The coordinator's.
+    /// The coordinator's address.
     pub address: String,
 }
 
-/// Takes a coordinator out of the group.
+/// Removes a coordinator from the group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RemoveCoordinator {
-    /// The coordinator's.
+    /// The coordinator's address.
     pub address: String,
 }
 
-/// Has another coordinator lead.
+/// Transfers leadership to another coordinator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TransferLeadership {
-    /// The coordinator's.
+    /// The coordinator's address.
     pub address: String,
 }
 

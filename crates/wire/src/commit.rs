@@ -13,7 +13,7 @@ use crate::proto;
 
 /// A commit with its id.
 ///
-/// The id is the server's word: commits that lakeFS wrote in an older format do not hash to it.
+/// The id is as reported by the server. Commits that lakeFS wrote in an older format do not hash to it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommitInfo {
     /// Its id.
@@ -25,22 +25,23 @@ pub struct CommitInfo {
 /// Commits a branch's uncommitted changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommitBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What to say of it.
+    /// The commit message.
     pub message: String,
-    /// Keys and values to go with it.
+    /// The commit's metadata.
     pub metadata: BTreeMap<String, String>,
-    /// Whether to commit also when nothing changed.
+    /// Whether to commit even if nothing changed.
     pub allow_empty: bool,
-    /// Time to give the commit instead of now.
+    /// The commit's time, instead of the current time.
     pub date: Option<Time>,
 }
 
 impl CommitBranch {
-    /// Commits all uncommitted changes of `branch` now, if there are any, without metadata.
+    /// Creates a request to commit any uncommitted changes of `branch`, with the current time and no
+    /// metadata.
     pub fn new(repository: RepositoryName, branch: BranchName, message: impl Into<String>) -> Self {
         let (message, metadata) = (message.into(), BTreeMap::new());
         Self { repository, branch, message, metadata, allow_empty: false, date: None }
@@ -50,45 +51,45 @@ impl CommitBranch {
 /// Commits a tree as it is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommitTree {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which branch.
+    /// The branch.
     pub branch: BranchName,
     /// The tree.
     pub metarange_id: MetarangeId,
-    /// What to say of it.
+    /// The commit message.
     pub message: String,
-    /// Keys and values to go with it.
+    /// The commit's metadata.
     pub metadata: BTreeMap<String, String>,
-    /// Time to give the commit instead of now.
+    /// The commit's time, instead of the current time.
     pub date: Option<Time>,
 }
 
-/// Asks for one commit.
+/// Returns one commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetCommit {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which.
+    /// The commit.
     pub reference: RefExpression,
 }
 
-/// Asks for history.
+/// Returns the commit history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Log {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The newest commit.
     pub reference: RefExpression,
-    /// Most commits to answer with.
+    /// Maximum number of commits to return.
     pub limit: Option<u32>,
     /// Whether to follow first parents only.
     pub first_parent: bool,
-    /// Only commits at or after it.
+    /// Only commits at or after this time.
     pub since: Option<Time>,
     /// The last commit to show.
     pub stop_at: Option<RefExpression>,
-    /// Begin with what comes after this commit, which is of this history.
+    /// Start after this commit, which must be part of this history.
     pub after: Option<CommitId>,
     /// With `prefixes`: only commits that changed one of these paths. Both empty: all commits.
     pub paths: Vec<ObjectPath>,

@@ -1,4 +1,4 @@
-//! Commit sets: what is done on several branches, all or none.
+//! Commit sets: atomic changes to several branches.
 
 use braid_types::{Code, Error};
 
@@ -6,10 +6,10 @@ use crate::field::{Field, in_field, message};
 use crate::page::batch;
 use crate::{CommitBranch, CommitInfo, CreateTag, HardResetBranch, Merge, MergeWithChoices, Mutation, proto};
 
-/// Does all of it, or nothing.
+/// Applies all changes atomically.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommitSet {
-    /// What to do, in order; each member sees what those before it left.
+    /// The members, in order. Each sees the results of the earlier ones.
     pub members: Vec<SetMember>,
 }
 
@@ -20,11 +20,11 @@ pub enum SetMember {
     Commit(CommitBranch),
     /// Merges a ref into a branch.
     Merge(Merge),
-    /// Merges a ref into a branch, with choices for single paths.
+    /// Merges a ref into a branch, with choices for individual paths.
     MergeWithChoices(MergeWithChoices),
     /// Moves a branch's head.
     HardReset(HardResetBranch),
-    /// Makes a tag.
+    /// Creates a tag.
     Tag(CreateTag),
 }
 

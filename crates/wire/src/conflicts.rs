@@ -1,6 +1,6 @@
-//! How conflicts are resolved, path by path, and which there are.
+//! Listing of conflicts, and their resolution path by path.
 //!
-//! The requests here add to those that were there before them, whose fields stay as they are.
+//! These requests wrap older ones, whose fields stay unchanged.
 
 use braid_types::{Code, Error, PathPattern};
 
@@ -12,45 +12,45 @@ use crate::{CherryPick, Merge, MergePullRequest, MergeStrategy, Revert, proto};
 pub enum MergeSide {
     /// The branch that is changed: "ours".
     Destination,
-    /// What comes in: "theirs".
+    /// The incoming side: "theirs".
     Source,
 }
 
-/// Resolves the conflicts of paths that match a pattern. If several match a path, the last one counts.
+/// Resolves the conflicts of paths that match a pattern. If several match a path, the last one wins.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConflictChoice {
-    /// Which paths.
+    /// The pattern of paths.
     pub pattern: PathPattern,
-    /// Whose content to take.
+    /// The side whose content wins.
     pub side: MergeSide,
 }
 
 /// A merge whose conflicts are resolved path by path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergeWithChoices {
-    /// The merge. Its strategy is for conflicts that no choice resolves.
+    /// The merge. Its strategy applies to conflicts that no choice resolves.
     pub merge: Merge,
-    /// Whose content to take for which conflicts.
+    /// Resolutions of conflicts by path pattern.
     pub choices: Vec<ConflictChoice>,
 }
 
 /// A pull request's merge whose conflicts are resolved path by path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergePullRequestWithChoices {
-    /// The merge. Its strategy is for conflicts that no choice resolves.
+    /// The merge. Its strategy applies to conflicts that no choice resolves.
     pub merge: MergePullRequest,
-    /// Whose content to take for which conflicts.
+    /// Resolutions of conflicts by path pattern.
     pub choices: Vec<ConflictChoice>,
 }
 
-/// What a cherry-pick or a revert does about conflicts, and if nothing changes.
+/// Options of a cherry-pick or a revert, for conflicts and empty commits.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PickOptions {
-    /// What to do with conflicts that no choice resolves.
+    /// The strategy for conflicts that no choice resolves.
     pub strategy: MergeStrategy,
-    /// Whose content to take for which conflicts.
+    /// Resolutions of conflicts by path pattern.
     pub choices: Vec<ConflictChoice>,
-    /// Whether to commit also when nothing changes.
+    /// Whether to commit even if nothing changes.
     pub allow_empty: bool,
 }
 
@@ -59,7 +59,7 @@ pub struct PickOptions {
 pub struct CherryPickWithOptions {
     /// The cherry-pick.
     pub pick: CherryPick,
-    /// What it does about conflicts, and if nothing changes.
+    /// The options for conflicts and empty commits.
     pub options: PickOptions,
 }
 
@@ -68,11 +68,11 @@ pub struct CherryPickWithOptions {
 pub struct RevertWithOptions {
     /// The revert.
     pub revert: Revert,
-    /// What it does about conflicts, and if nothing changes; either `allow_empty` will do.
+    /// The options for conflicts and empty commits. It is enough to set either `allow_empty`.
     pub options: PickOptions,
 }
 
-/// Asks on which paths a request would conflict. What only matters for its commit is ignored.
+/// Returns the paths on which a request would conflict. Fields that affect only its commit are ignored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ListConflicts {
     /// A merge.

@@ -9,71 +9,71 @@ use crate::object::Object;
 use crate::page::{batch, page};
 use crate::proto;
 
-/// Asks what differs between two refs.
+/// Returns the differences between two refs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Diff {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The old side.
     pub left: RefExpression,
     /// The new side.
     pub right: RefExpression,
-    /// Which differences are meant.
+    /// The diff mode.
     pub mode: DiffMode,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// What to roll paths up at.
+    /// The delimiter at which paths are rolled up into common prefixes.
     pub delimiter: Option<String>,
-    /// Only items after it.
+    /// Only items after this one.
     pub after: Option<PathPrefix>,
 }
 
-/// Asks for a page of what differs between two refs.
+/// Returns a page of the differences between two refs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListDiff {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The old side.
     pub left: RefExpression,
     /// The new side.
     pub right: RefExpression,
-    /// Which differences are meant.
+    /// The diff mode.
     pub mode: DiffMode,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// What to roll paths up at.
+    /// The delimiter at which paths are rolled up into common prefixes.
     pub delimiter: Option<String>,
-    /// Only items after it.
+    /// Only items after this one.
     pub after: Option<PathPrefix>,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
 }
 
-/// Asks for a branch's uncommitted changes.
+/// Returns a branch's uncommitted changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiffBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// What to roll paths up at.
+    /// The delimiter at which paths are rolled up into common prefixes.
     pub delimiter: Option<String>,
-    /// Only items after it.
+    /// Only items after this one.
     pub after: Option<PathPrefix>,
 }
 
-/// How a path differs.
+/// The kind of a difference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum DiffKind {
     /// Only the right side has it.
     Added,
     /// Only the left side has it.
     Removed,
-    /// Both sides have it, with other content.
+    /// Both sides have it, with different content.
     Changed,
 }
 
@@ -82,13 +82,14 @@ pub enum DiffKind {
 pub struct DiffEntry {
     /// The path.
     pub path: ObjectPath,
-    /// How it differs.
+    /// The kind of difference.
     pub kind: DiffKind,
-    /// What the left side has there.
+    /// The object on the left side.
     pub left: Option<Object>,
-    /// What the right side has there.
+    /// The object on the right side.
     pub right: Option<Object>,
-    /// In a three-dot diff: both sides changed the path, each in its own way, so that a merge would conflict.
+    /// In a three-dot diff, whether the two sides changed the path differently, so that a merge would
+    /// conflict.
     pub conflict: bool,
 }
 
@@ -98,7 +99,7 @@ pub struct DiffEntry {
 pub enum DiffItem {
     /// A path.
     Entry(DiffEntry),
-    /// Paths that begin alike.
+    /// Paths with a common prefix.
     CommonPrefix(PrefixChanges),
 }
 

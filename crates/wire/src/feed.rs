@@ -14,9 +14,9 @@ use crate::page::batch;
 pub struct Watch {
     /// The repository.
     pub repository: RepositoryName,
-    /// Which events; all if not given.
+    /// The event filter; all events if not given.
     pub filter: Option<EventFilter>,
-    /// Where to begin: `latest`, the default, `earliest`, `snapshot`, or the position of an event.
+    /// The starting point: `latest` (the default), `earliest`, `snapshot`, or the position of an event.
     pub from: WatchFrom,
     /// Begins at this consumer's position instead, if it has one.
     pub consumer: Option<ConsumerName>,
@@ -31,7 +31,7 @@ pub struct SetConsumer {
     pub repository: RepositoryName,
     /// The name.
     pub name: ConsumerName,
-    /// That of the last event that it has processed.
+    /// The position of the last event that the consumer has processed.
     pub position: Position,
 }
 
@@ -58,7 +58,7 @@ pub struct CreateWebhook {
     pub repository: RepositoryName,
     /// The webhook.
     pub webhook: Webhook,
-    /// Where to begin: `latest`, the default, `earliest`, `snapshot`, or the position of an event.
+    /// The starting point: `latest` (the default), `earliest`, `snapshot`, or the position of an event.
     pub from: WatchFrom,
 }
 
@@ -94,16 +94,16 @@ pub struct ReadDeadLetters {
     pub repository: RepositoryName,
     /// The name.
     pub name: ConsumerName,
-    /// Sends each once more, and removes those that arrive.
+    /// Resends each dead letter, and removes those that are delivered.
     pub redeliver: bool,
-    /// Removes each.
+    /// Removes each dead letter.
     pub discard: bool,
 }
 
-/// The key of a webhook's signatures.
+/// A webhook's signing key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WebhookSecret {
-    /// As libraries for Standard Webhooks take it: `whsec_` and Base64.
+    /// The secret in the Standard Webhooks format: `whsec_` followed by Base64.
     pub secret: String,
 }
 

@@ -1,6 +1,6 @@
-//! How single fields are read from messages and written to them.
+//! Conversion of individual fields from and to messages.
 //!
-//! Reading checks, once: a value that was read is valid for good. Errors name the field, from the outside in:
+//! Reading validates once, so a value that was read stays valid. Errors name the field from the outside in:
 //! `links: item 2: path: a path must not be empty`.
 
 use std::collections::BTreeMap;
@@ -17,10 +17,10 @@ pub(crate) trait Field: Sized {
     /// The generated type.
     type Wire;
 
-    /// Checks and takes what came in.
+    /// Validates and converts a received value.
     fn read(wire: Self::Wire) -> Result<Self, Error>;
 
-    /// What goes out.
+    /// Converts the value for sending.
     fn write(self) -> Self::Wire;
 }
 
@@ -30,12 +30,12 @@ pub(crate) trait Text: Sized {
     fn text(self) -> String;
 }
 
-/// Puts the field's name before what is wrong with it.
+/// Prefixes an error with the field's name.
 pub(crate) fn in_field<T>(field: impl Display, read: Result<T, Error>) -> Result<T, Error> {
     read.map_err(|error| Error::new(error.code(), error.subject(), format!("{field}: {}", error.message())))
 }
 
-/// Reads a message that must be there.
+/// Reads a required message.
 pub(crate) fn required<T: Field>(wire: Option<T::Wire>) -> Result<T, Error> {
     let wire = wire.ok_or_else(|| Error::new(Code::InvalidArgument, "", "it must be given"))?;
     T::read(wire)
@@ -92,7 +92,7 @@ text! {
     String, Ok, String::from;
 }
 
-/// An empty string is no value.
+/// An empty string means `None`.
 impl<T: Text> Field for Option<T> {
     type Wire = String;
 
@@ -108,7 +108,7 @@ impl<T: Text> Field for Option<T> {
     }
 }
 
-/// Zero is no value.
+/// Zero means `None`.
 impl Field for Option<u32> {
     type Wire = u32;
 
@@ -176,9 +176,10 @@ impl Field for Time {
 
 /// Implements both conversions between a typed struct and the generated one with the same field names.
 ///
-/// A field that holds another message is marked `required` or `optional`, one with a path that is about to be written
-/// `new_path`: such paths are shorter than those that may exist. `mutation` after the fields is for requests
-/// with a `request_id`, which is no field of the typed struct. Fields after a semicolon are those that other types read and write.
+/// A field that holds another message is marked `required` or `optional`. A field with a path that is about
+/// to be written is marked `new_path`, since new paths have a lower length limit than existing ones.
+/// `mutation` after the fields marks requests with a `request_id`, which is not a field of the typed struct.
+/// Fields after a semicolon are read and written by other types.
 macro_rules! message {
     (
         $name:ident = $proto:ident { $($field:ident $(: $kind:ident)?),* $(,)? $(; $($other:ident),*)? }
@@ -221,7 +222,7 @@ macro_rules! message {
 }
 pub(crate) use message;
 
-/// Offers a message's [`Field`] to other crates as `TryFrom` and `From`.
+/// Exposes a message's [`Field`] to other crates as `TryFrom` and `From`.
 macro_rules! conversions {
     ($name:ident = $proto:ident) => {
         impl TryFrom<crate::proto::$proto> for $name {
@@ -241,7 +242,7 @@ macro_rules! conversions {
 }
 pub(crate) use conversions;
 
-/// Implements `Field` for an enum of the contract; what is not listed is refused.
+/// Implements `Field` for an enum of the contract. Unlisted values are rejected.
 macro_rules! enumeration {
     ($name:ident = $proto:ident { $($wire:ident => $value:ident),* $(,)? }) => {
         impl crate::field::Field for $name {
@@ -263,7 +264,7 @@ macro_rules! enumeration {
 }
 pub(crate) use enumeration;
 
-/// The refusal of a number that an enum of the contract does not have.
+/// Returns the error for a number that is not in an enum of the contract.
 pub(crate) fn unknown_value(wire: i32) -> Error {
     Error::new(Code::InvalidArgument, wire.to_string(), format!("'{wire}' is not one of the known values"))
 }

@@ -1,4 +1,4 @@
-//! Checks of what is stored: what to check, what is wrong, and how far it has come.
+//! Integrity checks of stored data: requests, faults and progress.
 
 use braid_types::{Code, Error, FsckProgress, RefExpression, RepositoryName};
 
@@ -6,18 +6,18 @@ use crate::field::{Field, conversions, enumeration, in_field, message};
 use crate::page::batch;
 use crate::proto;
 
-/// Asks for a check of a repository.
+/// Checks a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fsck {
-    /// Which one.
+    /// The repository.
     pub repository: RepositoryName,
     /// The commit to check; the heads of all branches and all tags if it is not given.
     pub reference: Option<RefExpression>,
-    /// Whether to check everything that can be reached from there as well.
+    /// Whether to also check everything reachable from there.
     pub history: bool,
 }
 
-/// What a fault is in.
+/// The kind of item that has a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum FaultSubject {
     /// A stored file.
@@ -30,25 +30,25 @@ pub enum FaultSubject {
     Tag,
 }
 
-/// Something that is not as it was written.
+/// A fault found in stored data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FsckFault {
-    /// What kind of thing it is in.
+    /// The kind of item that has the fault.
     pub kind: FaultSubject,
-    /// The file's whole URI, the commit's id, or the name of the branch or tag.
+    /// The file's full URI, the commit's id, or the name of the branch or tag.
     pub subject: String,
-    /// Where in a file the damaged part begins, in bytes; none if it is about the file as a whole.
+    /// The byte offset of the damage in a file; `None` if the fault concerns the whole file.
     pub offset: Option<u64>,
-    /// What is wrong, for people.
+    /// A human-readable description of the fault.
     pub what: String,
 }
 
-/// What a check has to say.
+/// An event reported by a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FsckEvent {
-    /// Something is wrong.
+    /// A fault was found.
     Fault(FsckFault),
-    /// It has come so far; what comes last counts everything.
+    /// The progress so far. The last event has the totals.
     Progress(FsckProgress),
 }
 

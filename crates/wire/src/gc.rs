@@ -5,7 +5,7 @@ use braid_types::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus, Reposi
 use crate::field::{enumeration, message};
 use crate::page::batch;
 
-/// Asks what a collection would delete.
+/// Computes what a collection would delete.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlanGc {
     /// The repository.
@@ -19,11 +19,11 @@ pub struct PlanGc {
 pub struct StartGc {
     /// The repository.
     pub repository: RepositoryName,
-    /// How to run it.
+    /// The options of the collection.
     pub options: GcOptions,
 }
 
-/// Asks for the state of a collection.
+/// Returns the state of a collection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetGcStatus {
     /// The repository.
@@ -51,7 +51,7 @@ pub struct RestoredCommits {
     pub commits: u64,
 }
 
-/// Asks for a list of roots.
+/// Exports a list of roots.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExportGcRoots {
     /// The repository.

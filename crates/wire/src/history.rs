@@ -5,14 +5,14 @@ use braid_types::{CommitId, ObjectPath, PackProgress, PathPrefix, RefExpression,
 use crate::field::message;
 use crate::page::batch;
 
-/// Asks which commit put each committed object under a prefix there.
+/// Returns, for each committed object under a prefix, the commit that put it there.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Blame {
     /// The repository.
     pub repository: RepositoryName,
-    /// The commit whose objects are meant.
+    /// The commit whose objects are listed.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
 }
 
@@ -31,14 +31,14 @@ pub struct BlameLine {
     pub summary: String,
 }
 
-/// Asks for the commits that have an object of this size and checksum, at any path.
+/// Returns the commits that have an object of this size and checksum, at any path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListCommitsContaining {
     /// The repository.
     pub repository: RepositoryName,
     /// The size in bytes.
     pub size: u64,
-    /// The checksum, as objects show it.
+    /// The checksum, in the form that objects report.
     pub checksum: String,
 }
 

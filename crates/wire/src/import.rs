@@ -7,69 +7,69 @@ use braid_types::{BranchName, CommitId, ImportId, MetarangeId, RepositoryName, T
 use crate::field::{enumeration, message};
 use crate::page::page;
 
-/// What a source of an import is.
+/// The kind of an import source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ImportSourceKind {
-    /// All objects whose addresses begin with the URI, and the directory that they become.
+    /// All objects whose addresses start with the URI, imported as a directory.
     Prefix,
-    /// One object, and its path.
+    /// One object, imported at a path.
     Object,
 }
 
-/// What is imported, and where it goes.
+/// A source of an import, and its destination.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImportSource {
-    /// What it is.
+    /// The kind of source.
     pub kind: ImportSourceKind,
-    /// Where it is: `s3://bucket/…`.
+    /// The source's URI: `s3://bucket/…`.
     pub uri: String,
-    /// A directory with a slash at the end, everything, or a path.
+    /// A directory with a trailing slash, the root, or a path.
     pub destination: String,
 }
 
-/// The commit that an import is to make.
+/// The commit that an import creates.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ImportCommit {
-    /// What to say of it.
+    /// The commit message.
     pub message: String,
-    /// Keys and values to go with it.
+    /// The commit's metadata.
     pub metadata: BTreeMap<String, String>,
 }
 
 /// Imports objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StartImport {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What goes where.
+    /// The sources and their destinations.
     pub sources: Vec<ImportSource>,
-    /// The commit to make; without one what is imported stays uncommitted.
+    /// The commit to create. Without one, the imported objects stay uncommitted.
     pub commit: Option<ImportCommit>,
 }
 
 impl StartImport {
-    /// The same import, which may empty the destinations of prefixes without objects.
+    /// Returns the same import, but allows prefixes without objects to empty their destinations.
     #[must_use]
     pub fn allowing_empty(self) -> StartImportWithOptions {
         StartImportWithOptions { allow_empty: true, ..self.into() }
     }
 }
 
-/// Imports objects, with all that can be asked for. Made of a [`StartImport`].
+/// Imports objects, with all options. Created from a [`StartImport`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StartImportWithOptions {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What goes where.
+    /// The sources and their destinations.
     pub sources: Vec<ImportSource>,
-    /// The commit to make; without one what is imported stays uncommitted.
+    /// The commit to create. Without one, the imported objects stay uncommitted.
     pub commit: Option<ImportCommit>,
-    /// Whether prefixes without objects may empty their destinations; without this they fail the import.
+    /// Whether prefixes without objects may empty their destinations. Otherwise they fail the import.
     pub allow_empty: bool,
 }
 
@@ -80,45 +80,45 @@ impl From<StartImport> for StartImportWithOptions {
     }
 }
 
-/// Asks for an import.
+/// Returns an import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetImport {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which.
+    /// The import's id.
     pub id: ImportId,
 }
 
-/// Asks for a page of imports.
+/// Returns a page of imports.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListImports {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
 }
 
-/// Ends an import before it changes anything.
+/// Cancels an import before it changes anything.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CancelImport {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which.
+    /// The import's id.
     pub id: ImportId,
 }
 
-/// How far an import is.
+/// The status of an import.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum ImportStatus {
-    /// It goes on.
+    /// It is in progress.
     Running,
-    /// The branch has what was imported.
+    /// The imported objects are on the branch.
     Finished,
-    /// It ended without a change.
+    /// It failed without changing anything.
     Failed,
-    /// It was ended before it changed anything.
+    /// It was cancelled before it changed anything.
     Cancelled,
 }
 
@@ -129,25 +129,26 @@ pub struct Import {
     pub id: ImportId,
     /// The branch.
     pub branch: BranchName,
-    /// How far it is.
+    /// Its status.
     pub status: ImportStatus,
-    /// How many objects were found so far; once it has finished, how many the branch was given.
+    /// Number of objects found so far or, once finished, imported to the branch.
     pub objects: u64,
-    /// Who asked for it.
+    /// The user who started it.
     pub started_by: String,
-    /// When that was.
+    /// The start time.
     pub started_at: Time,
-    /// When anything was last heard of it.
+    /// The time of the last update.
     pub updated_at: Time,
     /// The tree of the imported objects; none if there were none, and before it has finished.
     pub metarange_id: Option<MetarangeId>,
-    /// The commit that was made, if one was asked for.
+    /// The commit that was created, if one was requested.
     pub commit_id: Option<CommitId>,
-    /// The name of the error with which it failed or, while it is running, with which the last attempt ended.
+    /// The name of the error with which it failed or, while it is running, with which the last attempt
+    /// failed.
     pub error_code: Option<String>,
-    /// What that says.
+    /// The message of that error.
     pub error_message: Option<String>,
-    /// Once it has finished: how many objects the destinations had before. Servers of earlier versions do not say.
+    /// Once finished, the number of objects that the destinations had before. Older servers do not report it.
     pub replaced_objects: Option<u64>,
 }
 

@@ -1,4 +1,5 @@
-//! Braid's gRPC contract: the generated code, the typed requests and answers, and the only conversions between them.
+//! Braid's gRPC contract: the generated code, the typed requests and responses, and the only conversions
+//! between them.
 
 mod apply;
 mod attributes;

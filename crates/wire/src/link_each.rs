@@ -1,4 +1,4 @@
-//! How each of several links ended that were asked for in one call.
+//! Individual results of several links requested in one call.
 
 use braid_types::{Code, Error};
 use prost::Message;
@@ -9,7 +9,7 @@ use crate::page::batch;
 use crate::proto;
 use crate::status::{detail_of, error_from_detail};
 
-/// How one link ended: the object that was staged, or why it was not.
+/// The result of one link: the staged object, or an error.
 #[derive(Debug, Clone, PartialEq)]
 pub struct LinkAnswer(pub Result<Object, Error>);
 
@@ -40,7 +40,7 @@ impl Field for LinkAnswer {
     }
 }
 
-/// How many bytes a link takes among others.
+/// Returns the encoded size of a link within a batch, in bytes.
 pub fn encoded_link_bytes(call: &proto::LinkUploadRequest) -> usize {
     call.encoded_len()
 }

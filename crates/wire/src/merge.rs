@@ -1,4 +1,4 @@
-//! Merges and what is made of them: conflicts, revert, cherry-pick.
+//! Merges and related operations: conflicts, revert, cherry-pick.
 
 use std::collections::BTreeMap;
 
@@ -8,96 +8,96 @@ use crate::field::{enumeration, message};
 use crate::object::Object;
 use crate::page::batch;
 
-/// What a merge does with paths that both sides changed.
+/// The strategy for paths that both sides of a merge changed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum MergeStrategy {
-    /// Refuses.
+    /// Fails the merge.
     #[default]
     Refuse,
-    /// Takes the source's.
+    /// Takes the source's version.
     SourceWins,
-    /// Keeps the destination's.
+    /// Keeps the destination's version.
     DestinationWins,
 }
 
 /// Merges a ref into a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Merge {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// What to merge.
+    /// The ref to merge.
     pub source: RefExpression,
     /// The branch to merge into.
     pub destination: BranchName,
-    /// What to do with conflicts.
+    /// The strategy for conflicts.
     pub strategy: MergeStrategy,
-    /// What to say of it; the server writes a text if it is not given.
+    /// The commit message. The server generates one if it is not given.
     pub message: Option<String>,
-    /// Keys and values to go with it.
+    /// The commit's metadata.
     pub metadata: BTreeMap<String, String>,
     /// Whether the commit has the destination's head as its only parent.
     pub squash: bool,
-    /// Whether to merge also when the source changed nothing.
+    /// Whether to merge even if the source changed nothing.
     pub allow_empty: bool,
 }
 
-/// Asks on which paths a merge would conflict.
+/// Returns the paths on which a merge would conflict.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListMergeConflicts {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// What to merge.
+    /// The ref to merge.
     pub source: RefExpression,
     /// The branch to merge into.
     pub destination: BranchName,
 }
 
-/// A path that both sides changed, each in its own way.
+/// A path that the two sides changed differently.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergeConflict {
     /// The path.
     pub path: ObjectPath,
-    /// What the merge base has there.
+    /// The object in the merge base.
     pub base: Option<Object>,
-    /// What the source has there.
+    /// The object in the source.
     pub source: Option<Object>,
-    /// What the destination has there.
+    /// The object in the destination.
     pub destination: Option<Object>,
 }
 
 /// Undoes a commit in a new one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Revert {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The branch to commit to.
     pub branch: BranchName,
     /// The commit to undo.
     pub reference: RefExpression,
-    /// Which parent to compare with, counted from 1; a merge commit needs one.
+    /// The parent to compare with, counted from 1. Required for a merge commit.
     pub parent_number: Option<u32>,
-    /// Whether to commit also when nothing changes.
+    /// Whether to commit even if nothing changes.
     pub allow_empty: bool,
-    /// What to say of it; the server writes a text if it is not given.
+    /// The commit message. The server generates one if it is not given.
     pub message: Option<String>,
-    /// Keys and values to go with it.
+    /// The commit's metadata.
     pub metadata: BTreeMap<String, String>,
 }
 
-/// Does a commit again in a new one.
+/// Reapplies a commit as a new one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CherryPick {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The branch to commit to.
     pub branch: BranchName,
-    /// The commit to do again.
+    /// The commit to reapply.
     pub reference: RefExpression,
-    /// Which parent to compare with, counted from 1; a merge commit needs one.
+    /// The parent to compare with, counted from 1. Required for a merge commit.
     pub parent_number: Option<u32>,
-    /// What to say of it; the picked commit's own if it is not given.
+    /// The commit message. Defaults to that of the picked commit.
     pub message: Option<String>,
-    /// Keys and values to add to the picked commit's own.
+    /// Metadata to add to that of the picked commit.
     pub metadata: BTreeMap<String, String>,
 }
 

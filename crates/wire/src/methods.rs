@@ -5,10 +5,10 @@ use prost_types::FileDescriptorSet;
 
 use crate::proto::FILE_DESCRIPTOR_SET;
 
-/// The paths of all methods, such as `/braid.v1.ObjectService/StatObject`.
+/// Returns the paths of all methods, such as `/braid.v1.ObjectService/StatObject`.
 ///
 /// # Panics
-/// Never: the description was made with this program.
+/// Never: the descriptor set is generated at build time.
 pub fn methods() -> Vec<String> {
     let described = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("the contract is described");
     let mut paths = Vec::new();

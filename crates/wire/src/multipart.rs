@@ -1,4 +1,4 @@
-//! Uploads in parts.
+//! Multipart uploads.
 
 use std::collections::BTreeMap;
 
@@ -7,83 +7,83 @@ use braid_types::{BranchName, ObjectPath, PathPrefix, RepositoryName, Time};
 use crate::field::message;
 use crate::page::batch;
 
-/// An upload under way.
+/// A multipart upload in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MultipartUpload {
-    /// The branch that it is to be staged on.
+    /// The branch on which it will be staged.
     pub branch: BranchName,
-    /// The path that it is for.
+    /// The destination path.
     pub path: ObjectPath,
-    /// The object store's id of it.
+    /// The object store's id of the upload.
     pub upload_id: String,
-    /// Where the data will be: a whole URI.
+    /// The full URI at which the data will be stored.
     pub physical_address: String,
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
-    /// When it began.
+    /// The start time.
     pub started_at: Time,
 }
 
-/// Begins an upload.
+/// Starts a multipart upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateMultipartUpload {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// The path it is for, of at most 1,024 bytes.
+    /// The destination path, at most 1,024 bytes.
     pub path: ObjectPath,
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
 }
 
-/// Which upload is meant.
+/// The identifier of a multipart upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadAddress {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// The path it is for.
+    /// The destination path.
     pub path: ObjectPath,
     /// Its id.
     pub upload_id: String,
 }
 
-/// Asks what is known of an upload.
+/// Returns an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetMultipartUpload {
-    /// Which.
+    /// The upload.
     pub upload: UploadAddress,
 }
 
-/// Asks for uploads under way.
+/// Returns the uploads in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListMultipartUploads {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// Only to paths that begin with it.
+    /// Only uploads to paths with this prefix.
     pub prefix: PathPrefix,
-    /// Only to paths after it.
+    /// Only uploads to paths after this one.
     pub after: Option<PathPrefix>,
-    /// Also to the path `after` itself, by ids after this one.
+    /// Also include uploads to the path `after` itself whose ids come after this one.
     pub after_upload_id: Option<String>,
-    /// Most uploads in the answer.
+    /// Maximum number of uploads in the response.
     pub page_size: Option<u32>,
 }
 
-/// Some uploads.
+/// A page of uploads.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MultipartUploads {
     /// The uploads, by path and then by id.
     pub uploads: Vec<MultipartUpload>,
-    /// Whether there are more after them.
+    /// Whether more items follow.
     pub more: bool,
 }
 
@@ -92,40 +92,40 @@ pub struct MultipartUploads {
 pub struct PartTarget {
     /// Its number, 1 to 10,000.
     pub number: u32,
-    /// Size in bytes, if it is known: the URL then takes no other.
+    /// Size in bytes, if known. The URL then accepts no other size.
     pub size: Option<u64>,
 }
 
-/// Asks for places to put parts to.
+/// Returns presigned URLs for uploading parts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PresignParts {
-    /// Of which upload.
+    /// The upload.
     pub upload: UploadAddress,
-    /// Which parts.
+    /// The parts.
     pub parts: Vec<PartTarget>,
 }
 
-/// A place to put one part to.
+/// A presigned URL for uploading one part.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PartUpload {
     /// The part's number.
     pub number: u32,
-    /// Where to PUT the data.
+    /// The URL to PUT the data to.
     pub url: String,
-    /// What the PUT must be sent with.
+    /// Headers that the PUT must include.
     pub headers: BTreeMap<String, String>,
-    /// Until when the URL is good.
+    /// The time at which the URL expires.
     pub expires_at: Time,
 }
 
-/// Asks for the parts that were uploaded.
+/// Returns the uploaded parts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListParts {
-    /// Of which upload.
+    /// The upload.
     pub upload: UploadAddress,
     /// Only parts with greater numbers.
     pub after: u32,
-    /// Most parts in the answer.
+    /// Maximum number of parts in the response.
     pub page_size: Option<u32>,
 }
 
@@ -138,51 +138,51 @@ pub struct Part {
     pub size: u64,
     /// Entity tag, without quotes.
     pub etag: String,
-    /// When it was uploaded.
+    /// The upload time.
     pub uploaded_at: Time,
 }
 
-/// Some parts.
+/// A page of parts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Parts {
     /// The parts, by number.
     pub parts: Vec<Part>,
-    /// Whether there are more after them.
+    /// Whether more items follow.
     pub more: bool,
 }
 
-/// A part that an object is made of.
+/// A part to include in the object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompletedPart {
     /// Its number.
     pub number: u32,
-    /// The entity tag that the object store answered, without quotes.
+    /// The entity tag that the object store returned, without quotes.
     pub etag: String,
 }
 
-/// Makes an object of parts and stages it.
+/// Assembles an object from parts and stages it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompleteMultipartUpload {
-    /// Which upload.
+    /// The upload.
     pub upload: UploadAddress,
-    /// Of what, by ascending number.
+    /// The parts, by ascending number.
     pub parts: Vec<CompletedPart>,
     /// MIME type instead of the upload's.
     pub content_type: Option<String>,
-    /// Keys and values besides the upload's.
+    /// User metadata in addition to the upload's.
     pub metadata: BTreeMap<String, String>,
-    /// Refuse if there is an object at the path.
+    /// Fail if an object exists at the path.
     pub if_absent: bool,
-    /// Refuse unless the object at the path has this checksum.
+    /// Fail unless the object at the path has this checksum.
     pub if_etag: Option<String>,
-    /// Refuse unless the object at the path has this generation; 0: if there is an object.
+    /// Fail unless the object at the path has this generation. 0 requires that no object exists.
     pub if_generation: Option<u64>,
 }
 
-/// Gives an upload up.
+/// Aborts an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AbortMultipartUpload {
-    /// Which.
+    /// The upload.
     pub upload: UploadAddress,
 }
 

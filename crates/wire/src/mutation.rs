@@ -1,16 +1,16 @@
-//! Request ids: what lets a mutation be sent again without being done again.
+//! Request ids, which make retries of mutations idempotent.
 
 use braid_types::{Error, RequestId};
 
 /// A generated request that changes something.
 pub trait Mutation {
-    /// The id the caller gave the request; none if the caller gave none.
+    /// Returns the id that the caller set, if any.
     ///
     /// # Errors
     /// `invalid_argument` if it is too long or holds anything but printable ASCII.
     fn request_id(&self) -> Result<Option<RequestId>, Error>;
 
-    /// Names the request.
+    /// Sets the request id.
     fn set_request_id(&mut self, id: &RequestId);
 }
 
@@ -30,7 +30,7 @@ macro_rules! mutation {
 }
 pub(crate) use mutation;
 
-/// Reads a request id; an empty one is none.
+/// Reads a request id. An empty string means `None`.
 pub(crate) fn read(text: &str) -> Result<Option<RequestId>, Error> {
     if text.is_empty() {
         return Ok(None);

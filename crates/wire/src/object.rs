@@ -10,21 +10,20 @@ use crate::field::{Field, conversions, in_field, message, required};
 use crate::page::{batch, page};
 use crate::proto;
 
-/// An entry at its path. On the wire its address is always a whole URI.
+/// An entry at its path. On the wire its address is always a full URI.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Object {
-    /// Where it is in the repository.
+    /// The path in the repository.
     pub path: ObjectPath,
-    /// What is there; its address type is [`AddressType::Full`].
+    /// The entry. Its address type is [`AddressType::Full`].
     pub entry: Entry,
-    /// Which version of the object it is, as [`Entry::generation`] tells of the entry that is kept: that one's address may be
-    /// relative.
+    /// The object's version: the [`Entry::generation`] of the stored entry, whose address may be relative.
     pub generation: u64,
 }
 
 impl Object {
-    /// The object that a tree or a staging area of a repository holds as `entry`: an address that is relative to the
-    /// repository's storage `namespace` is made whole.
+    /// Creates the object for an `entry` from a repository's tree or staging area. A relative address is
+    /// resolved against the repository's storage `namespace`.
     pub fn resolved(path: ObjectPath, entry: Entry, namespace: &str) -> Self {
         let generation = entry.generation();
         let address = match entry.address_type.is_whole(&entry.address) {
@@ -40,119 +39,119 @@ impl Object {
 pub enum ListItem {
     /// An object.
     Object(Object),
-    /// What several paths begin with, up to and with the delimiter.
+    /// A prefix shared by several paths, up to and including the delimiter.
     CommonPrefix(PathPrefix),
 }
 
-/// Asks for one object's entry.
+/// Returns one object's entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StatObject {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
     /// Its path.
     pub path: ObjectPath,
 }
 
-/// Asks for a page of objects.
+/// Returns a page of objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListObjects {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// What to roll paths up at.
+    /// The delimiter at which paths are rolled up into common prefixes.
     pub delimiter: Option<String>,
-    /// Only paths after it.
+    /// Only paths after this one.
     pub after: Option<PathPrefix>,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
 }
 
-/// Asks for all objects, from one snapshot.
+/// Streams all objects from one snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StreamObjects {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// What to roll paths up at.
+    /// The delimiter at which paths are rolled up into common prefixes.
     pub delimiter: Option<String>,
-    /// Only paths after it.
+    /// Only paths after this one.
     pub after: Option<PathPrefix>,
 }
 
-/// Makes a path show what another one shows.
+/// Copies an object without copying its data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CopyObject {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state to look for the source.
+    /// The ref to read the source from.
     pub reference: RefExpression,
     /// The source's path.
     pub source: ObjectPath,
-    /// On which branch to show it.
+    /// The destination branch.
     pub branch: BranchName,
-    /// At which path, of at most 1,024 bytes.
+    /// The destination path, at most 1,024 bytes.
     pub path: ObjectPath,
-    /// What the copy has in place of the source's own keys and values.
+    /// User metadata that replaces the source's in the copy.
     pub metadata: Option<ObjectMetadata>,
-    /// Refuse if there is an object at the path.
+    /// Fail if an object exists at the path.
     pub if_absent: bool,
-    /// Refuse unless the object at the path has this checksum.
+    /// Fail unless the object at the path has this checksum.
     pub if_etag: Option<String>,
-    /// Refuse unless the object at the path has this generation; 0: if there is an object.
+    /// Fail unless the object at the path has this generation. 0 requires that no object exists.
     pub if_generation: Option<u64>,
 }
 
-/// The user's own keys and values of an object.
+/// The user metadata of an object.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ObjectMetadata {
     /// The values by their keys.
     pub entries: BTreeMap<String, String>,
 }
 
-/// Replaces the user's own keys and values of an object.
+/// Replaces the user metadata of an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetObjectMetadata {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
     /// Its path.
     pub path: ObjectPath,
-    /// What it is to have.
+    /// The new metadata.
     pub metadata: BTreeMap<String, String>,
 }
 
 /// Deletes one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteObject {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
     /// Its path.
     pub path: ObjectPath,
-    /// Refuse unless the object has this checksum.
+    /// Fail unless the object has this checksum.
     pub if_etag: Option<String>,
-    /// Refuse unless the object has this generation; 0: if there is an object.
+    /// Fail unless the object has this generation. 0 requires that no object exists.
     pub if_generation: Option<u64>,
 }
 
 /// Deletes several objects in one transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteObjects {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
     /// Their paths.
     pub paths: Vec<ObjectPath>,

@@ -5,18 +5,18 @@ use braid_types::limits;
 /// One page of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page<T> {
-    /// What is on the page, in the list's order.
+    /// The items, in list order.
     pub items: Vec<T>,
-    /// What to ask the next page with; none after the last one.
+    /// The token for the next page; `None` on the last page.
     pub next_page_token: Option<String>,
 }
 
-/// How many items a page has at most when `asked` for that many.
+/// Returns the effective page size for a requested one.
 pub fn page_items(asked: Option<u32>) -> usize {
     asked.and_then(|items| usize::try_from(items).ok()).unwrap_or(usize::MAX).min(limits::PAGE_ITEMS)
 }
 
-/// Implements both conversions between a page and the generated answer whose items are in `$field`.
+/// Implements both conversions between a page and the generated response whose items are in `$field`.
 macro_rules! page {
     ($item:ident = $proto:ident.$field:ident) => {
         impl TryFrom<crate::proto::$proto> for crate::Page<$item> {
@@ -45,7 +45,7 @@ macro_rules! page {
 }
 pub(crate) use page;
 
-/// Implements both conversions between several items and the generated answer that only holds them.
+/// Implements both conversions between several items and the generated response that holds only them.
 macro_rules! batch {
     ($item:ident = $proto:ident.$field:ident) => {
         impl TryFrom<crate::proto::$proto> for Vec<$item> {

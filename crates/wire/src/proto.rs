@@ -1,6 +1,6 @@
 //! The generated messages, clients and servers of package `braid.v1`, and their descriptors for reflection.
 //!
-//! What each message means is written in the contracts themselves, under `proto/` in the repository.
+//! The messages are documented in the contracts, under `proto/` in the repository.
 
 #[expect(
     missing_docs,
@@ -19,12 +19,12 @@ pub use generated::*;
 /// The encoded `FileDescriptorSet` of the whole contract.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/braid.v1.bin"));
 
-/// Largest message that servers and clients of this contract take, in bytes: room for a full transaction of long paths
-/// with some metadata each. tonic's own default is 4 MiB.
+/// Largest message that servers and clients of this contract accept, in bytes. It fits a full transaction of
+/// long paths with some metadata each. tonic's default is 4 MiB.
 pub const MAX_MESSAGE_BYTES: usize = 64 << 20;
 
-/// Room for the headers and trailers of a failure that names a path of the greatest length, in bytes: it is in there
-/// several times, and encoded. HTTP/2's usual default is 16 KiB.
+/// Maximum size of headers and trailers, in bytes. It fits an error that names a path of maximum length,
+/// which appears several times and is encoded. HTTP/2's usual default is 16 KiB.
 pub const MAX_HEADER_BYTES: u32 = 64 << 10;
 
 /// The header of a caller that reads and writes [inline objects](braid_types::inline) itself, and needs no URLs for them.

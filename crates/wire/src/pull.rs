@@ -8,18 +8,18 @@ use crate::field::{enumeration, message};
 use crate::merge::MergeStrategy;
 use crate::page::page;
 
-/// What became of a pull request.
+/// The status of a pull request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum PullRequestStatus {
     /// It can be merged.
     Open,
     /// It was closed without being merged.
     Closed,
-    /// It was merged, for good.
+    /// It was merged. This is final.
     Merged,
 }
 
-/// Which pull requests of a list are wanted.
+/// A filter for listing pull requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum PullRequestFilter {
     /// All.
@@ -36,94 +36,94 @@ pub enum PullRequestFilter {
 pub struct PullRequest {
     /// Its id.
     pub id: PullId,
-    /// What it is called.
+    /// The title.
     pub title: String,
-    /// What is said of it; empty in lists.
+    /// The description. Empty in lists.
     pub description: String,
-    /// Who made it.
+    /// The user who created it.
     pub author: String,
-    /// The branch that is to be merged. It may have been deleted.
+    /// The source branch. It may have been deleted.
     pub source: BranchName,
-    /// The branch that it is to be merged into. It may have been deleted.
+    /// The destination branch. It may have been deleted.
     pub destination: BranchName,
-    /// What became of it.
+    /// The status.
     pub status: PullRequestStatus,
-    /// When it was made.
+    /// The creation time.
     pub created_at: Time,
-    /// When it was closed or merged; none while it is open.
+    /// The time at which it was closed or merged; `None` while it is open.
     pub closed_at: Option<Time>,
-    /// The merge commit of one that was merged.
+    /// The merge commit, if it was merged.
     pub merged_commit_id: Option<CommitId>,
 }
 
-/// Makes a pull request.
+/// Creates a pull request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreatePullRequest {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// What it is called.
+    /// The title.
     pub title: String,
-    /// What is said of it.
+    /// The description.
     pub description: String,
-    /// The branch that is to be merged.
+    /// The source branch.
     pub source: BranchName,
-    /// The branch that it is to be merged into.
+    /// The destination branch.
     pub destination: BranchName,
 }
 
-/// Asks for a pull request.
+/// Returns a pull request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetPullRequest {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which.
+    /// The pull request's id.
     pub id: PullId,
 }
 
-/// Asks for a page of pull requests.
+/// Returns a page of pull requests.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListPullRequests {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// What became of them.
+    /// The filter by status.
     pub filter: PullRequestFilter,
-    /// What their ids begin with.
+    /// Only ids with this prefix.
     pub prefix: String,
-    /// What their ids come after, which need not be one's.
+    /// Only ids after this one, which need not exist.
     pub after: Option<String>,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
 }
 
-/// Changes what is said of a pull request, closes it or opens it again.
+/// Changes the title or description of a pull request, closes it, or reopens it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UpdatePullRequest {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which.
+    /// The pull request's id.
     pub id: PullId,
-    /// What it is called from now on.
+    /// The new title.
     pub title: Option<String>,
-    /// What is said of it from now on.
+    /// The new description.
     pub description: Option<String>,
-    /// Open or closed from now on.
+    /// The new status: open or closed.
     pub status: Option<PullRequestStatus>,
 }
 
 /// Merges a pull request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergePullRequest {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Which.
+    /// The pull request's id.
     pub id: PullId,
-    /// What to do with conflicts.
+    /// The strategy for conflicts.
     pub strategy: MergeStrategy,
-    /// What to say of it; the server writes a text if it is not given.
+    /// The commit message. The server generates one if it is not given.
     pub message: Option<String>,
-    /// Keys and values to go with it.
+    /// The commit's metadata.
     pub metadata: BTreeMap<String, String>,
     /// Whether the commit has the destination's head as its only parent.
     pub squash: bool,

@@ -27,60 +27,60 @@ pub struct Tag {
     pub commit_id: CommitId,
 }
 
-/// What a ref expression names.
+/// A resolved ref expression.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ResolvedRef {
     /// The commit.
     pub commit_id: CommitId,
-    /// What the expression's base is.
+    /// The kind of the expression's base.
     pub kind: RefKind,
 }
 
 /// A best common ancestor of two commits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergeBase {
-    /// What the left expression named.
+    /// The commit that the left expression resolved to.
     pub left_commit_id: CommitId,
-    /// What the right expression named.
+    /// The commit that the right expression resolved to.
     pub right_commit_id: CommitId,
     /// The ancestor.
     pub base_commit_id: CommitId,
 }
 
-/// Makes a branch.
+/// Creates a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The new branch's name.
     pub name: BranchName,
     /// The commit to start at.
     pub source: RefExpression,
-    /// Whether lists leave it out that do not ask for such branches.
+    /// Whether lists omit the branch unless they request hidden branches.
     pub hidden: bool,
 }
 
-/// Asks for one branch.
+/// Returns one branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Its name.
     pub branch: BranchName,
 }
 
-/// Asks for a page of branches.
+/// Returns a page of branches.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListBranches {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Only names that begin with it.
+    /// Only names with this prefix.
     pub prefix: String,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
-    /// Only names after it, on a first page.
+    /// Only names after this one. Applies to the first page only.
     pub after: Option<String>,
     /// Whether hidden branches are listed as well.
     pub include_hidden: bool,
@@ -89,7 +89,7 @@ pub struct ListBranches {
 /// Deletes a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Its name.
     pub branch: BranchName,
@@ -98,18 +98,18 @@ pub struct DeleteBranch {
 /// Drops uncommitted changes of a branch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ResetBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Its name.
     pub branch: BranchName,
-    /// Which changes.
+    /// The changes to drop.
     pub scope: ResetScope,
 }
 
 /// Moves a branch's head to another commit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HardResetBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Its name.
     pub branch: BranchName,
@@ -117,10 +117,10 @@ pub struct HardResetBranch {
     pub reference: RefExpression,
 }
 
-/// Makes a tag.
+/// Creates a tag.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateTag {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The new tag's name.
     pub name: TagName,
@@ -128,52 +128,52 @@ pub struct CreateTag {
     pub reference: RefExpression,
 }
 
-/// Asks for one tag.
+/// Returns one tag.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetTag {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Its name.
     pub tag: TagName,
 }
 
-/// Asks for a page of tags.
+/// Returns a page of tags.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListTags {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Only names that begin with it.
+    /// Only names with this prefix.
     pub prefix: String,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
-    /// Only names after it, on a first page.
+    /// Only names after this one. Applies to the first page only.
     pub after: Option<String>,
 }
 
 /// Deletes a tag.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteTag {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Its name.
     pub tag: TagName,
 }
 
-/// Asks what a ref expression names.
+/// Resolves a ref expression.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ResolveRef {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The expression.
     pub reference: RefExpression,
 }
 
-/// Asks for a best common ancestor.
+/// Finds a best common ancestor.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FindMergeBase {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// One commit.
     pub left: RefExpression,

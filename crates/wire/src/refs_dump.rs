@@ -7,7 +7,7 @@ use crate::field::{Field, conversions, in_field, message};
 use crate::page::batch;
 use crate::proto;
 
-/// The trees of a dump, by the names that lakeFS's manifests have for them.
+/// The trees of a dump, named as in lakeFS's manifests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RefsManifest {
     /// The tree of commits.
@@ -18,75 +18,75 @@ pub struct RefsManifest {
     pub tags_meta_range_id: MetarangeId,
 }
 
-/// Asks for a dump of a repository's references.
+/// Dumps a repository's references.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DumpRefs {
-    /// Which repository.
+    /// The repository.
     pub repository: RepositoryName,
 }
 
-/// What was dumped.
+/// The result of a dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DumpedRefs {
     /// Its trees.
     pub manifest: RefsManifest,
-    /// Where the manifest is.
+    /// The URI of the manifest.
     pub manifest_uri: String,
-    /// How many commits are in it.
+    /// Number of commits in the dump.
     pub commits: u64,
-    /// How many branches are in it.
+    /// Number of branches in the dump.
     pub branches: u64,
-    /// How many tags are in it.
+    /// Number of tags in the dump.
     pub tags: u64,
-    /// How many branches have uncommitted changes, which are not in it.
+    /// Number of branches with uncommitted changes. Those changes are not in the dump.
     pub uncommitted: u64,
     /// Some of those branches.
     pub uncommitted_branches: Vec<BranchName>,
 }
 
-/// What a dump has to say.
+/// An event reported by a dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DumpEvent {
-    /// It has come so far.
+    /// The progress so far.
     Progress(RefsProgress),
-    /// It is done; this comes last.
+    /// The result. This is the last event.
     Done(DumpedRefs),
 }
 
 /// Restores references from a dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RestoreRefs {
-    /// The repository: empty, unless it is to be made.
+    /// The repository. It must be empty, unless the restore creates it.
     pub repository: RepositoryName,
-    /// Which dump; the one that the manifest in the storage namespace names if it is not given.
+    /// The dump to restore. Defaults to the one named by the manifest in the storage namespace.
     pub manifest: Option<RefsManifest>,
-    /// Makes the repository over this place, which has the dump and the trees.
+    /// Creates the repository over this storage namespace, which holds the dump and the trees.
     pub storage_namespace: Option<String>,
-    /// The default branch of the repository that is made; `main` or the only branch if it is not given.
+    /// The default branch of the created repository. Defaults to `main` or the only branch.
     pub default_branch: Option<BranchName>,
     /// Whether to take the storage namespace from another installation that holds it.
     pub take_over: bool,
 }
 
-/// What was restored.
+/// The result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RestoredRefs {
     /// The repository.
     pub repository: Repository,
-    /// How many commits it has.
+    /// Number of commits.
     pub commits: u64,
-    /// How many branches it has.
+    /// Number of branches.
     pub branches: u64,
-    /// How many tags it has.
+    /// Number of tags.
     pub tags: u64,
 }
 
-/// What a restore has to say.
+/// An event reported by a restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RestoreEvent {
-    /// It has come so far.
+    /// The progress so far.
     Progress(RefsProgress),
-    /// It is done; this comes last.
+    /// The result. This is the last event.
     Done(RestoredRefs),
 }
 
@@ -117,7 +117,7 @@ message!(RestoredRefs = RestoredRefs { repository: required, commits, branches, 
 batch!(DumpEvent = DumpRefsResponse.events);
 batch!(RestoreEvent = RestoreRefsResponse.events);
 
-/// Events that are progress, or what was done.
+/// Implements the conversions of events that are either progress or the final result.
 macro_rules! events {
     ($name:ident = $proto:ident in $module:ident) => {
         conversions!($name = $proto);

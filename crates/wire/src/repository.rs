@@ -10,46 +10,46 @@ use crate::page::{batch, page};
 pub struct Repository {
     /// Its name.
     pub name: RepositoryName,
-    /// Its own id, never used again.
+    /// Its id, which is never reused.
     pub id: RepositoryId,
-    /// Where its objects are kept: a URI.
+    /// The URI under which its objects are stored.
     pub storage_namespace: String,
     /// The branch that cannot be deleted.
     pub default_branch: BranchName,
-    /// When it was made.
+    /// The creation time.
     pub created_at: Time,
     /// Whether nothing in it can be changed.
     pub read_only: bool,
 }
 
-/// Makes a repository.
+/// Creates a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateRepository {
     /// Its name.
     pub name: RepositoryName,
-    /// Where to keep its objects; the server chooses a place if it is not given.
+    /// The location for its objects. The server chooses one if it is not given.
     pub storage_namespace: Option<String>,
     /// Its first branch; `main` if it is not given.
     pub default_branch: Option<BranchName>,
 }
 
-/// Asks for one repository.
+/// Returns one repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetRepository {
     /// Its name.
     pub repository: RepositoryName,
 }
 
-/// Asks for a page of repositories.
+/// Returns a page of repositories.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListRepositories {
-    /// Only names that begin with it.
+    /// Only names with this prefix.
     pub prefix: String,
-    /// Most items on the page.
+    /// Maximum number of items on the page.
     pub page_size: Option<u32>,
-    /// What the page before gave; none for the first page.
+    /// The token from the previous page; `None` for the first page.
     pub page_token: Option<String>,
-    /// Only names after it, on a first page.
+    /// Only names after this one. Applies to the first page only.
     pub after: Option<String>,
 }
 
@@ -60,28 +60,28 @@ pub struct DeleteRepository {
     pub repository: RepositoryName,
 }
 
-/// Counts what a repository keeps in its storage namespace.
+/// Counts the data that a repository stores in its storage namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MeasureRepositoryData {
     /// Its name.
     pub repository: RepositoryName,
 }
 
-/// Deletes what a repository keeps in its storage namespace.
+/// Deletes the data that a repository stores in its storage namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteRepositoryData {
     /// Its name.
     pub repository: RepositoryName,
 }
 
-/// How far a count or a deletion of a repository's data has come.
+/// The progress of counting or deleting a repository's data.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RepositoryDataProgress {
     /// Files of other repositories' trees that were searched for uses of the data.
     pub searched_files: u64,
     /// Objects that were counted or deleted.
     pub objects: u64,
-    /// Bytes in them.
+    /// Their size in bytes.
     pub bytes: u64,
 }
 

@@ -5,24 +5,24 @@ use braid_types::{PathPrefix, RefExpression, RepositoryName, SearchOrder, Time};
 use crate::field::{enumeration, message};
 use crate::object::Object;
 
-/// Returns one page of the objects that match a query. All pages show one state.
+/// Returns one page of the objects that match a query. All pages come from one snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Search {
     /// The repository.
     pub repository: RepositoryName,
     /// A branch with its uncommitted changes, or any commit.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// Such as `label:cat size>1MB`.
+    /// The query, such as `label:cat size>1MB`.
     pub query: String,
     /// The order of the results.
     pub order: SearchOrder,
     /// Whether each result gets a URL.
     pub presign: bool,
-    /// At most so many results; 1,000 by default and at most.
+    /// Maximum number of results. The default and the limit are 1,000.
     pub page_size: Option<u32>,
-    /// The token of the page before.
+    /// The token from the previous page.
     pub page_token: Option<String>,
 }
 
@@ -42,9 +42,9 @@ pub struct SearchResults {
 pub struct SearchHit {
     /// The object.
     pub object: Object,
-    /// Its presigned URL, if that was asked for.
+    /// Its presigned URL, if requested.
     pub url: Option<String>,
-    /// When the URL expires.
+    /// The time at which the URL expires.
     pub expires_at: Option<Time>,
 }
 

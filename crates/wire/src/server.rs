@@ -1,4 +1,4 @@
-//! What a server says of itself and of its caller.
+//! Information about a server and its caller.
 
 use braid_types::limits;
 
@@ -9,13 +9,13 @@ use crate::field::message;
 pub struct ServerInfo {
     /// Its version.
     pub version: String,
-    /// What keeps the objects: `s3`, `local` or `memory`.
+    /// The kind of object store: `s3`, `local` or `memory`.
     pub storage_kind: String,
-    /// What it holds callers to.
+    /// The limits that it enforces.
     pub limits: Limits,
 }
 
-/// Limits that a server holds callers to.
+/// Limits that a server enforces.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
     /// Longest path that may be written, in bytes.
@@ -26,16 +26,16 @@ pub struct Limits {
     pub commit_metadata_bytes: u64,
     /// Longest commit message, in bytes.
     pub commit_message_bytes: u64,
-    /// Most operations in one transaction.
+    /// Maximum number of operations in one transaction.
     pub transaction_operations: u64,
-    /// Most items on one page, and most uploads created in one call.
+    /// Maximum number of items on one page, and of uploads created in one call.
     pub page_items: u64,
-    /// Largest object that one presigned PUT takes, in bytes.
+    /// Largest object that one presigned PUT accepts, in bytes.
     pub upload_bytes: u64,
 }
 
 impl Limits {
-    /// The limits of this version, with a store that takes `upload_bytes` in one PUT.
+    /// Returns the limits of this version, for a store that accepts `upload_bytes` in one PUT.
     pub fn current(upload_bytes: u64) -> Self {
         Self {
             path_bytes: limits::PATH_BYTES as u64,
@@ -49,7 +49,7 @@ impl Limits {
     }
 }
 
-/// As whom a caller is taken.
+/// The authenticated identity of a caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Identity {
     /// The user's name.

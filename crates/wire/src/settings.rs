@@ -1,4 +1,4 @@
-//! What can be set of a repository.
+//! Repository settings.
 
 use std::collections::BTreeMap;
 
@@ -6,57 +6,57 @@ use braid_types::{BranchName, RepositoryName, RepositoryOptions};
 
 use crate::field::message;
 
-/// Says whether anything in a repository can be changed.
+/// Sets whether a repository is read-only.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetReadOnly {
-    /// Which.
+    /// The repository.
     pub repository: RepositoryName,
-    /// Whether nothing can.
+    /// Whether the repository is read-only.
     pub read_only: bool,
 }
 
 /// Makes another branch the default one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetDefaultBranch {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// The branch, which exists.
+    /// The branch, which must exist.
     pub branch: BranchName,
 }
 
-/// Asks for a repository's metadata.
+/// Returns a repository's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetRepositoryMetadata {
-    /// Which.
+    /// The repository.
     pub repository: RepositoryName,
 }
 
 /// A repository's metadata.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RepositoryMetadata {
-    /// Keys and values of the users'.
+    /// User-defined keys and values.
     pub metadata: BTreeMap<String, String>,
 }
 
 /// Changes a repository's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UpdateRepositoryMetadata {
-    /// Which.
+    /// The repository.
     pub repository: RepositoryName,
-    /// What to set.
+    /// The keys and values to set.
     pub set: BTreeMap<String, String>,
-    /// Which keys to remove.
+    /// The keys to remove.
     pub remove: Vec<String>,
 }
 
-/// Asks which branches are protected.
+/// Returns the branch protection rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetBranchProtection {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
 }
 
-/// Which branches take no direct changes.
+/// Rules that protect branches from direct changes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BranchProtection {
     /// Patterns of their names.
@@ -68,52 +68,52 @@ pub struct BranchProtection {
 /// Replaces the rules that protect branches.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetBranchProtection {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// Patterns of branch names.
     pub patterns: Vec<String>,
-    /// Refuse unless this is what the rules' revision is now.
+    /// Fail unless the rules currently have this revision.
     pub if_revision: Option<String>,
 }
 
-/// Asks for how long commits are kept.
+/// Returns the retention rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetRetention {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
 }
 
-/// For how long commits of a branch are kept.
+/// The retention of one branch's commits.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BranchRetention {
     /// The branch, which need not exist.
     pub branch: BranchName,
-    /// How many days.
+    /// The retention in days.
     pub days: u32,
 }
 
-/// For how long commits are kept that no branch needs.
+/// Retention rules for commits that no branch needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Retention {
-    /// On branches without a rule of their own, in days.
+    /// The retention in days for branches without a rule of their own.
     pub default_days: u32,
-    /// On the others.
+    /// Rules for individual branches.
     pub branches: Vec<BranchRetention>,
 }
 
-/// Sets for how long commits are kept.
+/// Sets the retention rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetRetention {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
     /// The rules.
     pub retention: Retention,
 }
 
-/// Forgets for how long commits are kept.
+/// Deletes the retention rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeleteRetention {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
 }
 
@@ -138,7 +138,7 @@ pub struct GetOptions {
     pub repository: RepositoryName,
 }
 
-/// Sets the options that are given, and returns all.
+/// Sets the given options, and returns all options.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UpdateOptions {
     /// The repository.

@@ -1,7 +1,7 @@
-//! Braid's errors as gRPC statuses, and back.
+//! Conversion between Braid's errors and gRPC statuses.
 //!
-//! A status that Braid sends carries a `google.rpc.Status` in `grpc-status-details-bin`, with one [`ErrorDetail`] in it.
-//! A status without comes from something in between, or from this side's own transport.
+//! A status that Braid sends carries a `google.rpc.Status` in `grpc-status-details-bin`, with one
+//! [`ErrorDetail`] in it. A status without one comes from an intermediary or from the local transport.
 
 use braid_types::{Code, Error};
 use prost::Message;
@@ -12,7 +12,7 @@ use crate::proto::ErrorDetail;
 /// Type URL of [`ErrorDetail`] in an `Any`.
 const DETAIL_TYPE: &str = "type.googleapis.com/braid.v1.ErrorDetail";
 
-/// `google.rpc.Status`, as gRPC's richer error model has it.
+/// `google.rpc.Status`, from gRPC's richer error model.
 #[derive(Clone, PartialEq, Message)]
 struct RpcStatus {
     #[prost(int32, tag = "1")]
@@ -23,16 +23,16 @@ struct RpcStatus {
     details: Vec<prost_types::Any>,
 }
 
-/// What a status is the answer to.
+/// The kind of call that a status responds to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Call {
     /// A call that changes nothing.
     Read,
-    /// A call that changes something: if its answer is lost, nobody knows whether it did.
+    /// A call that changes something. If its response is lost, the outcome is unknown.
     Write,
 }
 
-/// The status that tells `error` whole.
+/// Converts `error` to a status without losing information.
 pub fn status_from_error(error: &Error) -> Status {
     let code = error.code().grpc() as i32;
     let detail = detail_of(error).encode_to_vec();
@@ -41,7 +41,7 @@ pub fn status_from_error(error: &Error) -> Status {
     Status::with_details(tonic::Code::from(code), error.message(), rich.encode_to_vec().into())
 }
 
-/// The error that `status` tells of a `call`.
+/// Converts the `status` of a `call` to an error.
 pub fn error_from_status(status: &Status, call: Call) -> Error {
     match detail(status) {
         Some(detail) => error_from_detail(status.code(), detail),
@@ -55,7 +55,7 @@ fn detail(status: &Status) -> Option<ErrorDetail> {
     ErrorDetail::decode(any.value.as_slice()).ok()
 }
 
-/// What `error` says, in a message.
+/// Converts `error` to a detail message.
 pub(crate) fn detail_of(error: &Error) -> ErrorDetail {
     ErrorDetail {
         code: error.code().name().to_owned(),
@@ -66,14 +66,15 @@ pub(crate) fn detail_of(error: &Error) -> ErrorDetail {
     }
 }
 
-/// The error that came with `status`.
+/// Returns the error that came with `status`.
 pub(crate) fn error_from_detail(status: tonic::Code, detail: ErrorDetail) -> Error {
     let code = Code::from_name(&detail.code).unwrap_or_else(|| unknown_code(status, detail.retryable));
     let error = Error::new(code, detail.subject, detail.message);
     if detail.may_have_happened { error.that_may_have_happened() } else { error }
 }
 
-/// Stands in for a code that only a newer server knows: of the same status, and as retryable as the server says.
+/// Returns a substitute for a code that only a newer server knows, with the same status and the retryability
+/// that the server reports.
 fn unknown_code(status: tonic::Code, retryable: bool) -> Code {
     let code = code_of(status);
     match (Error::new(code, "", "").is_retryable(), retryable) {
@@ -86,7 +87,7 @@ fn unknown_code(status: tonic::Code, retryable: bool) -> Code {
 fn error_without_detail(status: &Status, call: Call) -> Error {
     let local = std::error::Error::source(status).is_some();
     let code = match status.code() {
-        // Only this side's transport has causes to name: the connection broke.
+        // Only a status from the local transport has a cause. It means that the connection broke.
         tonic::Code::Internal if local => Code::Unavailable,
         code => code_of(code),
     };
@@ -102,7 +103,7 @@ fn error_without_detail(status: &Status, call: Call) -> Error {
     if call == Call::Write && may_have_arrived(status) { error.that_may_have_happened() } else { error }
 }
 
-/// Whether the server may have acted: not if it was never reached, nor if the status is one of refusal.
+/// Returns whether the server may have acted: false if it was never reached, or if the status is a rejection.
 fn may_have_arrived(status: &Status) -> bool {
     use tonic::Code;
     let refused = matches!(
@@ -118,12 +119,12 @@ fn may_have_arrived(status: &Status) -> bool {
     !refused && !never_arrived(status)
 }
 
-/// What this side's transport ran into, without the layers that passed it on.
+/// Returns the root cause of a local transport error.
 fn cause(status: &Status) -> Option<&(dyn std::error::Error + 'static)> {
     std::iter::successors(std::error::Error::source(status), |error| error.source()).last()
 }
 
-/// Whether no connection was made.
+/// Returns whether no connection was established.
 fn never_arrived(status: &Status) -> bool {
     let mut cause = std::error::Error::source(status);
     while let Some(error) = cause {
@@ -135,7 +136,7 @@ fn never_arrived(status: &Status) -> bool {
     false
 }
 
-/// The general code for each status.
+/// Returns the generic code for a status.
 fn code_of(status: tonic::Code) -> Code {
     match status {
         tonic::Code::InvalidArgument => Code::InvalidArgument,
@@ -146,11 +147,11 @@ fn code_of(status: tonic::Code) -> Code {
         tonic::Code::PermissionDenied => Code::PermissionDenied,
         tonic::Code::ResourceExhausted => Code::Busy,
         tonic::Code::Aborted => Code::Conflict,
-        // tonic's refusal of messages that are too large.
+        // tonic uses this to reject oversized messages.
         tonic::Code::OutOfRange => Code::LimitExceeded,
         tonic::Code::Unimplemented => Code::Unimplemented,
         tonic::Code::Internal | tonic::Code::Ok => Code::Internal,
-        // What an answer without a status comes to: a proxy or a server went away in the middle.
+        // These result from a response without a status: a proxy or a server disconnected midway.
         tonic::Code::Unavailable | tonic::Code::Unknown => Code::Unavailable,
         tonic::Code::DataLoss => Code::Corrupt,
         tonic::Code::Unauthenticated => Code::Unauthenticated,

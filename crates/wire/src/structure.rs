@@ -7,41 +7,41 @@ use crate::field::message;
 /// Deletes everything under a prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DeletePrefix {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What the paths begin with.
+    /// The prefix of the paths to delete.
     pub prefix: PathPrefix,
 }
 
 /// Moves one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MoveObject {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
     /// Its path.
     pub source: ObjectPath,
     /// Its new path.
     pub destination: ObjectPath,
-    /// Lose an object that is there.
+    /// Overwrite an existing object at the destination.
     pub overwrite: bool,
 }
 
 /// Renames a directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MoveDirectory {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// Its name, with a slash at the end.
+    /// Its name, with a trailing slash.
     pub source: PathPrefix,
-    /// Its new name, with a slash at the end.
+    /// Its new name, with a trailing slash.
     pub destination: PathPrefix,
-    /// Lose what is there.
+    /// Replace everything at the destination.
     pub overwrite: bool,
 }
 

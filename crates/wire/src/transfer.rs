@@ -1,4 +1,4 @@
-//! How data gets in and out: uploads, links and downloads by presigned URL.
+//! Data transfer: uploads, links and downloads by presigned URL.
 
 use std::collections::BTreeMap;
 
@@ -8,162 +8,162 @@ use crate::field::message;
 use crate::object::Object;
 use crate::page::batch;
 
-/// What is to be uploaded.
+/// An object to upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadTarget {
-    /// The path it is for, of at most 1,024 bytes.
+    /// The destination path, at most 1,024 bytes.
     pub path: ObjectPath,
     /// MIME type to store the data with; may be empty.
     pub content_type: String,
-    /// Size in bytes, if it is known: the URL then takes no other.
+    /// Size in bytes, if known. The URL then accepts no other size.
     pub size: Option<u64>,
 }
 
-/// A place to upload one object to.
+/// A presigned URL for uploading one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Upload {
-    /// The path it is for.
+    /// The destination path.
     pub path: ObjectPath,
-    /// Where the data will be: a whole URI.
+    /// The full URI at which the data will be stored.
     pub physical_address: String,
-    /// Where to PUT the data.
+    /// The URL to PUT the data to.
     pub url: String,
-    /// What the PUT must be sent with.
+    /// Headers that the PUT must include.
     pub headers: BTreeMap<String, String>,
-    /// Until when the URL is good.
+    /// The time at which the URL expires.
     pub expires_at: Time,
-    /// Proof of this answer, for the link.
+    /// A signed token to pass back when linking the upload.
     pub intent: String,
 }
 
-/// Asks for a place to upload one object to.
+/// Returns a presigned URL for uploading one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateUpload {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What.
+    /// The object to upload.
     pub target: UploadTarget,
-    /// Give a URL that asks for no headers; until it expires, linked data can be replaced by it.
+    /// Return a URL that requires no headers. Until it expires, it can be used to replace linked data.
     pub without_headers: bool,
 }
 
-/// Asks for places to upload several objects to.
+/// Returns presigned URLs for uploading several objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreateUploads {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What.
+    /// The objects to upload.
     pub targets: Vec<UploadTarget>,
 }
 
-/// What was uploaded.
+/// A finished upload to link.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
     /// The path to stage it at, of at most 1,024 bytes.
     pub path: ObjectPath,
-    /// The proof that [`Upload`] came with.
+    /// The token from the [`Upload`].
     pub intent: String,
-    /// The entity tag that the object store answered, without quotes.
+    /// The entity tag that the object store returned, without quotes.
     pub checksum: String,
     /// Size in bytes.
     pub size: u64,
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
-    /// Refuse if there is an object at the path.
+    /// Fail if an object exists at the path.
     pub if_absent: bool,
-    /// Refuse unless the object at the path has this checksum.
+    /// Fail unless the object at the path has this checksum.
     pub if_etag: Option<String>,
-    /// Refuse unless the object at the path has this generation; 0: if there is an object.
+    /// Fail unless the object at the path has this generation. 0 requires that no object exists.
     pub if_generation: Option<u64>,
 }
 
 /// Stages one uploaded object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkUpload {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What.
+    /// The upload to link.
     pub link: Link,
 }
 
 /// Stages several uploaded objects in one transaction.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkUploads {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
-    /// What.
+    /// The uploads to link.
     pub links: Vec<Link>,
 }
 
 /// Stages an object that is in a bucket already.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkObject {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// On which branch.
+    /// The branch.
     pub branch: BranchName,
     /// The path to stage it at, of at most 1,024 bytes.
     pub path: ObjectPath,
-    /// Where the data is: a whole URI.
+    /// The full URI of the data.
     pub physical_address: String,
-    /// What clients may compare the data with: its entity tag or MD5.
+    /// A checksum that clients may compare the data with: its entity tag or MD5.
     pub checksum: String,
     /// Size in bytes.
     pub size: u64,
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User metadata.
     pub metadata: BTreeMap<String, String>,
-    /// When the data was written, if that is not when the object store says.
+    /// The modification time, if it differs from the object store's.
     pub mtime: Option<Time>,
-    /// Refuse if there is an object at the path.
+    /// Fail if an object exists at the path.
     pub if_absent: bool,
-    /// Refuse unless the object at the path has this checksum.
+    /// Fail unless the object at the path has this checksum.
     pub if_etag: Option<String>,
 }
 
-/// Asks where to download one object from.
+/// Returns a download URL for one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetDownloadUrl {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
     /// Its path.
     pub path: ObjectPath,
 }
 
-/// Where to download one object from.
+/// A presigned URL for downloading one object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Download {
     /// The object.
     pub object: Object,
-    /// Where to GET its data.
+    /// The URL to GET the data from.
     pub url: String,
-    /// Until when the URL is good.
+    /// The time at which the URL expires.
     pub expires_at: Time,
 }
 
-/// Asks where to download all objects under a prefix from.
+/// Streams download URLs for all objects under a prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StreamDownloads {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// Only paths after it.
+    /// Only paths after this one.
     pub after: Option<PathPrefix>,
 }
 
@@ -206,7 +206,8 @@ batch!(Upload = CreateUploadsResponse.uploads);
 batch!(Object = LinkUploadsResponse.objects);
 batch!(Download = StreamDownloadsResponse.downloads);
 
-/// Marks the calls of an upload whose data the caller writes to the object store itself, with the server's own access. Such an upload
-/// gets no URL, and its link is not compared with the store. As an extension of a request, it cannot come from another process.
+/// Marks the calls of an upload whose caller writes the data to the object store itself, with the server's
+/// own access. Such an upload gets no URL, and its link is not verified against the store. Because this is a
+/// request extension, it cannot come from another process.
 #[derive(Debug, Clone, Copy)]
 pub struct DirectUpload;

@@ -1,49 +1,49 @@
-//! How much there is under a prefix.
+//! Storage usage under a prefix.
 
 use braid_types::{PathPrefix, RefExpression, RepositoryName};
 
 use crate::field::message;
 use crate::page::batch;
 
-/// Asks how much there is under a prefix.
+/// Returns the usage under a prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GetUsage {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
 }
 
-/// Asks how much there is in each directory, and in all of them.
+/// Streams the usage of each directory, and the total.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StreamUsage {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
-    /// What to sum paths up at.
+    /// The delimiter at which paths are grouped.
     pub delimiter: Option<String>,
 }
 
-/// How much there is.
+/// The number and total size of objects.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Usage {
-    /// How many objects.
+    /// Number of objects.
     pub objects: u64,
     /// Sum of their sizes.
     pub bytes: u64,
 }
 
-/// How much there is under one prefix.
+/// The usage under one prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PrefixUsage {
-    /// The prefix: a common one, or the one that was asked for.
+    /// A common prefix, or the requested prefix.
     pub prefix: PathPrefix,
-    /// How much there is.
+    /// The usage.
     pub usage: Usage,
 }
 

@@ -1,24 +1,24 @@
-//! Bringing trees into the cache.
+//! Cache warming for trees.
 
 use braid_types::{PathPrefix, RefExpression, RepositoryName};
 
 use crate::field::message;
 
-/// Brings what is committed under a prefix into the cache.
+/// Loads the committed entries under a prefix into the cache.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Warm {
-    /// Where.
+    /// The repository.
     pub repository: RepositoryName,
-    /// At which state.
+    /// The ref to read.
     pub reference: RefExpression,
-    /// Only paths that begin with it.
+    /// Only paths with this prefix.
     pub prefix: PathPrefix,
 }
 
-/// What is in the cache now.
+/// The result of warming the cache.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Warmed {
-    /// How many ranges have paths under the prefix.
+    /// Number of ranges with paths under the prefix.
     pub ranges: u64,
 }
 

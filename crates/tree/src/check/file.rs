@@ -1,4 +1,4 @@
-//! The check of one file, whose bytes are at hand.
+//! The check of one file in memory.
 
 use std::collections::BTreeMap;
 
@@ -11,15 +11,15 @@ use crate::range_file::{self, hashed_properties};
 use crate::value::{data, entry_size};
 use crate::{EntryView, FileId, RangeDescriptor, ValueError, metarange};
 
-/// What was found in a file.
+/// The result of checking a file.
 pub(super) struct Report {
     file: FileId,
-    /// In the order of the file; those about the file as a whole come last.
+    /// In file order. Faults that concern the whole file come last.
     pub(super) faults: Vec<Fault>,
     pub(super) bytes: u64,
     /// Records of a range.
     pub(super) records: u64,
-    /// The ranges that a metarange names.
+    /// The ranges that a metarange lists.
     pub(super) ranges: Vec<RangeDescriptor>,
 }
 
@@ -28,7 +28,7 @@ impl Report {
         Self { file, faults: Vec::new(), bytes: bytes as u64, records: 0, ranges: Vec::new() }
     }
 
-    /// The report of a file that cannot be read, because of what is at `offset` if that is known.
+    /// Returns the report of an unreadable file, with the `offset` of the cause if known.
     pub(super) fn unread(file: FileId, offset: Option<u64>, what: impl Into<String>) -> Self {
         let mut report = Self::new(file, 0);
         report.fault(offset, what);
@@ -43,7 +43,7 @@ impl Report {
         self.fault(Some(corruption.offset), corruption.what.to_string());
     }
 
-    /// Compares what is said of something with what it is.
+    /// Compares a stated value with the actual one.
     fn compare<T: PartialEq>(&mut self, name: &str, said: &T, is: &T, show: impl Fn(&T) -> String) {
         if said != is {
             self.fault(None, format!("its {name} is said to be {}, and is {}", show(said), show(is)));
@@ -56,7 +56,7 @@ impl Report {
     }
 }
 
-/// Checks a range against what the metarange says of it.
+/// Checks a range against its descriptor in the metarange.
 pub(super) fn check_range(range: &RangeDescriptor, file: Bytes) -> Report {
     let mut report = Report::new(range.id.into(), file.len());
     let Some(table) = open(file, &mut report) else {
@@ -78,7 +78,7 @@ pub(super) fn check_range(range: &RangeDescriptor, file: Bytes) -> Report {
     report.in_order()
 }
 
-/// Checks a metarange, and tells the ranges of its sound blocks.
+/// Checks a metarange, and reports the ranges in its intact blocks.
 pub(super) fn check_metarange(id: MetarangeId, file: Bytes) -> Report {
     let mut report = Report::new(id.into(), file.len());
     let Some(table) = open(file, &mut report) else {
@@ -113,8 +113,8 @@ fn open(file: Bytes, report: &mut Report) -> Option<Table> {
     Table::open(file).map_err(|corruption| report.corruption(&corruption)).ok()
 }
 
-/// Reads all blocks and hands on their records; compares the file's name with their hash if all of them could be read.
-/// `None` if the file is not of this kind.
+/// Reads all blocks and passes on their records. If all of them are readable, compares their hash with the
+/// file's name. Returns `None` if the file is not of this kind.
 fn read(
     table: &Table,
     kind: &str,
@@ -148,7 +148,7 @@ fn check_entry(value: &[u8]) -> Result<(), ValueError> {
     EntryView::parse(data(value)?).map(|_| ())
 }
 
-/// What the records of a file come to.
+/// Totals over the records of a file.
 #[derive(Default)]
 struct Content {
     hasher: RecordHasher,
@@ -183,7 +183,7 @@ impl Content {
         }
     }
 
-    /// Compares what the file says of itself. Its size is an estimate in what lakeFS wrote.
+    /// Checks the file's properties. In files written by lakeFS, the size is an estimate.
     fn check_properties(&self, table: &Table, is_own: bool, report: &mut Report) {
         let count = self.count.to_string();
         let size = self.size.to_string();
@@ -198,7 +198,7 @@ impl Content {
         }
     }
 
-    /// Compares what the metarange says of the range. Of what lakeFS wrote, it knows no bytes of data, and its size is an
+    /// Checks the range's descriptor. Descriptors written by lakeFS have no data size, and their size is an
     /// estimate.
     fn check_descriptor(&self, range: &RangeDescriptor, report: &mut Report) {
         report.compare("first key in the metarange", &&range.min_key[..], &&self.min_key[..], quoted);

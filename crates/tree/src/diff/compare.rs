@@ -1,12 +1,13 @@
-//! The records in which two runs differ.
+//! Record-by-record comparison of two runs.
 
 use std::cmp::Ordering;
 
 use crate::run::{Run, skip_equal};
 use crate::{DifferenceKind, TreeError};
 
-/// Calls `found` at each key that only one side has, or that both have with different content. There, the runs of the
-/// sides that have it stand at its record. Blocks that both sides store alike are not decoded.
+/// Calls `found` at each key that only one side has, or that both have with different content. During the
+/// call, each run that has the key is positioned at its record. Blocks that are stored identically on both
+/// sides are not decoded.
 pub(crate) fn compare(
     mut left: Run,
     mut right: Run,

@@ -1,4 +1,4 @@
-//! Looks for the items of a diff in one interval of the trees.
+//! The search for diff items in one interval of the trees.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::scan::Look;
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, keeps_dest, takes_source, three_way};
 use crate::{Changed, Difference, DifferenceKind, DirectoryQuery, PrefixChanges, RangeDescriptor, TreeError};
 
-/// Looks for items. A common prefix may be found in several parts.
+/// Finds items. A common prefix may be found in several parts.
 #[derive(Clone)]
 pub(super) struct LookForItems {
     query: Arc<DirectoryQuery>,
@@ -25,17 +25,18 @@ impl LookForItems {
         Self { query: Arc::new(query.clone()), parts: None }
     }
 
-    /// Has others look for them, too.
+    /// Lets other processes find items too.
     pub(super) fn ask(&mut self, parts: &Arc<dyn DiffParts>) {
         self.parts = Some(Arc::clone(parts));
     }
 
-    /// The only common prefix that a range is part of, if it has no path outside of it.
+    /// Returns the common prefix that contains all paths of a range, if there is one.
     fn only_prefix(&self, first: &Bytes, last: &Bytes) -> Option<Bytes> {
         self.query.common_prefix(first).filter(|prefix| last.starts_with(prefix))
     }
 
-    /// Counts from its description what only one side has, if that is one range under one common prefix.
+    /// Counts paths from the descriptor if only one side has any, and they form one range under one common
+    /// prefix.
     fn count_range(
         &self,
         bounds: &Bounds,
@@ -127,7 +128,8 @@ impl Look<3> for LookForItems {
 }
 
 impl Recorder {
-    /// What a merge does with the path at which its three sides stand, from the destination to the source.
+    /// Returns a merge's change at the current path of its three sides, as a difference from the destination
+    /// to the source.
     fn merge_difference(&mut self, outcome: Outcome, sides: &Sides<'_>) -> Result<Difference, TreeError> {
         let key = self.key(sides.any());
         let mut record = |side| sides.get(side).map(|run| self.record(&key, run)).transpose();

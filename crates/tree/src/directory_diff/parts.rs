@@ -9,23 +9,23 @@ use crate::intervals::{ChangedIntervals, Interval};
 use crate::run::Bounds;
 use crate::{Changed, DirectoryQuery, Pool, RangeStore, TreeError, TreeId, key_after};
 
-/// Computes parts of one diff elsewhere.
+/// Computes parts of one diff in other processes.
 pub trait DiffParts: Send + Sync + 'static {
-    /// How many parts are computed at a time.
+    /// Returns the number of parts computed concurrently.
     fn at_once(&self) -> usize;
 
-    /// Less than so many bytes of records are compared sooner here.
+    /// Returns the size, in bytes of records, below which a local comparison is faster.
     fn least_bytes(&self) -> u64;
 
-    /// The items that [`diff_part`] gives; `None` leaves them to the caller.
+    /// Returns the result of [`diff_part`], or `None` if the caller must compute the items itself.
     fn items(&self, bounds: Bounds) -> BoxFuture<'static, Option<Vec<Changed>>>;
 }
 
-/// The items among the differences of paths within `bounds`, of a [diff of a merge](DirectoryDiff::of_merge). The first and the last
-/// common prefix may go on outside of the bounds.
+/// Returns the items of a [merge diff](DirectoryDiff::of_merge) for the paths within `bounds`. The first and
+/// the last common prefix may extend beyond the bounds.
 ///
 /// # Errors
-/// Those of the store.
+/// Errors of the store.
 pub async fn diff_part(
     store: Arc<dyn RangeStore>,
     pool: &Pool,
@@ -42,7 +42,7 @@ pub async fn diff_part(
     Ok(items)
 }
 
-/// The items of an interval from elsewhere, if it is large.
+/// Requests the items of an interval from another process, if the interval is large.
 pub(super) fn ask<const K: usize>(
     parts: &dyn DiffParts,
     intervals: &ChangedIntervals<K>,

@@ -1,4 +1,4 @@
-//! Items of a diff as bytes, for other processes.
+//! Serialization of diff items for other processes.
 
 use braid_types::{Code, Error};
 use bytes::Bytes;
@@ -26,7 +26,7 @@ enum Kind {
     CommonPrefix(StoredPrefix),
 }
 
-/// Which sides there are tells paths that were added and removed from those that changed.
+/// The sides that are present distinguish added, removed and changed paths.
 #[derive(Clone, PartialEq, Message)]
 struct StoredDifference {
     #[prost(bytes = "bytes", tag = "1")]
@@ -53,16 +53,16 @@ struct StoredPrefix {
     conflicts: u64,
 }
 
-/// Items as bytes.
+/// Encodes items as bytes.
 pub fn encode_items(items: Vec<Changed>) -> Bytes {
     let items = items.into_iter().map(|item| StoredItem { kind: Some(item.into()) }).collect();
     StoredItems { items }.encode_to_vec().into()
 }
 
-/// Reads what [`encode_items`] wrote.
+/// Decodes the output of [`encode_items`].
 ///
 /// # Errors
-/// [`Code::Corrupt`] if it did not.
+/// [`Code::Corrupt`] if the bytes are invalid.
 pub fn decode_items(bytes: Bytes) -> Result<Vec<Changed>, TreeError> {
     let stored = StoredItems::decode(bytes).map_err(|error| damaged(&error.to_string()))?;
     let item = |item: StoredItem| match item.kind {

@@ -1,4 +1,4 @@
-//! Makes a tree of units that are computed side by side.
+//! Assembly of a tree from units that are computed concurrently.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -17,19 +17,19 @@ use crate::{
     Conflict, Folded, Metarange, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId, metarange,
 };
 
-/// How many finished ranges may be on their way to the store at a time.
+/// Maximum number of concurrent uploads of finished ranges.
 const UPLOADS: usize = 8;
-/// What a metarange has for each range, about.
+/// Approximate size of one range's descriptor in a metarange.
 const DESCRIPTOR_BYTES: u64 = 250;
 
-/// A new tree, made of a base and parts in key order.
+/// A new tree, built from a base and from parts in key order.
 pub(crate) struct Assembly {
     store: Arc<dyn RangeStore>,
     pool: Pool,
     format: TreeFormat,
     tree: TreeId,
     base: Arc<Metarange>,
-    /// How many of the base's ranges were reused or replaced.
+    /// Number of base ranges reused or replaced so far.
     behind: usize,
     jobs: Window<Result<Part, TreeError>>,
     stitcher: Stitcher,
@@ -46,7 +46,7 @@ enum Event {
 }
 
 impl Assembly {
-    /// A new tree in place of the tree whose metarange is `base`.
+    /// Starts a tree that replaces the one whose metarange is `base`.
     pub(crate) fn new(
         store: &Arc<dyn RangeStore>,
         pool: &Pool,
@@ -70,7 +70,7 @@ impl Assembly {
         }
     }
 
-    /// Computes all parts and puts them in place. Once there is a conflict, nothing more is written.
+    /// Computes all parts and adds them. Nothing more is written after the first conflict.
     pub(crate) async fn add_all(
         &mut self,
         mut jobs: impl Stream<Item = Result<PartJob, TreeError>> + Unpin,
@@ -87,7 +87,7 @@ impl Assembly {
         Ok(())
     }
 
-    /// Writes what is left, and then the metarange. `read` ranges were read by the jobs.
+    /// Writes the remaining ranges, then the metarange. `read` is the number of ranges that the jobs read.
     pub(crate) async fn finish(mut self, read: u64) -> Result<Result<Folded, Vec<Conflict>>, TreeError> {
         if !self.conflicts.is_empty() {
             return Ok(Err(self.conflicts));
@@ -125,7 +125,7 @@ impl Assembly {
         if let Poll::Ready(Some(uploaded)) = self.poll_uploads(context) {
             return Poll::Ready(Event::Uploaded(uploaded));
         }
-        // Parts wait in the window while there is too much to upload.
+        // Parts wait in the window while uploads are backed up.
         if !self.finished.is_empty() {
             self.jobs.advance(context);
             return Poll::Pending;
@@ -139,7 +139,7 @@ impl Assembly {
         }
     }
 
-    /// The next upload that is done; `None` if there is none.
+    /// Polls for the next finished upload; `None` if there is none.
     fn poll_uploads(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<(), TreeError>>> {
         while self.uploads.len() < UPLOADS
             && let Some(Written { range, file }) = self.finished.pop_front()
@@ -181,7 +181,7 @@ impl Assembly {
         Ok(())
     }
 
-    /// Reuses the base's ranges up to one.
+    /// Reuses the base's ranges up to index `end`.
     async fn reuse_up_to(&mut self, end: usize) -> Result<(), TreeError> {
         let base = Arc::clone(&self.base);
         while self.behind < end {

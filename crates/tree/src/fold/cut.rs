@@ -1,8 +1,8 @@
-//! Cuts changes into units, by the ranges that they touch.
+//! Splitting of changes into units, by the ranges that they touch.
 //!
-//! A unit is some ranges that follow each other and are all touched, with the changes up to the last of their keys; or
-//! changes between ranges or behind them. Where it can, a unit begins where a range of the new tree begins if nothing
-//! changes before it. Between units lie ranges that no change touches.
+//! A unit is either consecutive touched ranges with the changes up to their last key, or changes between or
+//! after ranges. Where possible, a unit starts where a range of the new tree would start if nothing before it
+//! changed. The ranges between units are untouched.
 
 use std::mem;
 use std::ops::Range;
@@ -14,17 +14,17 @@ use crate::intervals::Ramp;
 use crate::run::Bounds;
 use crate::{Change, Metarange, RangeDescriptor, TreeFormat, key_after};
 
-/// How many times the size asked for a unit its changes may have, where there is no good place to end it.
+/// Factor by which a unit's changes may exceed the target size if there is no good place to end the unit.
 const MAX_OVERSHOOT: u64 = 4;
 
-/// Changes, and the base's ranges that have keys of theirs.
+/// Changes, and the base ranges that cover their keys.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cut {
-    /// Where the unit begins or ends within ranges.
+    /// The unit's bounds, where it starts or ends inside a range.
     pub(crate) bounds: Bounds,
     /// Indices of ranges of the base.
     pub(crate) ranges: Range<usize>,
-    /// In key order; deletions only of keys in the ranges.
+    /// In key order. Contains deletions only for keys within the ranges.
     pub(crate) changes: Vec<Change>,
 }
 
@@ -34,11 +34,11 @@ impl Cut {
     }
 }
 
-/// Takes changes in key order and gives units.
+/// Takes changes in key order and returns units.
 pub(crate) struct Cutter {
     base: Arc<Metarange>,
     format: TreeFormat,
-    /// The first key behind those that are folded, if there are keys behind them.
+    /// The exclusive upper bound of the folded keys, if any.
     until: Option<Bytes>,
     ramp: Ramp,
     unit: Cut,
@@ -46,15 +46,15 @@ pub(crate) struct Cutter {
     range_bytes: u64,
     /// Bytes of its changes.
     change_bytes: u64,
-    /// Bytes since a boundary of what the unit makes, where that is known from the changes alone.
+    /// Bytes since the last range boundary in the unit's output, if the changes alone determine that.
     since_boundary: Option<u64>,
-    /// Whether the last change lies behind the unit's ranges.
+    /// Whether the last change lies after the unit's ranges.
     is_behind: bool,
 }
 
 impl Cutter {
-    /// Cuts changes of `base`, all within `bounds`, into units of the ramp's sizes. Ranges that the bounds cut are in units whether they
-    /// change or not: what is on the other side of the bounds may.
+    /// Creates a cutter for changes to `base` within `bounds`, with unit sizes from `ramp`. A range that a
+    /// bound cuts is always part of a unit, even if unchanged, because its keys beyond the bound may change.
     pub(crate) fn new(base: Arc<Metarange>, format: TreeFormat, ramp: Ramp, bounds: Bounds) -> Self {
         let Bounds { from, until } = bounds;
         let first = from.as_ref().map_or(0, |from| base.position(from));
@@ -78,7 +78,7 @@ impl Cutter {
         cutter
     }
 
-    /// Takes the next change. Gives a unit if one is complete without it.
+    /// Takes the next change. Returns a unit if one ends before that change.
     pub(crate) fn push(&mut self, change: Change) -> Option<Cut> {
         let at = self.position(&change);
         let is_inside = self.base.ranges().get(at).is_some_and(|range| range.min_key <= change.key);
@@ -90,7 +90,7 @@ impl Cutter {
         done
     }
 
-    /// Gives what is left: a unit, and the range that the bounds cut if that is not part of it.
+    /// Returns the remaining unit, and the range that the bounds cut if it is not part of that unit.
     pub(crate) fn finish(mut self) -> Vec<Cut> {
         self.go_on_to_next_range();
         let mut rest: Vec<Cut> =
@@ -110,18 +110,18 @@ impl Cutter {
         rest
     }
 
-    /// Index of the first range that does not lie before the change.
+    /// Returns the index of the first range that does not lie before the change.
     fn position(&self, change: &Change) -> usize {
         let nearest = self.unit.ranges.end.saturating_sub(1);
         let ranges = &self.base.ranges()[nearest..];
-        // Mostly it is the range of the change before.
+        // Usually this is the range of the previous change.
         match ranges.first() {
             Some(range) if change.key <= range.max_key => nearest,
             _ => nearest + ranges.partition_point(|range| range.max_key < change.key),
         }
     }
 
-    /// Ends the unit if a change of the range at `at`, or before it, is not to be part of it.
+    /// Ends the unit if a change in or before the range at `at` should not be part of it.
     fn end_before(&mut self, at: usize) -> Option<Cut> {
         if self.unit.is_empty() {
             self.begin(at);
@@ -138,18 +138,18 @@ impl Cutter {
         }
         let at_boundary = match self.is_behind {
             true => self.since_boundary == Some(0),
-            // Mostly the base's range ends at a boundary still, if it did not just end with the tree.
+            // Usually the base range still ends at a boundary, unless it ended only because the tree did.
             false => at < self.base.ranges().len(),
         };
         ((is_full && at_boundary) || is_long).then(|| self.end(at))
     }
 
-    /// Begins a unit at the range at `at`, or before it.
+    /// Starts a unit at or before the range at `at`.
     fn begin(&mut self, at: usize) {
         let first = self.unit.ranges.end;
         self.unit.ranges = at..at;
         self.since_boundary = Some(0);
-        // What comes behind the tree's last range belongs into it, if it ended only because the tree did.
+        // Keys after the tree's last range belong in that range if it ended only because the tree did.
         if let Some(last) = self.base.ranges().last()
             && at == self.base.ranges().len()
             && first < at
@@ -162,7 +162,7 @@ impl Cutter {
         }
     }
 
-    /// Ends the unit before a change of the range at `at`, or before it.
+    /// Ends the unit ahead of a change in or before the range at `at`.
     fn end(&mut self, at: usize) -> Cut {
         let done = mem::take(&mut self.unit);
         self.unit.ranges = done.ranges.end..done.ranges.end;
@@ -173,7 +173,7 @@ impl Cutter {
         done
     }
 
-    /// Ends the unit within a range, behind the last change.
+    /// Ends the unit inside a range, after the last change.
     fn split(&mut self, at: usize) -> Cut {
         let behind = self.unit.changes.last().map(|change| key_after(&change.key));
         let mut done = self.end(at);
@@ -207,7 +207,7 @@ impl Cutter {
         self.since_boundary = None;
     }
 
-    /// Records that were put before a range go on into it.
+    /// Extends the unit to the next range if records inserted before that range run on into it.
     fn go_on_to_next_range(&mut self) {
         if self.is_behind
             && self.since_boundary != Some(0)

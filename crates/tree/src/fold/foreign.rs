@@ -1,11 +1,11 @@
-//! Ranges that end where this format would not end them.
+//! Foreign ranges: ranges that end where this format would not end them.
 //!
-//! Trees written by lakeFS, or in another format, break elsewhere. A fold that waited there for a new boundary to
-//! meet an old one would rewrite all the rest of the tree; so it keeps their ends.
+//! Trees written by lakeFS, or in another format, have other range boundaries. A fold that continued until a
+//! new boundary matched an old one would rewrite the rest of the tree, so it keeps the existing boundaries.
 
 use crate::TreeFormat;
 
-/// Watches the records of a whole range, and tells whether it ends just where the format ends it.
+/// Checks, from the records of a whole range, whether it ends exactly where the format would end it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct EndCheck {
     format: TreeFormat,
@@ -19,7 +19,7 @@ impl EndCheck {
         Self { format, size: 0, ends_here: false, ended_before: false }
     }
 
-    /// Goes on within a range that this format has not ended after records of so many bytes.
+    /// Resumes inside a range that this format has not ended after `size` bytes of records.
     pub(super) fn within(format: TreeFormat, size: u64) -> Self {
         Self { size, ..Self::new(format) }
     }
@@ -31,7 +31,7 @@ impl EndCheck {
         self.ends_here = self.format.ends_after(self.size, key);
     }
 
-    /// Whether the range ends elsewhere than the format says.
+    /// Returns whether the range's end differs from the format's.
     pub(super) fn is_foreign(&self) -> bool {
         self.ended_before || !self.ends_here
     }

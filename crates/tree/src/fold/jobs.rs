@@ -1,4 +1,4 @@
-//! The work of a fold, unit by unit.
+//! The jobs of a fold, one per unit.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,13 +17,13 @@ use crate::opener::Opener;
 use crate::run::Bounds;
 use crate::{Change, Metarange, Pool, RangeStore, TreeError, TreeFormat};
 
-/// Cuts a stream of changes into jobs.
+/// Splits a stream of changes into jobs.
 pub(crate) struct FoldJobs<S> {
     changes: S,
     last_key: Option<Bytes>,
-    /// `None` once all changes are cut.
+    /// `None` once all changes are split.
     cutter: Option<Cutter>,
-    /// What is cut and not given yet, the last first.
+    /// Units not yet returned, in reverse order.
     cut: Vec<Cut>,
     opener: Opener,
     base: Arc<Metarange>,
@@ -33,7 +33,7 @@ pub(crate) struct FoldJobs<S> {
 }
 
 impl<S> FoldJobs<S> {
-    /// The jobs of a fold of changes within `bounds` into the tree whose metarange is `base`.
+    /// Creates the jobs that fold changes within `bounds` into the tree whose metarange is `base`.
     pub(crate) fn new(
         store: &Arc<dyn RangeStore>,
         pool: &Pool,
@@ -55,7 +55,7 @@ impl<S> FoldJobs<S> {
         }
     }
 
-    /// How many ranges the store was asked for.
+    /// Returns the number of ranges requested from the store.
     pub(crate) fn opened(&self) -> u64 {
         self.opener.opened()
     }

@@ -1,4 +1,4 @@
-//! What becomes of some of a tree's keys.
+//! Partial results of folds and merges.
 
 use std::ops::Range;
 
@@ -11,7 +11,7 @@ use crate::{Conflict, RangeStore, TreeError};
 /// A part that is being computed.
 pub type PartJob = BoxFuture<'static, Result<Part, TreeError>>;
 
-/// What a fold or a merge makes of some of a tree's keys.
+/// The result of a fold or a merge for a subset of a tree's keys.
 #[derive(Default)]
 pub struct Part {
     /// In key order.
@@ -19,10 +19,10 @@ pub struct Part {
     pub(crate) cost: Cost,
 }
 
-/// What stands in the new tree in the place of some ranges of the base.
+/// The replacement for some base ranges in the new tree.
 #[derive(Default)]
 pub(crate) struct Segment {
-    /// The ranges, by their indices. Those between segments are reused.
+    /// Indices of the replaced ranges. Ranges between segments are reused.
     pub(crate) base: Range<usize>,
     pub(crate) pieces: Vec<Piece>,
     pub(crate) effect: Effect,
@@ -30,7 +30,7 @@ pub(crate) struct Segment {
     pub(crate) conflicts: Vec<Conflict>,
 }
 
-/// What a part has taken so far, beside what is still to be written.
+/// The cost of a part so far, excluding pending writes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Cost {
     pub(crate) ranges_read: u64,
@@ -45,7 +45,7 @@ impl From<Segment> for Part {
 }
 
 impl Part {
-    /// Adds the part that follows.
+    /// Appends the next part.
     pub(crate) fn extend(&mut self, next: Self) {
         self.segments.extend(next.segments);
         self.cost.ranges_read += next.cost.ranges_read;

@@ -10,17 +10,17 @@ use crate::range_builder::RangeBuilder;
 use crate::run::Bounds;
 use crate::{RangeDescriptor, TreeError, TreeFormat};
 
-/// A part of the new tree, as it is if it begins where a range begins.
+/// A part of the new tree, computed on the assumption that it starts at a range boundary.
 pub(crate) enum Piece {
-    /// A range of another tree as it is, or a part of it.
+    /// An unchanged range of another tree, or a part of one.
     Reused(Reused),
-    /// A range that is to be written.
+    /// A range that still has to be written.
     Written(Written),
-    /// A range that is new and in the store already.
+    /// A new range that is already in the store.
     Stored(RangeDescriptor),
-    /// The range before ends here, wherever that is: a foreign range did.
+    /// A forced end of the preceding range, because a foreign range ended here.
     End,
-    /// Records of a range that goes on.
+    /// The records of an unfinished range.
     Open(Box<RangeBuilder>),
 }
 
@@ -28,26 +28,26 @@ pub(crate) enum Piece {
 #[derive(Debug, Clone)]
 pub(crate) struct Reused {
     pub(crate) range: RangeDescriptor,
-    /// Whether it is that tree's last: then it may end only because the tree does.
+    /// Whether it is that tree's last range, which may end only because the tree does.
     pub(crate) is_last: bool,
-    /// Whether it is of the source of a merge.
+    /// Whether it comes from the source of a merge.
     pub(crate) is_taken: bool,
     /// Only the records within these bounds; without bounds, the whole range.
     pub(crate) part: Bounds,
 }
 
 impl Reused {
-    /// A whole range.
+    /// Refers to a whole range.
     pub(crate) fn whole(range: RangeDescriptor, is_last: bool) -> Self {
         Self { range, is_last, is_taken: false, part: Bounds::default() }
     }
 
-    /// Whether all of the range is meant.
+    /// Returns whether this covers the whole range.
     pub(crate) fn is_whole(&self) -> bool {
         self.part == Bounds::default()
     }
 
-    /// Both parts together, if they are parts of one range without anything between.
+    /// Joins two parts if they are adjacent parts of one range.
     pub(crate) fn joined(&self, next: &Self) -> Option<Self> {
         let meet =
             self.range.id == next.range.id && self.part.until.is_some() && self.part.until == next.part.from;
@@ -55,13 +55,13 @@ impl Reused {
         meet.then(|| Self { part, ..self.clone() })
     }
 
-    /// Whether records that follow it belong into it.
+    /// Returns whether the following records belong in this range.
     pub(crate) fn goes_on(&self, format: &TreeFormat) -> bool {
         self.is_last && !format.is_closed(&self.range)
     }
 }
 
-/// A range that is finished and not in the store yet.
+/// A finished range that is not yet in the store.
 #[derive(Debug, Clone)]
 pub(crate) struct Written {
     pub(crate) range: RangeDescriptor,
@@ -69,7 +69,7 @@ pub(crate) struct Written {
 }
 
 impl Written {
-    /// Finishes a range, and remembers where its blocks end.
+    /// Finishes a range, and caches its block boundaries.
     pub(crate) fn of(mut builder: RangeBuilder, known: &Checkpoints) -> Result<Self, TreeError> {
         let (format, checkpoints) = (builder.format(), builder.take_checkpoints());
         let (range, file) = builder.finish()?;
@@ -78,7 +78,7 @@ impl Written {
     }
 }
 
-/// Makes pieces of records and ranges in key order.
+/// Builds pieces from records and ranges in key order.
 pub(crate) struct Pieces {
     format: TreeFormat,
     known: Arc<Checkpoints>,
@@ -87,13 +87,13 @@ pub(crate) struct Pieces {
 }
 
 impl Pieces {
-    /// Pieces that begin where a range begins, or in the range that is open.
+    /// Starts at a range boundary, or inside the range `open`.
     pub(crate) fn new(format: TreeFormat, known: &Arc<Checkpoints>, open: Option<RangeBuilder>) -> Self {
         Self { format, known: Arc::clone(known), done: Vec::new(), open }
     }
 
-    /// Begins a range with blocks of another at once, up to the last place before the block `before` that is known of it. Gives how
-    /// many blocks those are, and the bytes of their records.
+    /// Starts a range by copying the leading blocks of another, up to its last checkpoint before block
+    /// `before`. Returns the number of blocks copied and the bytes of their records.
     pub(crate) fn begin_with(
         &mut self,
         range: &RangeDescriptor,
@@ -111,7 +111,7 @@ impl Pieces {
         Ok(last.map(|last| (last.table.blocks(), last.table.raw_bytes())))
     }
 
-    /// Whether the next record begins a range.
+    /// Returns whether the next record starts a range.
     pub(crate) fn is_at_boundary(&self) -> bool {
         self.open.is_none()
     }
@@ -126,7 +126,8 @@ impl Pieces {
         }
     }
 
-    /// Adds the records of a range's block as it is stored there, if that makes no difference, and says whether it did.
+    /// Copies a stored block of a range if the result is the same as adding its records. Returns whether it
+    /// did.
     #[inline]
     pub(crate) fn add_block(
         &mut self,
@@ -135,7 +136,7 @@ impl Pieces {
         block: usize,
         each: impl FnMut(&[u8], &[u8]),
     ) -> Result<bool, TreeError> {
-        // Of blocks but the first it is not known without reading them with which key a range would begin.
+        // A new range needs its first key, which is known without reading only for the first block.
         if self.open.is_none() && block > 0 {
             return Ok(false);
         }
@@ -153,20 +154,20 @@ impl Pieces {
         Ok(true)
     }
 
-    /// Adds a range as it is, at a boundary.
+    /// Adds an unchanged range at a boundary.
     pub(crate) fn reuse(&mut self, range: Reused) {
         assert!(self.is_at_boundary(), "a range that is being written would be cut short");
         self.done.push(Piece::Reused(range));
     }
 
-    /// Ends the range that is being written, if there is one, and any that will be there instead.
+    /// Ends the range being written, if any, and marks a forced end for any range that takes its place.
     pub(crate) fn end(&mut self) -> Result<(), TreeError> {
         self.close()?;
         self.done.push(Piece::End);
         Ok(())
     }
 
-    /// The pieces; the last may be open.
+    /// Returns the pieces. The last one may be open.
     pub(crate) fn finish(mut self) -> Vec<Piece> {
         self.done.extend(self.open.map(|open| Piece::Open(Box::new(open))));
         self.done

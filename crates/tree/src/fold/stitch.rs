@@ -1,8 +1,8 @@
-//! Puts pieces together to the ranges of a tree.
+//! Stitching of pieces into the ranges of a tree.
 //!
-//! Each unit is folded as if a range began where the unit begins. Where the pieces before end in a range that is still
-//! open, that is not so: then the open range goes on through the pieces that follow, record by record, until one of
-//! its ends meets one of theirs.
+//! Each unit is folded as if it started at a range boundary. That is wrong if the preceding pieces end in an
+//! open range. The open range then continues through the following pieces, record by record, until one of its
+//! boundaries matches one of theirs.
 
 use std::mem;
 use std::sync::Arc;
@@ -14,38 +14,38 @@ use crate::range_file::open_described;
 use crate::run::Bounds;
 use crate::{Pool, RangeDescriptor, RangeStore, TreeError, TreeFormat, open_range};
 
-/// Takes pieces in key order.
+/// Joins pieces in key order.
 pub(crate) struct Stitcher {
     store: Arc<dyn RangeStore>,
     pool: Pool,
     format: TreeFormat,
     /// The new tree's ranges so far.
     ranges: Vec<RangeDescriptor>,
-    /// The range behind them, which may go on.
+    /// The range after them, which may continue.
     last: Last,
-    /// Ranges among them that are not in the store yet.
+    /// Finished ranges that are not yet in the store.
     finished: Vec<Written>,
     stitched: Stitched,
 }
 
 enum Last {
-    /// Records of a range that goes on.
+    /// The records of an unfinished range.
     Open(Box<RangeBuilder>),
-    /// Another tree's last range, into which belongs what follows; or the first part of a range. The former is
-    /// reused if nothing follows, the latter if the rest of the range does.
+    /// Either another tree's last range, which following records belong in, or the first part of a range. The
+    /// former is reused if nothing follows, the latter if the rest of the range follows.
     Reused(Reused),
-    /// There is none: what follows begins a range.
+    /// No range is open. The next piece starts one.
     None,
 }
 
-/// What became of other trees' ranges.
+/// Counts of how other trees' ranges were used.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Stitched {
-    /// How many were read to go on through them.
+    /// Ranges read in order to continue an open range through them.
     pub(crate) read: u64,
-    /// How many are part of the new tree.
+    /// Ranges reused in the new tree.
     pub(crate) reused: u64,
-    /// How many of the source of a merge are part of the new tree.
+    /// Ranges of a merge's source reused in the new tree.
     pub(crate) taken: u64,
 }
 
@@ -55,7 +55,7 @@ impl Stitcher {
         Self { store, pool, format, ranges, last: Last::None, finished, stitched }
     }
 
-    /// Adds a range of another tree. Gives it back if that takes going through it.
+    /// Adds a range of another tree. Returns it to the caller if adding it would require reading it.
     pub(crate) fn try_reuse(&mut self, reused: Reused) -> Option<Reused> {
         match self.last {
             Last::None => {
@@ -100,7 +100,7 @@ impl Stitcher {
     pub(crate) async fn end(&mut self) -> Result<(), TreeError> {
         match mem::replace(&mut self.last, Last::None) {
             Last::Reused(reused) if reused.is_whole() => self.reuse(reused),
-            // The rest of that range is gone.
+            // The rest of that range was removed.
             Last::Reused(reused) => {
                 let reopened = self.open(reused).await?;
                 self.go_through(None, reopened).await?;
@@ -114,12 +114,12 @@ impl Stitcher {
         Ok(())
     }
 
-    /// Ranges that were finished since this was asked last.
+    /// Returns the ranges finished since the last call.
     pub(crate) fn take_finished(&mut self) -> Vec<Written> {
         mem::take(&mut self.finished)
     }
 
-    /// The tree's ranges, and what became of others.
+    /// Returns the tree's ranges, and the counts for other trees' ranges.
     pub(crate) fn into_ranges(self) -> (Vec<RangeDescriptor>, Stitched) {
         (self.ranges, self.stitched)
     }
@@ -138,7 +138,7 @@ impl Stitcher {
         }
     }
 
-    /// Reuses the range behind, if it is whole and nothing that follows belongs into it.
+    /// Reuses the pending range if it is whole and no following records belong in it.
     fn let_go(&mut self) {
         match mem::replace(&mut self.last, Last::None) {
             Last::Reused(reused) if reused.is_whole() && !reused.goes_on(&self.format) => self.reuse(reused),
@@ -166,7 +166,7 @@ impl Stitcher {
         Ok(())
     }
 
-    /// Opens what a piece is made of.
+    /// Opens the records of a piece.
     async fn passed(&mut self, piece: Piece) -> Result<Passed, TreeError> {
         let written = match piece {
             Piece::Reused(reused) => return self.open(reused).await,

@@ -1,4 +1,4 @@
-//! Folds some changes into the ranges that they touch.
+//! The fold of one unit: some changes and the ranges that they touch.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -15,27 +15,27 @@ use crate::run::{Bounds, Opened};
 use crate::value::identity;
 use crate::{Change, RangeDescriptor, TreeError, TreeFormat, Value};
 
-/// A seek decodes a block again; a record that is near is cheaper to step to.
+/// A seek decodes a block again, so stepping is cheaper for a nearby record.
 const STEPS_BEFORE_SEEK: usize = 16;
 
-/// Ranges that follow each other, and changes of keys up to the first that comes behind them.
+/// Consecutive ranges, and the changes up to the first key after them.
 pub(crate) struct Unit {
-    /// Where the unit begins or ends within ranges.
+    /// The unit's bounds, where it starts or ends inside a range.
     pub(crate) bounds: Bounds,
     pub(crate) ranges: Vec<Opened>,
-    /// Whether the last of them is the tree's last.
+    /// Whether the unit includes the tree's last range.
     pub(crate) has_last: bool,
-    /// In key order. Deletions are of keys in the ranges.
+    /// In key order. Contains deletions only for keys within the ranges.
     pub(crate) changes: Vec<Change>,
 }
 
-/// What became of a unit.
+/// The result of folding a unit.
 pub(crate) struct Output {
     pub(crate) pieces: Vec<Piece>,
     pub(crate) effect: Effect,
 }
 
-/// How many paths of a tree changes change.
+/// Counts of the paths that changes affect.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Effect {
     pub(crate) added: u64,
@@ -43,7 +43,7 @@ pub(crate) struct Effect {
     pub(crate) removed: u64,
 }
 
-/// Folds a unit from a place where a range begins. A range that no change has an effect on is reused.
+/// Folds a unit, starting at a range boundary. A range without effective changes is reused.
 pub(crate) fn fold_unit(
     format: TreeFormat,
     known: &Arc<Checkpoints>,
@@ -64,7 +64,7 @@ pub(crate) fn fold_unit(
     Ok(Output { pieces: fold.pieces.finish(), effect: fold.effect })
 }
 
-/// Adds the records of a range to those of a range that is open before it.
+/// Appends the records of a range to the open range before it.
 pub(crate) fn pass_over(
     format: TreeFormat,
     known: &Arc<Checkpoints>,
@@ -80,9 +80,9 @@ pub(crate) fn pass_over(
     Ok(pieces.finish())
 }
 
-/// What takes the records of a range.
+/// A consumer of a range's records.
 trait Taker {
-    /// Takes a range's first blocks, of so many at most, as [`Pieces::begin_with`].
+    /// Takes at most the given number of a range's leading blocks, as [`Pieces::begin_with`].
     fn first_blocks(
         &mut self,
         range: &RangeDescriptor,
@@ -92,7 +92,7 @@ trait Taker {
 
     fn record(&mut self, range: &RangeDescriptor, key: &[u8], value: &[u8]) -> Result<(), TreeError>;
 
-    /// Takes all of a block's records at once, as [`Pieces::add_block`], or says that they are to be handed on one by one.
+    /// Takes a whole block, as [`Pieces::add_block`], or declines so that its records are passed one by one.
     fn block(
         &mut self,
         range: &RangeDescriptor,
@@ -103,7 +103,7 @@ trait Taker {
 }
 
 impl Taker for Pieces {
-    /// Where a range is passed over, another one goes on through it as a rule.
+    /// When a range is passed over, an open range usually continues through it.
     fn first_blocks(
         &mut self,
         _: &RangeDescriptor,
@@ -129,8 +129,8 @@ impl Taker for Pieces {
     }
 }
 
-/// Hands each record of a part of a range on, by the block where it can. All records before the part's end count for the range's
-/// end.
+/// Passes each record in a part of a range to `taker`, in whole blocks where possible. All records before the
+/// part's end count towards the check of the range's end.
 #[inline]
 fn hand_on(
     format: TreeFormat,
@@ -141,7 +141,7 @@ fn hand_on(
 ) -> Result<EndCheck, TreeError> {
     let mut end = EndCheck::new(format);
     let mut cursor = table.cursor();
-    // The last block ends where the range does, not where its content says.
+    // The last block ends with the range, not at a boundary defined by its content.
     let whole_blocks = if *part == Bounds::default() { table.index().blocks() - 1 } else { 0 };
     if whole_blocks > 0
         && let Some((blocks, bytes)) = taker.first_blocks(range, table, whole_blocks)?
@@ -170,13 +170,14 @@ fn hand_on(
     Ok(end)
 }
 
-/// A range that an open one goes on through.
+/// A range that an open range continues through.
 pub(crate) struct Passed {
     pub(crate) range: RangeDescriptor,
     pub(crate) table: Table,
-    /// Which of its records are meant.
+    /// The bounds of the records to use.
     pub(crate) part: Bounds,
-    /// Whether it is another tree's range and not that tree's last: if it is foreign, its end stays.
+    /// Whether it is a range of another tree, other than the last. If such a range is foreign, its end is
+    /// kept.
     pub(crate) keeps_end: bool,
 }
 
@@ -189,7 +190,7 @@ struct Fold {
 }
 
 impl Fold {
-    /// Brings one range, and the changes up to its end, into the new tree.
+    /// Adds one range, and the changes up to its end, to the new tree.
     fn range(&mut self, range: RangeDescriptor, table: &Table, is_last: bool) -> Result<(), TreeError> {
         let reused = Reused { part: self.bounds.within(&range), ..Reused::whole(range, is_last) };
         if self.pieces.is_at_boundary() && !self.is_rewritten(&reused, table)? {
@@ -207,12 +208,13 @@ impl Fold {
         if self.finds_effect(&reused.range, table)? {
             return Ok(true);
         }
-        // What follows the tree's last range belongs into it if it ended only because the tree did.
+        // Keys after the tree's last range belong in that range if it ended only because the tree did.
         let is_end = reused.part.until.is_none();
         Ok(is_end && reused.goes_on(&self.format) && !self.changes.as_slice().is_empty())
     }
 
-    /// Drops changes up to the range's end that have no effect, until one has.
+    /// Drops changes without effect up to the range's end. Stops at the first effective one, and returns
+    /// whether there is one.
     fn finds_effect(&mut self, range: &RangeDescriptor, table: &Table) -> Result<bool, TreeError> {
         let mut finder = Finder { range, cursor: table.cursor(), is_behind: false };
         while let Some(change) = self.changes.as_slice().first() {
@@ -232,8 +234,8 @@ impl Fold {
         hand_on(self.format, &reused.range, table, &reused.part, self)
     }
 
-    /// Takes the changes before a key, or all that are left: they are of paths that the tree does not have. Gives how
-    /// the next one lies to the key.
+    /// Applies the changes before a key, or all remaining ones. Their paths are not in the tree. Returns how
+    /// the next change compares with the key.
     fn add_new(&mut self, before: Option<&[u8]>) -> Result<Ordering, TreeError> {
         while let Some(change) = self.changes.as_slice().first() {
             let order = before.map_or(Ordering::Less, |before| change.key[..].cmp(before));
@@ -248,7 +250,7 @@ impl Fold {
         Ok(Ordering::Greater)
     }
 
-    /// Takes the change of a path that the tree has.
+    /// Applies the change to an existing path.
     fn replace(&mut self, range: &RangeDescriptor, key: &[u8], old: &[u8]) -> Result<(), TreeError> {
         let change = self.changes.next().expect("the caller saw the change");
         let Some(new) = change.value else {
@@ -278,7 +280,7 @@ impl Taker for Fold {
         }
     }
 
-    /// Brings a record, and the changes up to its key, into the new tree.
+    /// Adds a record, and the changes up to its key, to the new tree.
     #[inline]
     fn record(&mut self, range: &RangeDescriptor, key: &[u8], value: &[u8]) -> Result<(), TreeError> {
         let Some(next) = self.changes.as_slice().first() else {
@@ -294,7 +296,7 @@ impl Taker for Fold {
         }
     }
 
-    /// A block is taken if no change comes before the next one.
+    /// A block is copied if no change comes before the next block.
     fn block(
         &mut self,
         range: &RangeDescriptor,
@@ -310,16 +312,16 @@ impl Taker for Fold {
     }
 }
 
-/// Finds keys of a range, one after the other.
+/// Looks up keys of a range in ascending order.
 struct Finder<'a> {
     range: &'a RangeDescriptor,
     cursor: Cursor,
-    /// Whether the cursor stands behind the key found last, at a record or at the end.
+    /// Whether the cursor is past the last key looked up, at a record or at the end.
     is_behind: bool,
 }
 
 impl Finder<'_> {
-    /// Whether a change, of a key not before the one asked for last, changes what the range has.
+    /// Returns whether a change has an effect on the range. Its key must not precede the last one looked up.
     fn is_changed_by(&mut self, change: &Change) -> Result<bool, TreeError> {
         let old = self.find(&change.key)?;
         let old = old.as_deref().map(|value| identity_in(self.range, value)).transpose()?;
@@ -334,7 +336,7 @@ impl Finder<'_> {
         }
     }
 
-    /// Goes to the first record from a key on.
+    /// Moves to the first record at or after `key`.
     fn go_to(&mut self, key: &[u8]) -> Result<(), TreeError> {
         for _ in 0..STEPS_BEFORE_SEEK {
             if self.is_behind && self.cursor.key().is_none_or(|here| here >= key) {

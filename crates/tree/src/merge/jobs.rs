@@ -1,4 +1,4 @@
-//! The work of a merge, interval by interval.
+//! The jobs of a merge, one per interval.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::run::{Bounds, Opened, Recorder, Run};
 use crate::three_way::{DEST, Outcome, SOURCE, Sides, keeps_dest, takes_source, three_way};
 use crate::{Change, Conflict, Metarange, Pool, RangeStore, TreeError, TreeFormat};
 
-/// Gives the jobs of a merge, in key order.
+/// Yields the jobs of a merge in key order.
 pub(crate) struct MergeJobs {
     intervals: ChangedIntervals<3>,
     trees: [Arc<Metarange>; 3],
@@ -28,17 +28,17 @@ pub(crate) struct MergeJobs {
     has_begun: bool,
 }
 
-/// What all jobs of a merge share.
+/// Shared state of a merge's jobs.
 struct Task {
     format: TreeFormat,
     checkpoints: Arc<Checkpoints>,
     merge: Merge,
-    /// Whether there is a conflict already: then only conflicts are still looked for.
+    /// Whether a conflict was found. After that, jobs only look for more conflicts.
     has_conflicts: AtomicBool,
 }
 
 impl MergeJobs {
-    /// The jobs of a merge of the keys within `bounds`.
+    /// Creates the jobs that merge the keys within `bounds`.
     pub(crate) fn new(
         store: &Arc<dyn RangeStore>,
         pool: &Pool,
@@ -63,7 +63,7 @@ impl MergeJobs {
         }
     }
 
-    /// How many ranges the store was asked for.
+    /// Returns the number of ranges requested from the store.
     pub(crate) fn opened(&self) -> u64 {
         self.opener.opened()
     }
@@ -85,7 +85,7 @@ impl MergeJobs {
         .boxed()
     }
 
-    /// The source's ranges in place of the destination's.
+    /// Returns a segment that replaces the destination's ranges with the source's.
     fn taken(&self, interval: &Interval<3>) -> Segment {
         let last = self.trees[SOURCE].ranges().len();
         let numbers = interval.ranges[SOURCE].clone();
@@ -121,7 +121,7 @@ impl MergeJobs {
 }
 
 impl Task {
-    /// Compares the sides, and folds what the source changed into the destination's ranges.
+    /// Compares the sides, and folds the source's changes into the destination's ranges.
     fn merge(&self, opened: [Vec<Opened>; 3], bounds: Bounds, has_last: bool) -> Result<Segment, TreeError> {
         let ranges = opened[DEST].clone();
         let (changes, conflicts) = self.resolve(opened.map(|opened| Run::new(opened, bounds.clone())))?;
@@ -135,7 +135,7 @@ impl Task {
         Ok(Segment { pieces: output.pieces, effect: output.effect, ..Segment::default() })
     }
 
-    /// What is to be changed in the destination, and what is not decided.
+    /// Returns the changes to apply to the destination, and the unresolved conflicts.
     fn resolve(&self, runs: [Run; 3]) -> Result<(Vec<Change>, Vec<Conflict>), TreeError> {
         let (mut recorder, mut changes, mut conflicts) = (Recorder::default(), Vec::new(), Vec::new());
         three_way(runs, |outcome, sides| {
@@ -152,7 +152,7 @@ impl Task {
         Ok((changes, conflicts))
     }
 
-    /// Whose content the path gets; `None` if that is not decided.
+    /// Returns the side whose content the path gets; `None` if the conflict is unresolved.
     fn winner(&self, outcome: Outcome, sides: &Sides<'_>) -> Option<Side> {
         if outcome == Outcome::TakeSource {
             return Some(Side::Source);
@@ -167,7 +167,7 @@ impl Task {
 }
 
 impl Recorder {
-    /// The change that makes a path what it is in the source.
+    /// Returns the change that sets a path to its state in the source.
     fn change(&mut self, sides: &Sides<'_>) -> Result<Change, TreeError> {
         let key = self.key(sides.any());
         let record = sides.get(SOURCE).map(|run| self.record(&key, run)).transpose()?;

@@ -1,4 +1,4 @@
-//! Where a merge is best cut into parts.
+//! Split points for a merge.
 
 use std::sync::Arc;
 
@@ -10,11 +10,11 @@ use crate::run::Bounds;
 use crate::three_way::{keeps_dest, takes_source};
 use crate::{Merge, Pool, RangeStore, TreeError};
 
-/// Keys that cut a merge into parts that take about equally long: into `parts` at most, and fewer where less than `least_bytes` of
-/// records would be compared in each.
+/// Returns keys that split a merge into at most `parts` parts of about equal cost. Uses fewer parts if each
+/// would compare less than `least_bytes` of records.
 ///
 /// # Errors
-/// Those of the store.
+/// Errors of the store.
 pub async fn merge_cuts(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,
@@ -27,7 +27,7 @@ pub async fn merge_cuts(
     }
     let trees = merge.open(&**store).await?;
     let mut intervals = ChangedIntervals::new(trees, Bounds::default(), Limits::of_fold(pool).ramp());
-    // Where each interval that is compared begins, and how many bytes of records lie in it.
+    // The start of each interval to compare, and its size in bytes of records.
     let mut work: Vec<(Bytes, u64)> = Vec::new();
     while let Some(first) = intervals.first_key()
         && let Some(interval) = intervals.next()
@@ -41,7 +41,7 @@ pub async fn merge_cuts(
     Ok(cut(&work, parts, least_bytes))
 }
 
-/// Keys at which about equal shares of the work begin.
+/// Returns keys that split the work into about equal shares.
 fn cut(work: &[(Bytes, u64)], parts: usize, least_bytes: u64) -> Vec<Bytes> {
     let all: u64 = work.iter().map(|(_, bytes)| bytes).sum();
     let parts = (parts as u64).min(all / least_bytes.max(1)).max(1);

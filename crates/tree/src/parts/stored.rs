@@ -1,4 +1,4 @@
-//! Parts as bytes, for other processes.
+//! Serialization of parts for other processes.
 
 use braid_types::{Code, Error};
 use bytes::Bytes;
@@ -10,7 +10,7 @@ use crate::range_builder::RangeBuilder;
 use crate::run::Bounds;
 use crate::{Conflict, RangeDescriptor, Record, TreeError, TreeFormat, open_range};
 
-/// The layout that is written, and the only one that is read.
+/// The layout version that is written, and the only one accepted.
 const VERSION: u32 = 1;
 
 #[derive(Clone, PartialEq, Message)]
@@ -59,7 +59,7 @@ enum Kind {
     Stored(StoredRange),
     #[prost(message, tag = "3")]
     End(()),
-    /// The file of a range that goes on.
+    /// The file of an unfinished range.
     #[prost(message, tag = "4")]
     Open(StoredOpen),
 }
@@ -86,7 +86,7 @@ struct StoredReused {
     until: Option<Bytes>,
 }
 
-/// A range as a metarange describes it.
+/// A range's descriptor, as in a metarange.
 #[derive(Clone, PartialEq, Message)]
 struct StoredRange {
     #[prost(bytes = "bytes", tag = "1")]
@@ -108,10 +108,10 @@ struct StoredConflict {
 }
 
 impl Part {
-    /// The part as bytes.
+    /// Encodes the part as bytes.
     ///
     /// # Errors
-    /// [`TreeError::Unwritable`], if a record that is part of it cannot be written.
+    /// [`TreeError::Unwritable`] if one of its records cannot be written.
     pub fn encode(self) -> Result<Bytes, TreeError> {
         let Cost { ranges_read, ranges_written, bytes_written } = self.cost;
         let segments = self.segments.into_iter().map(encode_segment).collect::<Result<_, _>>()?;
@@ -119,10 +119,11 @@ impl Part {
         Ok(part.encode_to_vec().into())
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `format` is that of the tree.
+    /// Decodes the output of [`encode`](Self::encode). `format` is the tree's format.
     ///
     /// # Errors
-    /// [`Code::UnsupportedFormat`] if another version of Braid wrote it, [`Code::Corrupt`] if nobody did.
+    /// [`Code::UnsupportedFormat`] if another version of Braid wrote it, [`Code::Corrupt`] if the bytes are
+    /// invalid.
     pub fn decode(bytes: Bytes, format: &TreeFormat) -> Result<Self, TreeError> {
         let stored = StoredPart::decode(bytes).map_err(|error| damaged(&error.to_string()))?;
         if stored.version != VERSION {
@@ -192,7 +193,7 @@ fn decode_piece(piece: StoredPiece, format: &TreeFormat) -> Result<Piece, TreeEr
     })
 }
 
-/// Goes on with a range that was written as far as it went.
+/// Reopens an unfinished range from its file.
 fn reopen(range: &RangeDescriptor, file: Bytes, format: &TreeFormat) -> Result<Piece, TreeError> {
     let table = open_range(&range.id, file)?;
     let mut open = RangeBuilder::new(*format, &range.min_key);

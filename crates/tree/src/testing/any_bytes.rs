@@ -1,5 +1,5 @@
-//! What must hold whatever bytes are read: for fuzzing, and for the tests that replay what it came upon. Each function takes any
-//! bytes and panics if a promise is broken.
+//! Invariants for arbitrary input, used by fuzzing and by the tests that replay its findings. Each function
+//! takes any bytes and panics if an invariant is violated.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use bytes::Bytes;
 use crate::range_file::own_properties;
 use crate::{Metarange, Value, metarange};
 
-/// Bytes as the value of a record: it is refused, or its entry is, or the entry is one that can be stored.
+/// Parses bytes as a record's value. Either the value or its entry is rejected, or the entry can be stored.
 pub fn any_value(bytes: &[u8]) {
     let Ok(value) = Value::from_bytes(Bytes::copy_from_slice(bytes)) else { return };
     assert!(value.identity().len() + value.data().len() < bytes.len(), "both parts are within the value");
@@ -20,8 +20,9 @@ pub fn any_value(bytes: &[u8]) {
     assert_eq!(stored.entry().as_ref(), Ok(&entry), "an entry that was read can be stored and read again");
 }
 
-/// Bytes as the records of a metarange, whose file and id are sound: it is refused, or its ranges are in order and can be written
-/// again. Each record is two lengths, a key and data; an odd length of data has the value unframed.
+/// Parses bytes as the records of a metarange with a valid file and id. Either it is rejected, or its ranges
+/// are in order and can be written again. Each record is two lengths, a key and data; an odd data length
+/// leaves the value unframed.
 pub fn any_metarange(bytes: &[u8]) {
     let (id, file) = file(&records(bytes));
     let Ok(read) = Metarange::decode(&id, file) else { return };

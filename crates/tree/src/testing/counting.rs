@@ -1,4 +1,4 @@
-//! A range store that counts what is asked of it.
+//! A range store that counts calls.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,16 +11,16 @@ use parking_lot::Mutex;
 
 use crate::{FileId, Metarange, RangeStore, TreeError};
 
-/// How often each call was made.
+/// Number of calls of each kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Whole ranges opened.
     pub ranges_read: u64,
     /// Indexes of ranges opened.
     pub indexes_read: u64,
-    /// Reads of blocks, each of any number of them.
+    /// Block reads, each of any number of blocks.
     pub block_reads: u64,
-    /// Blocks that were read by these.
+    /// Blocks returned by those reads.
     pub blocks_read: u64,
     /// Metaranges opened.
     pub metaranges_read: u64,
@@ -32,7 +32,7 @@ pub struct Counts {
     pub metaranges_written: u64,
 }
 
-/// Counts the calls to the store below it.
+/// Counts the calls to an inner store.
 pub struct CountingRangeStore {
     inner: Arc<dyn RangeStore>,
     counts: Mutex<Counts>,
@@ -44,7 +44,7 @@ impl CountingRangeStore {
         Self { inner, counts: Mutex::default() }
     }
 
-    /// The calls since the last time this was asked.
+    /// Returns the counts and resets them.
     pub fn take(&self) -> Counts {
         std::mem::take(&mut self.counts.lock())
     }

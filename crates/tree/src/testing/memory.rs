@@ -18,12 +18,12 @@ pub struct MemoryRangeStore {
 }
 
 impl MemoryRangeStore {
-    /// A store without files.
+    /// Creates an empty store.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// The file of this name as it is stored.
+    /// Returns the stored bytes of a file.
     pub fn file(&self, id: impl Into<FileId>) -> Option<Bytes> {
         self.files.lock().get(&id.into().to_hex()).cloned()
     }

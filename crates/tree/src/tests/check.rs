@@ -1,4 +1,4 @@
-//! Whatever is wrong with a stored file is told, with its place, and hides nothing else.
+//! Tests that every fault in a stored file is reported with its location, and hides no other fault.
 
 use std::sync::Arc;
 
@@ -51,7 +51,7 @@ fn stored_file(stored: &Stored, file: impl Into<FileId>) -> Vec<u8> {
     stored.memory.file(file).unwrap().to_vec()
 }
 
-/// Where the blocks of data stand in a file, with their trailers.
+/// Returns the spans of a file's data blocks, including their trailers.
 fn blocks(file: &[u8]) -> Vec<std::ops::Range<usize>> {
     let table = Table::open(Bytes::copy_from_slice(file)).unwrap();
     let spans = (0..table.index().blocks()).map(|block| table.index().span(block..block + 1));
@@ -258,7 +258,7 @@ fn a_store_that_fails_is_an_error_and_the_check_goes_on() {
     assert_eq!((errors, progress.files + 1), (1, progress.files_total));
 }
 
-/// A store that cannot read one file now.
+/// A store that temporarily cannot read one file.
 struct Flaky {
     inner: Arc<dyn RangeStore>,
     broken: FileId,

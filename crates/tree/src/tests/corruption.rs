@@ -1,4 +1,4 @@
-//! Damaged files are refused by name and never served.
+//! Tests that damaged files are reported by name and never served.
 
 use braid_sstable::Writer;
 use braid_types::RangeId;
@@ -27,7 +27,7 @@ fn first_range(stored: &Stored, tree: TreeId) -> FileId {
     block_on(stored.memory.metarange(&tree.unwrap())).unwrap().ranges()[0].id.into()
 }
 
-/// A scan of the tree gives the right records, or names the damaged file.
+/// Checks that a scan of the tree returns the right records or names the damaged file.
 fn check(stored: &Stored, tree: TreeId, wanted: &[Record], damaged: FileId) -> bool {
     match stored.try_scan(tree) {
         Ok(found) => {
@@ -41,7 +41,7 @@ fn check(stored: &Stored, tree: TreeId, wanted: &[Record], damaged: FileId) -> b
     }
 }
 
-/// Damages one file of the tree in many ways; says how many of them a scan met.
+/// Damages one file of the tree in many ways, and returns how many of them a scan hit.
 fn damage(file_of: impl Fn(&Stored, TreeId) -> FileId) -> (usize, usize) {
     let (stored, tree, wanted) = tree();
     let file = file_of(&stored, tree);
@@ -126,7 +126,7 @@ fn ranges_and_metaranges_are_not_taken_for_each_other() {
     assert!(check(&stored, tree, &[], metarange));
 }
 
-/// A tree of one range, whose file is written by hand and may lie about itself.
+/// Creates a tree of one hand-written range, whose properties may be wrong.
 fn crafted(value: &[u8], max_key: &str) -> (Stored, TreeId, FileId) {
     let (stored, format) = (Stored::new(), small_format());
     let range = RangeDescriptor {

@@ -1,4 +1,4 @@
-//! What operations read and write.
+//! Tests of how much operations read and write.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -106,7 +106,7 @@ fn a_diff_skips_what_lies_behind_a_removed_range() {
     assert_eq!(stored.counting.take().ranges_read, 1);
 }
 
-/// A store whose puts take a few turns, and that knows how many were under way at once.
+/// A store whose puts take several polls, and that tracks how many were in flight at once.
 #[derive(Default)]
 struct SlowStore {
     inner: MemoryRangeStore,

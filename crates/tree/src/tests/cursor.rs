@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::support::*;
 use crate::{Cursor, lookup};
 
-/// What to do with a cursor: seek, or take so many records.
+/// A cursor action: seek, or take a number of records.
 #[derive(Debug, Clone)]
 enum Act {
     Seek(Bytes),

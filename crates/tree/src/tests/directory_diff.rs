@@ -10,7 +10,7 @@ use crate::{
     Changed, Difference, DifferenceKind, DirectoryDiff, DirectoryQuery, Pool, PrefixChanges, RollUp,
 };
 
-/// Every item that there is, by name.
+/// Returns all expected items by name.
 fn all_items(left: &Model, right: &Model, query: &DirectoryQuery) -> BTreeMap<Bytes, Changed> {
     let mut items = BTreeMap::new();
     for (key, difference) in differences(left, right) {
@@ -119,7 +119,7 @@ fn ranges_of_one_directory_that_only_one_side_has_are_not_read() {
             assert_eq!(changes.added + changes.removed, 50);
             assert_eq!(changes.added > 0, left.is_none());
         }
-        // Only ranges with paths of two directories or more.
+        // Only ranges that span two or more directories are read.
         assert!(stored.counting.take().ranges_read <= 20);
     }
 }

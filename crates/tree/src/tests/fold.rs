@@ -21,7 +21,7 @@ fn metarange(stored: &Stored, tree: TreeId) -> Arc<Metarange> {
     }
 }
 
-/// Descriptors, files and the records in them agree, and ranges end where the format says.
+/// Checks that descriptors, files and records agree, and that range boundaries follow the format.
 fn check_tree(stored: &Stored, format: &TreeFormat, tree: TreeId, model: &Model) {
     assert_eq!(stored.scan(tree), records(model));
     let metarange = metarange(stored, tree);
@@ -37,7 +37,7 @@ fn check_tree(stored: &Stored, format: &TreeFormat, tree: TreeId, model: &Model)
     assert_eq!(metarange.size(), size as u64);
 }
 
-/// What the fold should have counted.
+/// Returns the counts that the fold should report.
 fn counted(base: &Model, edits: &Edits) -> (u64, u64, u64) {
     let mut counts = (0, 0, 0);
     for (key, item) in edits {
@@ -103,7 +103,7 @@ proptest! {
         prop_assert_eq!((counts.ranges_written, counts.metaranges_written), (0, 0));
     }
 
-    /// Where a tree breaks elsewhere than the format says, ranges that are not touched stay.
+    /// If a tree's boundaries differ from the format's, untouched ranges are kept.
     #[test]
     fn a_foreign_tree_is_changed_rightly_and_keeps_its_ends(
         theirs in formats(), ours in formats(), base in models(), edits in edits(), pool in pools(), limits in limits(),
@@ -201,7 +201,7 @@ fn the_summary_of_an_unchanged_tree_is_empty() {
     assert_eq!(folded, Folded { tree: None, summary: Summary::default() });
 }
 
-/// A tree of one range of many blocks, and the format in which it is written.
+/// Creates a tree of one range with many blocks, and returns it with its format.
 fn one_long_range(pool: &Pool) -> (Stored, TreeFormat, Model, TreeId) {
     let mut format = TreeFormat::version(1).unwrap();
     format.table.blocks = BlockEnds::Content { min: 500, max: 2000, one_in: 4 };
@@ -213,7 +213,7 @@ fn one_long_range(pool: &Pool) -> (Stored, TreeFormat, Model, TreeId) {
     (stored, format, model, tree)
 }
 
-/// Folds a change of each of these keys on its own, one after the other.
+/// Folds a change to each of these keys separately, in sequence.
 fn check_changes(
     pool: &Pool,
     (stored, format, mut model, mut tree): (Stored, TreeFormat, Model, TreeId),

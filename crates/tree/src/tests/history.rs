@@ -1,4 +1,4 @@
-//! Histories: what folds, merges and diffs make of what others left.
+//! Tests of sequences of folds, merges and diffs, each on the results of earlier ones.
 
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
@@ -15,7 +15,7 @@ use crate::{
     TreeId,
 };
 
-/// One step. Numbers choose among the trees that are there.
+/// One step. Numbers select among the existing trees.
 #[derive(Debug, Clone)]
 enum Step {
     Fold(usize, Edits),
@@ -33,7 +33,7 @@ fn steps() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// How steps are computed.
+/// Settings for computing the steps.
 #[derive(Debug)]
 struct Way {
     format: TreeFormat,

@@ -1,4 +1,4 @@
-//! Where trees differ, by their metaranges alone.
+//! Tests of the intervals in which trees differ.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ struct Trees<const K: usize> {
     metaranges: [Arc<Metarange>; K],
 }
 
-/// Which keys of which trees an interval has.
+/// The keys in an interval, each with its tree.
 type Keys = BTreeSet<(Bytes, usize)>;
 
 impl<const K: usize> Trees<K> {
@@ -51,7 +51,7 @@ impl<const K: usize> Trees<K> {
         keys
     }
 
-    /// The keys within bounds of ranges that not all trees have.
+    /// Returns the keys within `bounds` from ranges that not all trees share.
     fn unshared(&self, bounds: &Bounds) -> Keys {
         let is_shared =
             |range: &RangeDescriptor| self.metaranges.iter().all(|tree| tree.ranges().contains(range));
@@ -64,7 +64,7 @@ impl<const K: usize> Trees<K> {
         keys
     }
 
-    /// Bytes of the ranges that begin within the interval, but for the last of them.
+    /// Returns the size of the ranges that start in the interval, except the last one.
     fn surplus(&self, interval: &Interval<K>) -> u64 {
         let from = interval.bounds.from.clone().unwrap_or_default();
         let mut sizes: Vec<_> = (0..K)
@@ -91,7 +91,7 @@ impl<const K: usize> Trees<K> {
         }
     }
 
-    /// A whole interval has all of the keys in its span.
+    /// Checks that a whole interval has all keys in its span.
     fn check_whole(&self) {
         let intervals = ChangedIntervals::new(self.metaranges.clone(), Bounds::default(), Ramp::new(1, 2000));
         for interval in intervals.filter(Interval::is_whole) {

@@ -1,4 +1,4 @@
-//! Trees of other things than entries.
+//! Tests of trees whose records are not entries.
 
 use std::sync::Arc;
 
@@ -100,7 +100,7 @@ fn an_unlabelled_tree_is_none_of_these() {
 fn records_out_of_order_are_refused_across_ranges() {
     let store = Arc::new(MemoryRangeStore::new());
     let mut writer = LabelledWriter::new(store, small_format(), TAG);
-    // Some of these ends a range.
+    // One of these ends a range.
     for number in 1..100 {
         block_on(writer.add(&record(number))).unwrap();
         for again in [number, number - 1] {
@@ -125,7 +125,8 @@ fn a_flip_or_a_cut_anywhere_is_refused_with_the_name_of_the_file() {
             if let Err(error) = block_on(read(&store, id)) {
                 assert!(error.to_string().contains(&file.to_hex()), "{error}");
             } else {
-                // Parts of a table that say nothing of records: its footer's padding, properties of its layout.
+                // Only parts of a table that do not describe records can go unnoticed: footer padding and
+                // layout properties.
                 assert!(at > sound.len() / 4, "byte {at} of {} goes unseen", sound.len());
             }
             store.set_file(file, sound.slice(..at));

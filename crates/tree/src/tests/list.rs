@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::support::*;
 use crate::{ListQuery, Listed, list_page};
 
-/// Every item that there is to list, by name.
+/// Returns all expected items by name.
 fn all_items(model: &Model, query: &ListQuery) -> BTreeMap<Bytes, Listed> {
     let mut items = BTreeMap::new();
     for (key, item) in model.iter().filter(|(key, _)| key.starts_with(&query.prefix)) {

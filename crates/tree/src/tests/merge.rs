@@ -142,7 +142,7 @@ fn ranges_that_source_and_destination_share_are_not_opened() {
     let source = stored.fold(&format, both, &one_more(1500)).tree;
     stored.counting.take();
     let steps = drain!(stored.conflicts(base, dest, source));
-    // In the base neither range's paths are there: one conflict each, from the two ranges that differ.
+    // Neither path is in the base, so each of the two differing ranges has one conflict.
     assert_eq!(steps.iter().map(|step| &step.key).collect::<Vec<_>>(), [&path(100), &path(1500)]);
     let read = stored.counting.take().ranges_read;
     assert!(read <= 5, "{read} ranges opened");

@@ -1,4 +1,4 @@
-//! What a diff of a merge announces, against what the merge then does.
+//! Tests that a merge diff matches the result of the merge.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -16,7 +16,7 @@ use crate::{
     Pool, RangeStore, RollUp, TreeId, decode_items, diff_part, encode_items, merge,
 };
 
-/// What a merge changes, path by path.
+/// Returns the changes that a merge makes, path by path.
 fn announced(three: &Three) -> Vec<Difference> {
     let keys = three.keys().into_iter().filter(|key| three.is_step(key));
     let difference = |key| {
@@ -31,7 +31,7 @@ fn diff(stored: &Stored, pool: &Pool, task: &Merge, query: &DirectoryQuery) -> D
     DirectoryDiff::of_merge(Arc::clone(&stored.store), pool, task.base, task.dest, task.source, query)
 }
 
-/// Another process that finds items, of which some are lost.
+/// A simulated remote process that finds items, and loses some results.
 struct Elsewhere {
     store: Arc<dyn RangeStore>,
     trees: [TreeId; 3],

@@ -18,13 +18,13 @@ use crate::{
     assemble, merge_cuts,
 };
 
-/// Bounds that have all keys together, cut at some.
+/// Returns bounds that together cover all keys, split at `cuts`.
 fn between(cuts: impl IntoIterator<Item = Bytes>) -> Vec<Bounds> {
     let cuts: Vec<Option<Bytes>> = iter::once(None).chain(cuts.into_iter().map(Some)).chain([None]).collect();
     cuts.windows(2).map(|pair| Bounds { from: pair[0].clone(), until: pair[1].clone() }).collect()
 }
 
-/// A part as another process gets it.
+/// Returns a part as another process would receive it.
 fn sent(format: &TreeFormat, part: Part) -> PartJob {
     let part = Part::decode(part.encode().unwrap(), format);
     async move { part }.boxed()

@@ -1,4 +1,4 @@
-//! What lookups, cursors and listings read.
+//! Tests of how much lookups, cursors and listings read.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ fn metarange(stored: &Stored, tree: TreeId) -> Arc<Metarange> {
     block_on(stored.memory.metarange(&tree.unwrap())).unwrap()
 }
 
-/// A tree of one range of many blocks.
+/// Creates a tree of one range with many blocks.
 fn one_range(count: u32) -> (Stored, TreeId) {
     let stored = Stored::new();
     let format = TreeFormat { min_bytes: 100 << 20, max_bytes: 200 << 20, ..small_format() };

@@ -18,7 +18,7 @@ fn sample(name: &str) -> Bytes {
     std::fs::read(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display())).into()
 }
 
-/// The samples are not named by their ids; the refusal of a wrong name says the right one.
+/// The samples are not named by their ids, so the id is taken from the error for a wrong name.
 fn metarange_id(file: &Bytes) -> MetarangeId {
     let error = Metarange::decode(&MetarangeId::from_bytes([0; 32]), file.clone()).unwrap_err();
     error.to_string().rsplit('\'').nth(1).unwrap().parse().unwrap()

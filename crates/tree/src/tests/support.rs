@@ -1,4 +1,4 @@
-//! Maps that stand for trees, and strategies that make them.
+//! Maps that model trees, and strategies that generate them.
 
 use std::collections::BTreeMap;
 use std::iter;
@@ -22,7 +22,7 @@ use crate::{
     build, fold,
 };
 
-/// What a path maps to: content, and a place that is not part of its identity.
+/// The value of a path: content, and a location that is not part of its identity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Item {
     pub(crate) content: u8,
@@ -58,7 +58,7 @@ pub(crate) fn changes(edits: &Edits) -> impl Iterator<Item = Change> {
         .map(|(key, item)| Change { key: key.clone(), value: item.map(|item| record(key, item).value) })
 }
 
-/// The map after the edits: the same content again keeps what is there.
+/// Returns the map after the edits. A put of unchanged content keeps the existing item.
 pub(crate) fn applied(base: &Model, edits: &Edits) -> Model {
     let mut result = base.clone();
     for (key, item) in edits {
@@ -71,7 +71,7 @@ pub(crate) fn applied(base: &Model, edits: &Edits) -> Model {
     result
 }
 
-/// A store in memory, seen through a counter.
+/// An in-memory store wrapped in a counting store.
 pub(crate) struct Stored {
     pub(crate) memory: Arc<MemoryRangeStore>,
     pub(crate) counting: Arc<CountingRangeStore>,
@@ -141,7 +141,7 @@ impl Stored {
     }
 }
 
-/// Takes everything that a `next` gives.
+/// Collects everything that `next` returns.
 macro_rules! drain {
     ($from:expr) => {{
         let mut from = $from;
@@ -154,7 +154,7 @@ macro_rules! drain {
 }
 pub(crate) use drain;
 
-/// The tree of these records, by the definition of where ranges end and nothing else.
+/// Builds the tree of these records directly from the definition of range boundaries.
 pub(crate) fn defined_tree(format: &TreeFormat, records: &[Record]) -> TreeId {
     let (mut ranges, mut open) = (Vec::new(), None::<RangeBuilder>);
     for record in records {
@@ -168,19 +168,19 @@ pub(crate) fn defined_tree(format: &TreeFormat, records: &[Record]) -> TreeId {
     (!ranges.is_empty()).then(|| metarange::encode(&ranges, format.table).0)
 }
 
-/// What two trees that differ only in where their objects lie have in common.
+/// Returns keys and identities, which ignore the locations of objects.
 pub(crate) fn contents(records: &[Record]) -> Vec<(&Bytes, &[u8])> {
     records.iter().map(|record| (&record.key, record.identity())).collect()
 }
 
-/// Pools of up to eight threads, and the one without.
+/// Generates pools of up to eight threads, and the inline pool.
 pub(crate) fn pools() -> impl Strategy<Value = Pool> {
     static POOLS: LazyLock<Vec<Pool>> =
         LazyLock::new(|| iter::once(Pool::inline()).chain((1..=8).map(Pool::new)).collect());
     prop::sample::select(&POOLS[..])
 }
 
-/// Limits far too small for a pool to be of any use.
+/// Generates limits far too small to benefit from a pool.
 pub(crate) fn limits() -> impl Strategy<Value = Limits> {
     (1_usize..7, 1_u64..3000, 1_u64..9000).prop_map(|(units, first_bytes, most_bytes)| Limits {
         units,
@@ -189,7 +189,7 @@ pub(crate) fn limits() -> impl Strategy<Value = Limits> {
     })
 }
 
-/// A format whose ranges hold a few records, each about 60 bytes long.
+/// Returns a format whose ranges hold a few records of about 60 bytes each.
 pub(crate) fn small_format() -> TreeFormat {
     TreeFormat {
         version: 1,
@@ -215,7 +215,7 @@ pub(crate) fn formats() -> impl Strategy<Value = TreeFormat> {
     })
 }
 
-/// Keys that are often equal, or one the beginning of the other.
+/// Generates keys that are often equal or prefixes of each other.
 pub(crate) fn keys() -> impl Strategy<Value = Bytes> {
     let words = vec(prop::sample::select(b"ab/\xff".to_vec()), 1..6).prop_map(Bytes::from);
     let numbers = (0_u32..150).prop_map(|number| Bytes::from(format!("{number:03}")));
@@ -244,7 +244,7 @@ pub(crate) fn path(number: u32) -> Bytes {
     format!("path/{number:06}").into()
 }
 
-/// A sequence of numbers without pattern, the same in each run.
+/// A deterministic pseudo-random sequence.
 pub(crate) struct Dice(u64);
 
 impl Dice {
@@ -252,7 +252,7 @@ impl Dice {
         Self(seed)
     }
 
-    /// A number below `sides`.
+    /// Returns a number below `sides`.
     pub(crate) fn roll(&mut self, sides: u32) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = xxhash_rust::xxh3::xxh3_64(&self.0.to_le_bytes());

@@ -1,4 +1,4 @@
-//! Three maps that stand for the sides of a merge.
+//! Three maps that model the sides of a merge.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ impl Three {
         [&self.base, &self.dest, &self.source].into_iter().flat_map(|model| model.keys().cloned()).collect()
     }
 
-    /// Whether the source changed the path, and the destination has not the same.
+    /// Returns whether the source changed the path and the destination differs from the source.
     pub(crate) fn is_step(&self, key: &Bytes) -> bool {
         let [base, dest, source] = self.contents(key);
         source != base && source != dest
@@ -41,7 +41,7 @@ impl Three {
         Conflict { key: key.clone(), base, dest, source }
     }
 
-    /// The merged map, or the conflicts.
+    /// Returns the merged map, or the conflicts.
     pub(crate) fn merged(
         &self,
         strategy: MergeStrategy,

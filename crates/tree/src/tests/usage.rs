@@ -19,7 +19,7 @@ fn descriptors(stored: &Stored, tree: TreeId) -> Vec<RangeDescriptor> {
     block_on(stored.store.metarange(&tree.unwrap())).unwrap().ranges().to_vec()
 }
 
-/// The tree as lakeFS would describe it.
+/// Returns the tree with descriptors as lakeFS would write them.
 fn without_data_bytes(stored: &Stored, tree: TreeId) -> TreeId {
     let mut ranges = descriptors(stored, tree);
     ranges.iter_mut().for_each(|range| range.data_bytes = None);

@@ -1,4 +1,4 @@
-//! What the contract as a whole must keep.
+//! Invariants of the contract as a whole.
 
 use prost::Message;
 

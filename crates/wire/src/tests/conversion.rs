@@ -18,7 +18,7 @@ use crate::{
     UploadTarget, Usage, page_items, proto,
 };
 
-/// Checks that `$value` comes back from its generated form.
+/// Checks that `$value` survives a round trip through its generated form.
 macro_rules! round_trips {
     ($value:expr, $wire:ty, $name:ty) => {{
         let value: $name = $value;

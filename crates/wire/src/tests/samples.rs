@@ -1,4 +1,4 @@
-//! Strategies that make any valid value of the domain.
+//! Strategies that generate any valid domain value.
 
 use std::collections::BTreeMap;
 

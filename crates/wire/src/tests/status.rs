@@ -5,12 +5,12 @@ use tonic::{ConnectError, Status};
 
 use crate::status::{Call, error_from_status, status_from_error};
 
-/// An error as a transport gives it: a status with its cause.
+/// Returns an error as a transport reports it: a status with its cause.
 fn transport(error: impl std::error::Error + Send + Sync + 'static) -> Status {
     Status::from_error(Box::new(error))
 }
 
-/// The status of an error with `code`, as if a newer server had sent it under another name.
+/// Returns the status of an error with `code`, as if a newer server had sent it under another name.
 fn renamed(code: Code, name: &str) -> Status {
     let status = status_from_error(&Error::new(code, "s", "m"));
     let (old, new) = (code.name().as_bytes(), name.as_bytes());
