@@ -1,4 +1,4 @@
-//! Parts of large trees, computed by workers.
+//! Offloading of parts of large trees to workers.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -9,13 +9,13 @@ use crate::health::Health;
 use crate::outcome::Outcome;
 use crate::workers::{Member, Workers};
 
-/// The metric of parts.
+/// Name of the metric that counts parts.
 const PARTS: &str = "worker_parts_total";
 
-/// How many workers are tried for a part.
+/// Maximum number of workers tried for one part.
 const ATTEMPTS: usize = 2;
 
-/// What a worker has to compute, and how that goes.
+/// Health and load of a worker's computations.
 #[derive(Debug, Default)]
 pub(crate) struct Computing {
     health: Health,
@@ -23,15 +23,15 @@ pub(crate) struct Computing {
 }
 
 impl Workers {
-    /// How many workers are worth giving parts to.
+    /// Returns the number of workers that are healthy enough to compute parts.
     pub fn computing(&self) -> usize {
         self.list().iter().filter(|member| !member.computing.health.rests()).count()
     }
 
-    /// Has a part computed by the worker that has the least to do, or by another one if that fails.
+    /// Computes a part on the least loaded worker, and retries on another if that fails.
     ///
     /// # Errors
-    /// [`Code::Unavailable`] if none did it.
+    /// [`Code::Unavailable`] if no worker computed it.
     pub async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
         let mut tried: Vec<String> = Vec::new();
         let mut members = self.list();
@@ -74,7 +74,7 @@ impl Member {
     }
 }
 
-/// Counts a part until it is dropped.
+/// Guard that counts a part as in flight until it is dropped.
 struct UnderWay<'a>(&'a AtomicUsize);
 
 impl<'a> UnderWay<'a> {

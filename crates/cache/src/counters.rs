@@ -1,8 +1,8 @@
-//! What a cache was asked for, and what it cost.
+//! Cache statistics.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counters of one kind of things.
+/// Counters of one cache level.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     hits: AtomicU64,
@@ -12,33 +12,33 @@ pub(crate) struct Counters {
     evictions: AtomicU64,
 }
 
-/// What was asked for of one kind of things since the start.
+/// Statistics of one cache level since startup.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CacheLevelCounts {
-    /// Things answered from memory, or by another reader's request.
+    /// Entries served from memory, or by another reader's request.
     pub hits: u64,
-    /// Things that the object store was asked for and that came soundly.
+    /// Entries read intact from the object store.
     pub misses: u64,
-    /// Bytes that were read from the object store, damaged ones included.
+    /// Bytes read from the object store, including corrupt ones.
     pub bytes_read: u64,
-    /// Bytes of the files that were written to the object store, or were found there already.
+    /// Bytes of files written to the object store or found to exist there already.
     pub bytes_written: u64,
-    /// Bytes of memory held now, about.
+    /// Approximate memory in use, in bytes.
     pub bytes_held: u64,
-    /// Things that had to make room for others.
+    /// Entries evicted to make room for others.
     pub evictions: u64,
 }
 
-/// What was asked for of a cache.
+/// Statistics of all cache levels.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CacheCounts {
     /// Metaranges.
     pub metaranges: CacheLevelCounts,
-    /// Indexes of ranges. The bytes read are those of the ends of files, in which some blocks stand too.
+    /// Range indexes. The bytes read are those of file tails, which also contain some data blocks.
     pub indexes: CacheLevelCounts,
     /// Data blocks of ranges.
     pub blocks: CacheLevelCounts,
-    /// Whole files of ranges.
+    /// Whole range files.
     pub files: CacheLevelCounts,
 }
 

@@ -8,13 +8,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// Returns the free bytes of the file system that a folder is on.
 pub(crate) type FreeBytes = fn(&Path) -> io::Result<u64>;
 
-/// Asks the operating system.
+/// Queries the operating system for the free bytes.
 pub(crate) fn free_bytes(folder: &Path) -> io::Result<u64> {
     let found = rustix::fs::statvfs(folder)?;
     Ok(found.f_bavail.saturating_mul(found.f_frsize))
 }
 
-/// The disk of a folder, of which a reserve stays free.
+/// The disk that holds a folder, with a reserve that must stay free.
 pub(crate) struct DiskSpace {
     folder: PathBuf,
     reserve: u64,

@@ -1,11 +1,10 @@
-//! From the object store's failures to those of trees.
+//! Conversion of object store errors to tree errors.
 
 use braid_objects::ObjectError;
 use braid_tree::{FileId, TreeError};
 use braid_types::Code;
 
-/// The failure of a request for a file. Writing a file again is harmless, so a lost reply is only one more reason to
-/// try again.
+/// Converts the error of a request for a file. Writing a file is idempotent, so a lost response is retryable.
 pub(crate) fn tree_error(file: FileId, error: &ObjectError) -> TreeError {
     let code = match error {
         ObjectError::NotFound { .. } => return TreeError::Missing { file },

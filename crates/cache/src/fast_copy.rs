@@ -1,5 +1,5 @@
-//! A fast copy of a namespace's files in front of the durable ones. It may be lost, incomplete or wrong at any time: that costs
-//! time and nothing else.
+//! A fast copy of a namespace's files in front of the durable store. It may be lost, incomplete or corrupt at
+//! any time; that only costs time.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -15,13 +15,13 @@ use tokio::time::sleep;
 use crate::health::Health;
 use crate::outcome::Outcome;
 
-/// The metric of reads.
+/// Name of the metric that counts reads.
 const READS: &str = "express_reads_total";
 
-/// How long a read waits for the copy before it asks the durable store as well.
+/// Time that a read waits for the copy before it also queries the durable store.
 const PATIENCE: Duration = Duration::from_millis(250);
 
-/// Files that are written to the copy at once, in the background. Others are left out until they are read.
+/// Maximum number of concurrent background writes to the copy. Further files are skipped until they are read.
 const WRITTEN_AT_ONCE: usize = 64;
 
 /// The copy of one namespace.
@@ -32,7 +32,7 @@ pub struct FastCopy {
     shared: Arc<CopyState>,
 }
 
-/// What the copies of all namespaces share, as they are in one bucket.
+/// State shared by the copies of all namespaces, which are in one bucket.
 #[derive(Debug)]
 pub struct CopyState {
     health: Health,
@@ -49,12 +49,12 @@ impl Default for CopyState {
 }
 
 impl FastCopy {
-    /// The copy of the namespace of this name, in `store`.
+    /// Creates the copy of `namespace` in `store`.
     pub fn new(namespace: impl Into<Arc<str>>, store: Arc<dyn ObjectStore>, shared: Arc<CopyState>) -> Self {
         Self { namespace: namespace.into(), store, shared }
     }
 
-    /// Reads a file from here, or from `durable` if this copy has not got it, fails or takes long.
+    /// Reads a file from the copy, or from `durable` if the copy lacks it, fails or is slow.
     pub(crate) async fn read(
         &self,
         durable: &Arc<dyn ObjectStore>,
@@ -65,7 +65,7 @@ impl FastCopy {
         if !health.is_good() {
             Outcome::Skipped.count(READS);
             return match durable.get(key, range).await {
-                // It may not have been copied from here yet.
+                // The file may not have been copied to the durable store yet.
                 Err(ObjectError::NotFound { .. }) => self.store.get(key, range).await,
                 other => other,
             };
@@ -96,7 +96,7 @@ impl FastCopy {
         }
     }
 
-    /// Waits for whichever store answers first.
+    /// Waits for the first store to respond.
     async fn race(
         &self,
         copy: impl Future<Output = Result<Bytes, ObjectError>> + Unpin,
@@ -120,8 +120,8 @@ impl FastCopy {
         }
     }
 
-    /// Writes a file in the background, in place of the one that is there. Its content is read from `durable` unless it is at
-    /// hand.
+    /// Writes a file in the background, replacing any existing one. Reads the content from `durable` if
+    /// `content` is `None`.
     pub(crate) fn fill(&self, durable: &Arc<dyn ObjectStore>, key: &str, content: Option<Bytes>) {
         let Some(writing) = self.begin(key) else { return };
         let (copy, durable, key) = (self.clone(), Arc::clone(durable), key.to_owned());
@@ -132,14 +132,14 @@ impl FastCopy {
                 None => durable.get(&key, None).await,
             };
             match content {
-                // What became of it is counted there.
+                // `write` records the outcome.
                 Ok(content) => drop(copy.write(&key, content).await),
                 Err(error) => tracing::debug!(key, %error, "a file could not be read to be copied"),
             }
         });
     }
 
-    /// Writes a file, in place of the one that is there.
+    /// Writes a file, replacing any existing one.
     pub(crate) async fn write(&self, key: &str, content: Bytes) -> Result<(), ObjectError> {
         let written = self.store.put(key, content, PutOptions::default()).await.map(|_| ());
         let outcome = if written.is_ok() { "written" } else { "failed" };
@@ -154,17 +154,18 @@ impl FastCopy {
         written
     }
 
-    /// Reads a whole file from here only.
+    /// Reads a whole file from the copy only.
     pub(crate) async fn get(&self, key: &str) -> Result<Bytes, ObjectError> {
         self.store.get(key, None).await
     }
 
-    /// Whether the copy takes writes.
+    /// Returns whether the copy accepts writes.
     pub(crate) fn is_good(&self) -> bool {
         self.shared.health.is_good()
     }
 
-    /// Takes a place for writing a file; `None` if there is none, or others write it.
+    /// Acquires a permit to write a file. Returns `None` if no permit is free or the file is already being
+    /// written.
     fn begin(&self, key: &str) -> Option<Writing> {
         let place = Arc::clone(&self.shared.places).try_acquire_owned().ok()?;
         let file = (Arc::clone(&self.namespace), key.to_owned());
@@ -173,7 +174,8 @@ impl FastCopy {
     }
 }
 
-/// What the durable store answered; if it lacks the file, the copy's failure: it may not have been copied from there yet.
+/// Returns the durable store's result, or the copy's error if the durable store lacks the file: it may not
+/// have been made durable yet.
 fn unless_missing(durable: Result<Bytes, ObjectError>, copy: ObjectError) -> Result<Bytes, ObjectError> {
     match durable {
         Err(ObjectError::NotFound { .. }) => Err(copy),
@@ -181,7 +183,7 @@ fn unless_missing(durable: Result<Bytes, ObjectError>, copy: ObjectError) -> Res
     }
 }
 
-/// A file that is being written; ends when this is dropped.
+/// Guard that marks a file as being written until it is dropped.
 struct Writing {
     file: (Arc<str>, String),
     shared: Arc<CopyState>,

@@ -1,4 +1,4 @@
-//! Files of trees in memory and on a local disk: what a worker keeps for all nodes.
+//! A worker's cache of tree files, in memory and on a local disk, shared by all nodes.
 
 use std::fmt;
 use std::fs::{File, TryLockError};
@@ -24,48 +24,49 @@ use crate::kept_pieces::{KeptPieces, Part, Wanted};
 use crate::pieces::{PieceName, join, pieces};
 use crate::range_cache::{RangeCache, check_content};
 
-/// The disk is given up in so large parts, the oldest first. The largest metarange that goes there is as large.
+/// Unit of eviction on disk; the oldest block is evicted first. Also the size limit of a metarange on disk.
 const BLOCK_BYTES: usize = 64 << 20;
 
-/// What may wait to be written to the disk. More is left out, and comes back with the next read.
+/// Maximum bytes queued for writing to disk. The excess is dropped and cached again on the next read.
 const WAITING_BYTES: usize = 256 << 20;
 
-/// How long closing waits for a disk that may have failed.
+/// Timeout for closing, as the disk may have failed.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// The memory is divided so often, for readers that ask at once.
+/// Number of memory shards, for concurrent readers.
 const SHARDS: usize = 4;
 
-/// How much is kept.
+/// Capacity of the cache.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileCacheOptions {
     /// Bytes in memory.
     pub memory_bytes: usize,
-    /// The folder on a local disk and how many bytes it may take; without it, files are in memory only.
+    /// The folder on a local disk and its size limit in bytes. If `None`, files are cached in memory only.
     pub disk: Option<(PathBuf, usize)>,
 }
 
-/// Files by their ids, which are hashes of their content: what is kept is valid for ever, and for every storage namespace.
+/// A cache of files by id. Ids are content hashes, so an entry is valid forever and for every storage
+/// namespace.
 pub struct FileCache {
     kept: Arc<KeptPieces>,
-    /// Reads from the object store, by file and bytes.
+    /// In-flight reads from the object store, by file and byte range.
     flights: Flights<(FileId, Range<u64>), Part>,
     options: FileCacheOptions,
     /// Keeps other processes out of the folder.
     _lock: Option<File>,
 }
 
-/// What a reader wants with a file.
+/// A reader's access pattern.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Use {
-    /// Single paths: others will want more of the same file.
+    /// Lookups of single paths; further reads of the same file are likely.
     Lookup,
-    /// All of it, perhaps once: it does not push others from the disk.
+    /// A read of the whole file, perhaps only once. It evicts nothing from the disk.
     Scan,
 }
 
 impl FileCache {
-    /// Opens the cache with what an earlier process has left on the disk. What is damaged there is left out.
+    /// Opens the cache, reusing what an earlier process left on the disk. Corrupt entries are skipped.
     ///
     /// # Errors
     /// If the folder cannot be used.
@@ -73,7 +74,7 @@ impl FileCache {
         Self::open_with(options, free_bytes).await
     }
 
-    /// The same with another source for the free space of the disk.
+    /// Like `open`, with a custom source for the free disk space.
     pub(crate) async fn open_with(options: FileCacheOptions, free_bytes: FreeBytes) -> Result<Self, Error> {
         let failed = |error: foyer::Error| Error::new(Code::Internal, "cache", format!("{error}"));
         let builder = HybridCacheBuilder::new()
@@ -106,10 +107,10 @@ impl FileCache {
         Ok(Self { kept, flights: Flights::new(), options, _lock: lock })
     }
 
-    /// A file, which is read from `trees` if it is not kept: once, however many ask at a time.
+    /// Returns a file, reading it from `trees` on a miss. Concurrent callers share one read.
     ///
     /// # Errors
-    /// Those of `trees`.
+    /// Any error from `trees`.
     pub async fn read(&self, trees: &RangeCache, file: FileId, used: Use) -> Result<Bytes, TreeError> {
         match self.kept.file(trees, file).await {
             Some(content) => Ok(content),
@@ -117,12 +118,13 @@ impl FileCache {
         }
     }
 
-    /// A part of a file; `None` if the file ends before it.
+    /// Returns a part of a file, or `None` if the part starts beyond the end of the file.
     ///
-    /// If it is not kept, the whole file is read, or only this part of a range while the cache is short of room.
+    /// A miss reads the whole file. While the cache is short of space, a miss on a range reads only this
+    /// part.
     ///
     /// # Errors
-    /// Those of `trees`.
+    /// Any error from `trees`.
     pub async fn read_part(
         &self,
         trees: &RangeCache,
@@ -148,7 +150,7 @@ impl FileCache {
         self.read_span(trees, &id, index, &span).await.map(Some)
     }
 
-    /// These bytes of a range.
+    /// Returns the bytes `span` of a range.
     async fn read_span(
         &self,
         trees: &RangeCache,
@@ -174,7 +176,7 @@ impl FileCache {
         Ok(join(&pieces, found.into_iter().flatten().map(|(content, _)| content), span))
     }
 
-    /// What another's read brings that is under way, or else what is read from `trees` now, and kept.
+    /// Reads from `trees` and caches the result, or joins an identical read in flight.
     async fn fetch(
         &self,
         trees: &RangeCache,
@@ -191,17 +193,17 @@ impl FileCache {
         part
     }
 
-    /// Keeps a file that was just written.
+    /// Caches a file that was just written.
     ///
     /// # Errors
-    /// [`TreeError::Corrupt`] if the content is not that of the file.
+    /// [`TreeError::Corrupt`] if the content does not match the file's id.
     pub async fn keep(&self, file: FileId, content: Bytes) -> Result<(), TreeError> {
         let index = check_content(file, content.clone()).await?;
         self.kept.keep(file, &Part { at: 0, content, index }, Use::Lookup);
         Ok(())
     }
 
-    /// How much is kept, and what was asked for.
+    /// Returns the cache's size and read counts.
     pub async fn figures(&self) -> FileCacheFigures {
         let (folder, disk_limit) = self.options.disk.clone().unzip();
         let disk_bytes = match folder {
@@ -217,7 +219,7 @@ impl FileCache {
         }
     }
 
-    /// Writes what still waits to the disk, for the next process.
+    /// Flushes pending writes to the disk, for the next process.
     pub async fn close(&self) {
         match tokio::time::timeout(CLOSE_TIMEOUT, self.kept.pieces.close()).await {
             Ok(Ok(())) => {}
@@ -227,13 +229,14 @@ impl FileCache {
     }
 }
 
-/// What the files of a folder take on the disk. They are as long as they may ever be from the start.
+/// Returns the disk space allocated to the files of a folder. Their lengths are no guide: they are created at
+/// their maximum length.
 fn bytes_in(folder: &Path) -> u64 {
     let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
     files.filter_map(|file| file.metadata().ok()).map(|metadata| metadata.blocks() * 512).sum()
 }
 
-/// Makes the folder if it is not there, and keeps others out.
+/// Creates the folder if needed and locks it against other processes.
 async fn take(folder: &Path) -> Result<File, Error> {
     let failed = |error: std::io::Error| Error::new(Code::Internal, "cache", error.to_string());
     tokio::fs::create_dir_all(folder).await.map_err(failed)?;

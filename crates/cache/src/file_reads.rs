@@ -1,8 +1,8 @@
-//! Where the files of a worker's cache were when they were asked for, and how much is in it.
+//! Statistics of a worker's cache: its size, and the tier that served each read.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Where a file was; of several pieces, the one that was furthest.
+/// The tier that served a file. For a read of several pieces, the slowest one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Place {
     Memory,
@@ -10,7 +10,7 @@ pub(crate) enum Place {
     Store,
 }
 
-/// Files that were asked for since the start.
+/// Counters of file reads since startup.
 #[derive(Debug, Default)]
 pub(crate) struct FileReads {
     memory: AtomicU64,
@@ -18,20 +18,20 @@ pub(crate) struct FileReads {
     store: AtomicU64,
 }
 
-/// What a cache holds, and what it was asked for since the start.
+/// Size of a cache and its read counts since startup.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct FileCacheFigures {
     /// Bytes in memory.
     pub memory_bytes: u64,
-    /// How many there may be.
+    /// Memory limit in bytes.
     pub memory_limit: u64,
-    /// Bytes that the cache takes on the disk.
+    /// Bytes on disk.
     pub disk_bytes: u64,
-    /// How many it may take.
+    /// Disk limit in bytes.
     pub disk_limit: u64,
-    /// Files that were in memory.
+    /// Files served from memory.
     pub from_memory: u64,
-    /// Files that were on the disk.
+    /// Files served from the disk.
     pub from_disk: u64,
     /// Files that were read from the object store.
     pub from_store: u64,
@@ -48,7 +48,7 @@ impl FileReads {
         metrics::counter!("worker_files_total", "from" => from).increment(1);
     }
 
-    /// The counts alone.
+    /// Returns the read counts, without the sizes.
     pub(crate) fn figures(&self) -> FileCacheFigures {
         FileCacheFigures {
             from_memory: self.memory.load(Ordering::Relaxed),

@@ -1,4 +1,4 @@
-//! Work under way, of which there is one for each key at a time.
+//! Deduplication of concurrent work by key (single flight).
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -11,10 +11,11 @@ use tracing::Instrument;
 
 type Flight<V> = Shared<BoxFuture<'static, Result<V, TreeError>>>;
 
-/// Work under way. Who asks for what is under way waits for it; a failure is theirs too, and is not kept.
+/// In-flight work by key. Callers with the same key share one result. A failure is shared too, but is not
+/// cached.
 ///
-/// Work runs in a task of its own: it goes on while nobody polls it, and comes to its end, with what it puts into a cache,
-/// when those who asked for it have gone.
+/// Work runs in its own task, so it progresses without being polled. It completes, and fills its cache, even
+/// if all callers are gone.
 pub(crate) struct Flights<K, V> {
     under_way: Arc<DashMap<K, Flight<V>>>,
 }
@@ -28,7 +29,8 @@ where
         Self { under_way: Arc::default() }
     }
 
-    /// The result of the work of this key that is under way, or else of `work`; and whether it was the latter.
+    /// Joins the work in flight for this key, or else runs `work`. Returns the result and whether `work` was
+    /// run.
     pub(crate) async fn join(
         &self,
         key: K,
@@ -60,7 +62,7 @@ where
     }
 }
 
-/// Ends a flight, however its work ended.
+/// Guard that removes a flight, however its work ended.
 struct Landing<K: Hash + Eq, V> {
     key: K,
     under_way: Arc<DashMap<K, Flight<V>>>,
@@ -72,7 +74,7 @@ impl<K: Hash + Eq, V> Drop for Landing<K, V> {
     }
 }
 
-/// The runtime was stopped, or the work panicked.
+/// Returns the error for work that panicked or whose runtime shut down.
 fn stopped(failure: &tokio::task::JoinError) -> TreeError {
     let code = if failure.is_panic() { Code::Internal } else { Code::Unavailable };
     Error::new(code, "range cache", format!("reading a file was stopped: {failure}")).into()

@@ -1,17 +1,17 @@
-//! Whether it is worth asking a store that is in trouble.
+//! A circuit breaker for a failing store.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// After so many failures in a row the store is left alone.
+/// Number of consecutive failures after which the store is skipped.
 const MOST_FAILURES: u32 = 3;
 
-/// For how long, until one request tries it again.
+/// Time for which the store is skipped before one request probes it.
 const REST: Duration = Duration::from_secs(10);
 
-/// What became of the last requests.
+/// Health of a store, based on its latest requests.
 #[derive(Debug, Default)]
 pub(crate) struct Health(Mutex<State>);
 
@@ -22,7 +22,7 @@ struct State {
 }
 
 impl Health {
-    /// Whether to ask the store. Of those who ask after a rest, only the first may.
+    /// Returns whether to send a request to the store. After a pause, only the first caller gets `true`.
     pub(crate) fn is_good(&self) -> bool {
         let mut state = self.0.lock();
         match state.rests_until {
@@ -35,17 +35,17 @@ impl Health {
         }
     }
 
-    /// Whether the store is left alone just now.
+    /// Returns whether the store is currently skipped.
     pub(crate) fn rests(&self) -> bool {
         self.0.lock().rests_until.is_some_and(|end| Instant::now() < end)
     }
 
-    /// The store answered.
+    /// Records a response from the store.
     pub(crate) fn succeeded(&self) {
         *self.0.lock() = State::default();
     }
 
-    /// The store failed, or took too long.
+    /// Records a failure or a timeout.
     pub(crate) fn failed(&self) {
         let mut state = self.0.lock();
         state.failures += 1;

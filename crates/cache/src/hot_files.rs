@@ -1,4 +1,4 @@
-//! Files that a node reads so often that two workers should share the reads.
+//! Detection of hot files, which a node reads so often that two workers should share the reads.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The pieces of files that a worker has in memory and on its disk.
+//! The file pieces that a worker caches in memory and on disk.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,37 +18,38 @@ use crate::pieces::{Piece, PieceName, check_piece, join, pieces};
 use crate::range_cache::{RangeCache, check_content};
 use crate::turnover::Turnover;
 
-/// Files that are read from the object store at once: they are in memory beside what is kept.
+/// Maximum number of concurrent reads from the object store. They use memory in addition to the cache.
 const READ_AT_ONCE: usize = 32;
 
-/// Pieces that one reader takes from the disk at a time.
+/// Maximum number of pieces that one reader loads from the disk concurrently.
 const FOUND_AT_ONCE: usize = 8;
 
-/// Of the pieces that come from the disk, one of so many is checked by its content. Each is checked by a checksum.
+/// One in this many pieces read from the disk has its content verified. Every piece has its checksum
+/// verified.
 const SAMPLE: u64 = 16;
 
-/// What is asked for of a file at the object store.
+/// The part of a file to read from the object store.
 #[derive(Debug, Clone)]
 pub(crate) enum Wanted {
-    /// All of it.
+    /// The whole file.
     File,
-    /// The end of a range.
+    /// The tail of a range.
     End,
-    /// Pieces of a range that stand side by side.
+    /// Adjacent pieces of a range.
     Pieces(Arc<TableIndex>, Vec<Piece>),
 }
 
 /// A part of a file, or all of it.
 #[derive(Debug, Clone)]
 pub(crate) struct Part {
-    /// Where it starts in the file.
+    /// Offset in the file.
     pub(crate) at: u64,
     pub(crate) content: Bytes,
     /// The range's index.
     pub(crate) index: Option<Arc<TableIndex>>,
 }
 
-/// A piece that was looked for, and where it was.
+/// The result of looking up a piece: its content and the tier that held it.
 pub(crate) type Found = Option<(Bytes, Place)>;
 
 /// Pieces of files, by name.
@@ -58,12 +59,12 @@ pub(crate) struct KeptPieces {
     turnover: Turnover,
     disk: Option<DiskSpace>,
     from_disk: AtomicU64,
-    /// For files that are being read.
+    /// Permits for reads from the object store.
     places: Semaphore,
 }
 
 impl Wanted {
-    /// The bytes that are asked for, as far as they tell one read of a file from another.
+    /// Returns a byte range that distinguishes this read from other reads of the file.
     pub(crate) fn span(&self) -> Range<u64> {
         match self {
             Self::File => 0..u64::MAX,
@@ -74,14 +75,14 @@ impl Wanted {
 }
 
 impl Part {
-    /// These bytes of the file, which are in the part.
+    /// Returns the bytes `span` of the file, which must lie within this part.
     pub(crate) fn slice(&self, span: &Range<u64>) -> Bytes {
         self.content.slice((span.start - self.at) as usize..(span.end - self.at) as usize)
     }
 }
 
 impl KeptPieces {
-    /// Keeps pieces in a cache with room for so many bytes.
+    /// Wraps a cache with a capacity of `room` bytes.
     pub(crate) fn new(pieces: HybridCache<PieceName, Bytes>, room: usize, disk: Option<DiskSpace>) -> Self {
         Self {
             pieces,
@@ -93,12 +94,12 @@ impl KeptPieces {
         }
     }
 
-    /// Whether what is kept is lost soon.
+    /// Returns whether the cache is short of space, so that entries are evicted soon.
     pub(crate) fn is_short(&self) -> bool {
         self.turnover.is_short()
     }
 
-    /// All of a file, if all of it is kept.
+    /// Returns a whole file, if all of it is cached.
     pub(crate) async fn file(&self, trees: &RangeCache, file: FileId) -> Option<Bytes> {
         if let FileId::Range(id) = file {
             let index = self.index(trees, &id).await?;
@@ -116,7 +117,7 @@ impl KeptPieces {
         Some(content)
     }
 
-    /// These bytes out of the pieces that they are in, which were all found.
+    /// Assembles the bytes `span` from the pieces that cover them, which must all have been found.
     pub(crate) fn answer(
         &self,
         pieces: &[Piece],
@@ -128,7 +129,7 @@ impl KeptPieces {
         join(pieces, contents, span)
     }
 
-    /// The index of a range, if it is in memory or the range's end is kept.
+    /// Returns the index of a range, if it is in memory or the range's tail is cached.
     pub(crate) async fn index(&self, trees: &RangeCache, id: &RangeId) -> Option<Arc<TableIndex>> {
         if let Some(index) = trees.known_index(id) {
             return Some(index);
@@ -141,7 +142,7 @@ impl KeptPieces {
         }
     }
 
-    /// What is kept of these pieces of a range.
+    /// Looks up these pieces of a range in the cache.
     pub(crate) async fn find(&self, id: &RangeId, index: &TableIndex, pieces: &[Piece]) -> Vec<Found> {
         let find = async |piece: &Piece| {
             let (content, place) = self.get(piece.name).await?;
@@ -167,12 +168,12 @@ impl KeptPieces {
         }
     }
 
-    /// Whether what came from here is to be checked.
+    /// Returns whether to verify a piece that came from `place`.
     fn is_sample(&self, place: Place) -> bool {
         place == Place::Disk && self.from_disk.fetch_add(1, Ordering::Relaxed).is_multiple_of(SAMPLE)
     }
 
-    /// What was read of a piece, unless it is damaged: then it is not kept any more.
+    /// Returns the value read from a piece. If the piece is corrupt, evicts it and returns `None`.
     fn sound<T>(&self, name: PieceName, read: Result<T, TreeError>) -> Option<T> {
         let failed = |error| {
             tracing::error!(%error, "the cache on the disk is damaged; the file is read from the object store");
@@ -181,7 +182,7 @@ impl KeptPieces {
         read.map_err(failed).ok()
     }
 
-    /// Reads a part of a file from the object store, unless it has come meanwhile, and keeps it.
+    /// Reads a part of a file from the object store and caches it, unless it was cached in the meantime.
     pub(crate) async fn fill(
         &self,
         trees: &RangeCache,
@@ -196,7 +197,7 @@ impl KeptPieces {
                 trees.sound_pieces(&id, &index, &pieces).await?
             }
             _ => {
-                // Another's read may just have ended.
+                // Another read may have just finished.
                 if let Some(content) = self.file(trees, file).await {
                     let index =
                         if let FileId::Range(id) = file { self.index(trees, &id).await } else { None };
@@ -210,7 +211,7 @@ impl KeptPieces {
         Ok(part)
     }
 
-    /// Keeps the pieces of a file that are in this part of it.
+    /// Caches the pieces of a file that lie within `part`.
     pub(crate) fn keep(&self, file: FileId, part: &Part, used: Use) {
         let skips_disk = used == Use::Scan || self.disk.as_ref().is_some_and(DiskSpace::is_full);
         let location = if skips_disk { Location::InMem } else { Location::Default };
@@ -222,7 +223,7 @@ impl KeptPieces {
             if piece.span == all {
                 self.insert(piece.name, part.content.clone(), location);
             } else if all.start <= piece.span.start && piece.span.end <= all.end {
-                // What is kept must not hold on to the memory of its neighbours.
+                // Copy, so that a cached piece does not pin the memory of its neighbours.
                 self.insert(piece.name, Bytes::copy_from_slice(&part.slice(&piece.span)), location);
             }
         }

@@ -1,8 +1,9 @@
-//! What things in memory are called.
+//! Keys of the in-memory caches.
 
 use std::hash::{Hash, Hasher};
 
-/// A file of a storage namespace. Equal ids of two namespaces are equal files, but each has its own failures.
+/// A file in a storage namespace. The same id in two namespaces means the same content, but their reads fail
+/// independently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct FileKey {
     /// The namespace's number in this process.
@@ -18,7 +19,8 @@ pub(crate) struct BlockKey {
 }
 
 impl FileKey {
-    /// The key of a block. Blocks are counted in 32 bits: an index of more would be larger than any that is read.
+    /// Returns the key of a block. Block numbers have 32 bits: an index with more blocks would be too large
+    /// to be read.
     pub(crate) fn block(self, block: usize) -> BlockKey {
         BlockKey { file: self, block: u32::try_from(block).expect("an index has fewer than 2^32 blocks") }
     }
@@ -26,7 +28,7 @@ impl FileKey {
 
 impl Hash for FileKey {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        // An id is a hash itself, so a part of it tells files apart.
+        // The id is already a hash, so a prefix is enough to distinguish files.
         let (start, _) = self.id.split_first_chunk().expect("an id has 32 bytes");
         state.write_u64(u64::from_ne_bytes(*start) ^ u64::from(self.namespace));
     }

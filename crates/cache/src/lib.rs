@@ -1,5 +1,5 @@
-//! The range cache: ranges and metaranges from an object store, verified and kept in memory, whole and by block; and what workers
-//! keep of them for all nodes.
+//! The range cache: ranges and metaranges from an object store, verified and cached in memory, whole or by
+//! block. Also the cache that workers provide to all nodes.
 
 mod computing;
 mod counters;

@@ -1,4 +1,4 @@
-//! A cache of limited size that loads what it lacks.
+//! A bounded cache that loads missing values.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use moka::sync::Cache;
 use crate::counters::{CacheLevelCounts, Counters};
 use crate::flights::Flights;
 
-/// Values by key, with at most one read under way for each key.
+/// Values by key, with at most one load in flight per key.
 pub(crate) struct LoadingCache<K, V> {
     kept: Cache<K, V>,
     flights: Flights<K, V>,
@@ -22,7 +22,7 @@ where
     K: Hash + Eq + Copy + Send + Sync + 'static,
     V: Clone + Send + Sync + 'static,
 {
-    /// A cache for `capacity` bytes, of which each value takes what `weigh` returns.
+    /// Creates a cache of `capacity` bytes. `weigh` returns the size of a value.
     pub(crate) fn new(capacity: u64, weigh: impl Fn(&V) -> usize + Send + Sync + 'static) -> Self {
         let weigher = move |_: &K, thing: &V| u32::try_from(weigh(thing)).unwrap_or(u32::MAX);
         let counters: Arc<Counters> = Arc::default();
@@ -36,13 +36,13 @@ where
         Self { kept: kept.build(), flights: Flights::new(), counters }
     }
 
-    /// What is in memory.
+    /// Returns the cached value.
     #[inline]
     pub(crate) fn get(&self, key: &K) -> Option<V> {
         self.kept.get(key)
     }
 
-    /// What is in memory, which counts as answered from there.
+    /// Returns the cached value and counts a hit.
     #[inline]
     pub(crate) fn hit(&self, key: &K) -> Option<V> {
         let kept = self.kept.get(key)?;
@@ -50,7 +50,7 @@ where
         Some(kept)
     }
 
-    /// What `fill` brings, or what another's brings that is under way; it is kept.
+    /// Loads a value with `fill` and caches it, or joins the load in flight.
     pub(crate) async fn fill(
         &self,
         key: K,
@@ -58,7 +58,7 @@ where
     ) -> Result<V, TreeError> {
         let kept = self.kept.clone();
         let work = async move {
-            // One that was under way may have ended since its caller looked.
+            // Another load may have finished since the caller checked.
             if let Some(thing) = kept.get(&key) {
                 return Ok(thing);
             }
@@ -76,7 +76,7 @@ where
         self.kept.insert(key, thing);
     }
 
-    /// Lets go what is over the capacity, which otherwise happens a little later.
+    /// Evicts entries over the capacity now, instead of a little later.
     #[cfg(test)]
     pub(crate) fn settle(&self) {
         self.kept.run_pending_tasks();

@@ -14,23 +14,24 @@ use crate::flights::Flights;
 use crate::key::{BlockKey, FileKey};
 use crate::loading_cache::LoadingCache;
 
-/// What a thing takes beside its own bytes, about: its key, and its places in lists.
+/// Approximate overhead of an entry: its key and its list nodes.
 const OVERHEAD_BYTES: usize = 200;
 
-/// How much memory is used, for each kind of things its own: one does not push out another.
+/// Memory limits. Each cache level has its own, so that one cannot evict another.
 ///
-/// Lookups need the metarange and the index of the range in memory to be answered with one read, and those take some
-/// hundred KiB for a million entries; so the defaults, for a node that serves metadata, hold those of hundreds of millions.
+/// A lookup takes a single read if the metarange and the range's index are in memory. These take a few
+/// hundred KiB per million entries, so the defaults, meant for a metadata node, cover hundreds of millions of
+/// entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CacheOptions {
-    /// Bytes of metaranges that are kept: some 250 bytes for each of a tree's ranges.
+    /// Capacity for metaranges, in bytes. A metarange takes about 250 bytes per range.
     pub metarange_bytes: u64,
-    /// Bytes of indexes of ranges that are kept.
+    /// Capacity for range indexes, in bytes.
     pub index_bytes: u64,
-    /// Bytes of decoded data blocks of ranges that are kept.
+    /// Capacity for decoded data blocks, in bytes.
     pub block_bytes: u64,
-    /// Bytes of whole ranges that are kept, as they are stored: what was written, and what folds, merges, diffs and scans
-    /// read.
+    /// Capacity for whole ranges in their stored form, in bytes. Holds ranges that were written, or read by
+    /// folds, merges, diffs and scans.
     pub file_bytes: u64,
 }
 
@@ -46,19 +47,19 @@ impl Default for CacheOptions {
 }
 
 impl CacheOptions {
-    /// Nothing is kept.
+    /// Returns options that disable caching.
     pub fn none() -> Self {
         Self { metarange_bytes: 0, index_bytes: 0, block_bytes: 0, file_bytes: 0 }
     }
 }
 
-/// Trees in memory, of any number of storage namespaces.
+/// In-memory caches for the trees of any number of storage namespaces.
 pub struct RangeMemory {
     options: CacheOptions,
     pub(crate) metaranges: LoadingCache<FileKey, Arc<Metarange>>,
     pub(crate) indexes: LoadingCache<FileKey, Arc<TableIndex>>,
     pub(crate) blocks: LoadingCache<BlockKey, DataBlock>,
-    /// Reads of several blocks in one request, by the first and the last.
+    /// In-flight reads of several blocks in one request, by first and last block.
     pub(crate) runs: Flights<(BlockKey, u32), Vec<DataBlock>>,
     pub(crate) files: LoadingCache<FileKey, KeptFile>,
     /// The numbers of the namespaces, by name.
@@ -66,7 +67,7 @@ pub struct RangeMemory {
 }
 
 impl RangeMemory {
-    /// Empty memory.
+    /// Creates empty caches.
     pub fn new(options: CacheOptions) -> Self {
         Self {
             options,
@@ -87,12 +88,12 @@ impl RangeMemory {
         }
     }
 
-    /// How much memory may be used.
+    /// Returns the memory limits.
     pub fn options(&self) -> CacheOptions {
         self.options
     }
 
-    /// What was asked for so far.
+    /// Returns the statistics so far.
     pub fn counts(&self) -> CacheCounts {
         CacheCounts {
             metaranges: self.metaranges.counts(),
@@ -102,8 +103,8 @@ impl RangeMemory {
         }
     }
 
-    /// The number of a storage namespace. Numbers are never given back: there are as many as repositories that this
-    /// process has served.
+    /// Returns the number assigned to a storage namespace. Numbers are never released: there is one per
+    /// repository that this process has served.
     pub(crate) fn number(&self, namespace: Arc<str>) -> u32 {
         let mut namespaces = self.namespaces.lock();
         let next = u32::try_from(namespaces.len()).expect("there are fewer than 2^32 storage namespaces");
@@ -117,7 +118,7 @@ impl fmt::Debug for RangeMemory {
     }
 }
 
-/// A whole range, as it is stored; it is opened when it is read first. Clones share it.
+/// A whole range in its stored form, opened on first read. Clones share it.
 #[derive(Debug, Clone)]
 pub(crate) struct KeptFile(Arc<Kept>);
 

@@ -1,6 +1,6 @@
-//! What becomes of reads that something in front of the object store may answer.
+//! Outcomes of reads from a tier in front of the object store.
 
-/// What became of a read.
+/// The outcome of a read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
     Found,

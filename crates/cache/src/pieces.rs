@@ -1,4 +1,5 @@
-//! How a worker keeps ranges: in pieces, so that what is read often does not take the room of what stands beside it.
+//! Division of ranges into pieces. A worker caches pieces, so that hot blocks take no space for their cold
+//! neighbours.
 
 use std::ops::Range;
 
@@ -8,10 +9,10 @@ use bytes::{Bytes, BytesMut};
 
 use crate::source::{TAIL_BYTES, read_block};
 
-/// A piece is made of the blocks that start in so many bytes of the file.
+/// A piece consists of the blocks that start within one window of this many bytes.
 const PIECE_BYTES: u64 = 16 << 10;
 
-/// The number of the piece at the end of a file, where its index is. Small files and metaranges have no other.
+/// Number of the tail piece, which holds the file's index. Small files and metaranges have only this piece.
 const END: u32 = u32::MAX;
 
 /// The name of a piece.
@@ -25,17 +26,17 @@ pub(crate) struct PieceName {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Piece {
     pub(crate) name: PieceName,
-    /// Where it is in the file.
+    /// Byte range in the file.
     pub(crate) span: Range<u64>,
-    /// The blocks that it is made of; none of the end's.
+    /// The blocks in the piece; empty for the tail piece.
     pub(crate) blocks: Range<usize>,
 }
 
 impl PieceName {
-    /// How many bytes a name takes.
+    /// Encoded length of a name, in bytes.
     pub(crate) const LEN: usize = 36;
 
-    /// The end of a file.
+    /// Returns the name of a file's tail piece.
     pub(crate) fn end(file: FileId) -> Self {
         Self { file: *file.as_bytes(), number: END }
     }
@@ -59,14 +60,16 @@ impl foyer::Code for PieceName {
     }
 }
 
-/// The piece at the end of a range: what is no block, and at least as much as is read for an index.
+/// Returns the tail piece of a range: everything after the data blocks, and at least as many bytes as are
+/// read for an index.
 pub(crate) fn end_of(file: FileId, index: &TableIndex) -> Piece {
     let blocks_end = index.span(0..index.blocks()).end;
     let start = index.file_len().saturating_sub(TAIL_BYTES).min(blocks_end);
     Piece { name: PieceName::end(file), span: start..index.file_len(), blocks: 0..0 }
 }
 
-/// The pieces that these bytes of a range are in, in order. Each starts where the one before it ends; the last may start before that.
+/// Returns the pieces that cover `span`, in order. Each starts where the previous one ends, except that the
+/// last may overlap it.
 pub(crate) fn pieces(file: FileId, index: &TableIndex, span: &Range<u64>) -> Vec<Piece> {
     let end = end_of(file, index);
     let mut pieces = Vec::new();
@@ -82,7 +85,7 @@ pub(crate) fn pieces(file: FileId, index: &TableIndex, span: &Range<u64>) -> Vec
     pieces
 }
 
-/// The piece that this byte of the file's blocks is in.
+/// Returns the piece that contains the offset `at`, which lies within the data blocks.
 fn piece_at(file: FileId, index: &TableIndex, at: u64) -> Piece {
     let block = blocks_before(index, at + 1).saturating_sub(1);
     let number = index.handle(block).offset / PIECE_BYTES;
@@ -97,7 +100,7 @@ fn piece_at(file: FileId, index: &TableIndex, at: u64) -> Piece {
     Piece { name: PieceName { file: *file.as_bytes(), number }, span: start..end, blocks }
 }
 
-/// How many blocks start before an offset.
+/// Returns the number of blocks that start before `offset`.
 fn blocks_before(index: &TableIndex, offset: u64) -> usize {
     let (mut low, mut high) = (0, index.blocks());
     while low < high {
@@ -111,7 +114,7 @@ fn blocks_before(index: &TableIndex, offset: u64) -> usize {
     low
 }
 
-/// These bytes of a file out of the pieces that they are in. They share the memory of a piece that has them all.
+/// Assembles the bytes `span` from the pieces that cover them. Does not copy if one piece covers them all.
 pub(crate) fn join(pieces: &[Piece], contents: impl IntoIterator<Item = Bytes>, span: &Range<u64>) -> Bytes {
     let mut parts = pieces.iter().zip(contents).scan(span.start, |at, (piece, content)| {
         let (from, to) = (*at, span.end.min(piece.span.end));
@@ -126,7 +129,7 @@ pub(crate) fn join(pieces: &[Piece], contents: impl IntoIterator<Item = Bytes>, 
     joined.freeze()
 }
 
-/// Checks the blocks of a piece, and of the end what leads to them.
+/// Verifies the blocks of a piece or, for the tail piece, the index.
 pub(crate) fn check_piece(
     id: &RangeId,
     index: &TableIndex,

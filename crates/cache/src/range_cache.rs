@@ -1,4 +1,4 @@
-//! The trees of one storage namespace, read through memory.
+//! Cached access to the trees of one storage namespace.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,21 +18,21 @@ use crate::memory::{KeptFile, RangeMemory};
 use crate::source::{SoundRead, Source, off_the_runtime, read_block};
 use crate::workers::Workers;
 
-/// Keeps trees in an object store, as `_lakefs/<id>`, and what was read or written of them in memory.
+/// Stores trees in an object store, as `_lakefs/<id>`, and caches what is read or written in memory.
 ///
-/// Files never change, so what is in memory is valid for ever. What comes from the object store is checked before it is
-/// served or kept, and what is damaged is not kept:
+/// Files are immutable, so cached data is valid forever. Data from the object store is verified before it is
+/// served or cached, and corrupt data is not cached:
 ///
-/// * A metarange is checked as a whole, to the hash that is its name.
-/// * A range is checked by the checksum of each block that is read, of its index and of what leads to it, and each block's
-///   first and last key by the index. It is not hashed to its name, which would take longer than all other reading of it; that
-///   it is the range which its metarange describes, the readers of trees check by its count and its bounds. So a store that
-///   answers with *another*, sound range of equal count and bounds under this name is not found out here, but by
-///   [`Check`](braid_tree::Check).
+/// * A metarange is verified as a whole against its name, which is its hash.
+/// * A range is verified by the checksums of each block read, of its index and of the metadata that locates
+///   the index. Each block's first and last key is checked against the index. The range is not hashed, which
+///   would take longer than all the rest of the read. Tree readers compare its count and bounds with the
+///   metarange. So if a store returns *another* intact range with the same count and bounds, only
+///   [`Check`](braid_tree::Check) detects it.
 ///
-/// A range whose whole file is in memory is read from there, by block too.
+/// If a range's whole file is in memory, block reads are served from it too.
 ///
-/// What seems damaged is read a second time before it is refused.
+/// Data that appears corrupt is read a second time before it is rejected.
 #[derive(Debug, Clone)]
 pub struct RangeCache {
     pub(crate) memory: Arc<RangeMemory>,
@@ -42,8 +42,8 @@ pub struct RangeCache {
 }
 
 impl RangeCache {
-    /// The trees in `objects`, which is the store of the storage namespace of this name. Reads run in tasks of the
-    /// runtime in which they are asked for.
+    /// Creates a cache over `objects`, the store of the named storage namespace. Reads run as tasks on the
+    /// caller's runtime.
     pub fn new(
         memory: Arc<RangeMemory>,
         namespace: impl Into<Arc<str>>,
@@ -53,10 +53,10 @@ impl RangeCache {
         Self { memory, namespace, source: Source::new(objects) }
     }
 
-    /// The trees of a storage namespace, with the fast copy that `stores` have of them. Makes no request.
+    /// Opens the trees of a storage namespace, with their fast copy from `stores`. Sends no request.
     ///
     /// # Errors
-    /// [`ObjectError::Unsupported`] if `stores` do not reach the namespace.
+    /// [`ObjectError::Unsupported`] if `stores` cannot access the namespace.
     pub fn open(
         memory: &Arc<RangeMemory>,
         stores: &dyn Stores,
@@ -71,29 +71,30 @@ impl RangeCache {
         })
     }
 
-    /// The same trees, which workers keep as those of this namespace, as `s3://bucket/prefix`.
+    /// Reads through `workers`, which cache the trees under `namespace`, in the form `s3://bucket/prefix`.
     #[must_use]
     pub fn with_workers(self, namespace: impl Into<Arc<str>>, workers: Arc<Workers>) -> Self {
         Self { source: self.source.with_workers(namespace.into(), workers), ..self }
     }
 
-    /// The same trees, with a fast copy of their files in front of the object store.
+    /// Puts a fast copy in front of the object store.
     #[must_use]
     pub fn with_fast_copy(self, copy: FastCopy) -> Self {
         Self { source: self.source.with_copy(copy), ..self }
     }
 
-    /// The same trees, whose files count as written when they are in the fast copy: they must be
-    /// [made durable](Self::make_durable) later.
+    /// Returns a handle whose writes complete once a file is in the fast copy. Such files must be [made
+    /// durable](Self::make_durable) later.
     #[must_use]
     pub fn answered_by_copy(&self) -> Self {
         Self { source: self.source.answered_by_copy(), ..self.clone() }
     }
 
-    /// Makes a file durable that may be only in memory or in the fast copy. Its content is checked to its name.
+    /// Persists a file that may exist only in memory or in the fast copy. Its content is verified against its
+    /// name.
     ///
     /// # Errors
-    /// [`TreeError::Missing`] if it is nowhere.
+    /// [`TreeError::Missing`] if the file is not found anywhere.
     pub async fn make_durable(&self, file: FileId) -> Result<(), TreeError> {
         for is_last in [false, true] {
             let Some(content) = self.source.copied(file).await? else {
@@ -146,7 +147,8 @@ impl RangeCache {
         }
     }
 
-    /// Keeps the blocks that came with the index. A damaged one is not kept; who needs it reads it and finds out.
+    /// Caches the blocks that were read with the index. A corrupt block is skipped; a reader that needs it
+    /// detects the error itself.
     fn keep_blocks_of(&self, id: &RangeId, index: &TableIndex, tail: &Bytes) {
         let start = index.file_len() - tail.len() as u64;
         let came = (0..index.blocks()).rev().take_while(|&block| index.handle(block).offset >= start);
@@ -157,7 +159,7 @@ impl RangeCache {
         }
     }
 
-    /// Reads blocks, of which there is at least one, in one request, and keeps them.
+    /// Reads one or more blocks in one request and caches them.
     async fn read_blocks(
         self,
         id: RangeId,
@@ -177,7 +179,7 @@ impl RangeCache {
         Ok(read)
     }
 
-    /// What [`read_blocks`](Self::read_blocks) brings, or what another reader's of the same blocks brings.
+    /// Calls [`read_blocks`](Self::read_blocks), or joins an in-flight read of the same blocks.
     async fn join_blocks(
         &self,
         id: &RangeId,
@@ -193,7 +195,8 @@ impl RangeCache {
         Ok(read)
     }
 
-    /// Blocks of a file that is in memory. One that is read alone is kept, to be found decoded by the next lookup.
+    /// Decodes blocks of a file in memory. A block read on its own is cached in decoded form for the next
+    /// lookup.
     fn blocks_of_file(
         &self,
         id: &RangeId,
@@ -279,8 +282,8 @@ impl RangeStore for RangeCache {
         }
     }
 
-    /// A worker finds the path sooner than this process reads the metarange, the range's index and the block. The metarange is read all
-    /// the same: for those who ask next.
+    /// A worker finds the path faster than this process can read the metarange, the range's index and the
+    /// block. The metarange is still read, for later callers.
     async fn known(&self, tree: &MetarangeId, key: &[u8]) -> Result<Known, TreeError> {
         if let Some(metarange) = self.memory.metaranges.hit(&self.key(tree.as_bytes())) {
             return Ok(Known::Tree(metarange));
@@ -314,7 +317,7 @@ impl RangeStore for RangeCache {
     }
 }
 
-/// Checks that the content is that of the file with this name. Returns the index if it is a range.
+/// Verifies the content against the file's name. Returns the index if the file is a range.
 pub(crate) async fn check_content(
     file: FileId,
     content: Bytes,

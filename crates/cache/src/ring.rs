@@ -1,10 +1,11 @@
-//! Which workers keep a file, and which one does a background task: rendezvous hashing. A worker that comes or goes moves its own
-//! share of them and no other.
+//! Rendezvous hashing of files and background tasks to workers. When a worker joins or leaves, only its own
+//! share moves.
 
 use braid_tree::FileId;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-/// How many workers may keep a file: the second one answers while the first does not, and shares the reads of a hot file.
+/// Number of workers that may cache a file. The second serves reads while the first is unavailable, and
+/// shares the reads of a hot file.
 pub(crate) const OWNERS: usize = 2;
 
 /// Workers by the hashes of their names.
@@ -16,7 +17,7 @@ impl Ring {
         Self(names.into_iter().map(|name| xxh3_64(name.as_bytes())).collect())
     }
 
-    /// The places of a file's owners among the names, the first owner first.
+    /// Returns the indexes of a file's owners in the list of names, primary owner first.
     pub(crate) fn owners(&self, file: FileId) -> impl Iterator<Item = usize> + use<> {
         self.owners_of(file.as_bytes())
     }
@@ -35,8 +36,8 @@ impl Ring {
     }
 }
 
-/// Which of these workers a background task of this name belongs to; `None` without workers. The worker tries to take the task's
-/// lease, which alone decides who may act.
+/// Returns the worker that owns the named background task, or `None` if there are no workers. The owner tries
+/// to acquire the task's lease; only the lease grants the right to act.
 pub(crate) fn task_owner<'a>(workers: impl IntoIterator<Item = &'a str>, task: &str) -> Option<&'a str> {
     let names: Vec<&str> = workers.into_iter().collect();
     Ring::new(names.iter().copied()).owners_of(task.as_bytes()).next().map(|place| names[place])
@@ -91,7 +92,7 @@ mod tests {
             let owners: Vec<usize> = ring.owners(file).collect();
             assert_eq!(owners.len(), OWNERS);
             let left = without_first[owners[0]].owners(file).next().unwrap();
-            // Those behind the one that is gone have moved up.
+            // The indexes after the removed worker have shifted down.
             assert_eq!(left + usize::from(left >= owners[0]), owners[1]);
         }
     }

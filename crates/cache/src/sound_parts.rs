@@ -1,4 +1,4 @@
-//! Parts of files as the object store has them, checked, for those who keep them as they are stored.
+//! Verified reads of file parts, for callers that cache them in their stored form.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::range_cache::{RangeCache, check_content};
 use crate::source::SoundRead;
 
 impl RangeCache {
-    /// A whole file, whose content was checked to its name.
+    /// Reads a whole file and verifies it against its name.
     pub(crate) async fn sound_file(&self, file: FileId) -> Result<Part, TreeError> {
         let mut read = SoundRead::new(&self.source, file);
         loop {
@@ -26,7 +26,7 @@ impl RangeCache {
         }
     }
 
-    /// The end of a range.
+    /// Reads the tail of a range.
     pub(crate) async fn sound_end(&self, id: &RangeId) -> Result<Part, TreeError> {
         let mut read = SoundRead::new(&self.source, (*id).into());
         loop {
@@ -46,7 +46,7 @@ impl RangeCache {
         }
     }
 
-    /// Pieces of a range that stand side by side, of which there is at least one.
+    /// Reads one or more adjacent pieces of a range.
     pub(crate) async fn sound_pieces(
         &self,
         id: &RangeId,
@@ -69,12 +69,12 @@ impl RangeCache {
         }
     }
 
-    /// The index of a range, if it is in memory.
+    /// Returns the index of a range, if it is in memory.
     pub(crate) fn known_index(&self, id: &RangeId) -> Option<Arc<TableIndex>> {
         self.memory.indexes.get(&self.key(id.as_bytes()))
     }
 
-    /// Keeps the index of a range in memory.
+    /// Caches the index of a range in memory.
     pub(crate) fn know_index(&self, id: &RangeId, index: TableIndex) -> Arc<TableIndex> {
         let index = Arc::new(index);
         self.memory.indexes.insert(self.key(id.as_bytes()), Arc::clone(&index));

@@ -1,4 +1,4 @@
-//! Files as the object store has them: read whole, at their ends, or in parts.
+//! Access to tree files in the object store: whole files, tails and parts.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,15 +15,16 @@ use crate::error::tree_error;
 use crate::fast_copy::FastCopy;
 use crate::workers::{TreeFile, Workers};
 
-/// How much of the end of a range's file is read for its index: more than that and the properties take in what Braid
-/// writes, and for so much a request takes hardly longer than for less.
+/// Bytes read from the end of a range for its index. Enough for the index and properties of the files that
+/// Braid writes, and hardly slower than a smaller read.
 pub(crate) const TAIL_BYTES: u64 = 64 << 10;
 
-/// How often a worker is asked for a file that it is to keep: it reads on when it has told to ask the store.
+/// Maximum number of requests to a worker to prefetch a file. The worker keeps loading the file after it has
+/// referred the caller to the store.
 const PREFETCH_READS: usize = 10;
 
-/// How often the end of a file is read before it has all it takes: the footer tells where the index is, and its top level
-/// where the rest of it is.
+/// Maximum number of tail reads for an index: the footer locates the index, and its top level locates the
+/// rest.
 const TAIL_READS: usize = 4;
 
 /// The files of a storage namespace.
@@ -33,7 +34,7 @@ pub(crate) struct Source {
     copy: Option<FastCopy>,
     /// Whether a file that is in the copy counts as written.
     is_copy_enough: bool,
-    /// Who else keeps the files of this namespace.
+    /// The workers that cache the files of this namespace.
     workers: Option<NamespaceWorkers>,
 }
 
@@ -54,22 +55,22 @@ impl Source {
         Self { durable, copy: None, is_copy_enough: false, workers: None }
     }
 
-    /// The same files, with a fast copy in front.
+    /// Puts a fast copy in front of the durable store.
     pub(crate) fn with_copy(self, copy: FastCopy) -> Self {
         Self { copy: Some(copy), ..self }
     }
 
-    /// The same files, which workers keep as those of this namespace.
+    /// Reads through `workers`, which cache the files under `namespace`.
     pub(crate) fn with_workers(self, namespace: Arc<str>, workers: Arc<Workers>) -> Self {
         Self { workers: Some(NamespaceWorkers { namespace, workers }), ..self }
     }
 
-    /// The same files, which count as written when they are in the copy.
+    /// Returns a source whose writes complete once a file is in the copy.
     pub(crate) fn answered_by_copy(&self) -> Self {
         Self { is_copy_enough: true, ..self.clone() }
     }
 
-    /// Writes a file to the durable store. An object of its name can only be this file.
+    /// Writes a file to the durable store. An existing object of that name must have the same content.
     pub(crate) async fn put_durable(&self, file: FileId, content: Bytes) -> Result<(), TreeError> {
         match self.durable.put(&object_key(file), content, PutOptions::if_absent()).await {
             Ok(_) | Err(ObjectError::AlreadyExists { .. }) => Ok(()),
@@ -77,13 +78,13 @@ impl Source {
         }
     }
 
-    /// Makes sure that the durable store has a file.
+    /// Checks that the durable store has a file.
     pub(crate) async fn check_durable(&self, file: FileId) -> Result<(), TreeError> {
         let found = self.durable.head(&object_key(file)).await;
         found.map(|_| ()).map_err(|error| tree_error(file, &error))
     }
 
-    /// A file as it is in the copy; `None` if it is not there.
+    /// Reads a file from the copy. Returns `None` if it is not there.
     pub(crate) async fn copied(&self, file: FileId) -> Result<Option<Bytes>, TreeError> {
         let Some(copy) = &self.copy else { return Ok(None) };
         match copy.get(&object_key(file)).await {
@@ -93,7 +94,7 @@ impl Source {
         }
     }
 
-    /// The same files, read from the durable store only.
+    /// Returns a source that reads from the durable store only.
     pub(crate) fn without_copy(&self) -> Self {
         Self::new(Arc::clone(&self.durable))
     }
@@ -111,7 +112,7 @@ impl Source {
         }
     }
 
-    /// A whole file.
+    /// Reads a whole file.
     pub(crate) async fn whole(&self, file: FileId, counters: Option<&Counters>) -> Result<Bytes, TreeError> {
         let read = self.get(file, None).await;
         let bytes = read.map_err(|error| tree_error(file, &error))?;
@@ -121,7 +122,7 @@ impl Source {
         Ok(bytes)
     }
 
-    /// Has a worker keep a file; says whether one does.
+    /// Asks a worker to cache a file. Returns whether one has it.
     pub(crate) async fn prefetch(&self, file: FileId) -> bool {
         let Some(shared) = &self.workers else { return false };
         for _ in 0..PREFETCH_READS {
@@ -132,13 +133,13 @@ impl Source {
         false
     }
 
-    /// What a tree has at a path, if a worker says so.
+    /// Looks up a path in a tree on a worker. Returns `None` if no worker responds.
     pub(crate) async fn find(&self, tree: MetarangeId, key: &[u8]) -> Option<Option<Value>> {
         let shared = self.workers.as_ref()?;
         shared.workers.find(&shared.file(tree.into()), key).await
     }
 
-    /// A range's index, and the bytes at the end of the file that were read for it.
+    /// Reads a range's index. Also returns the tail bytes that were read for it.
     pub(crate) async fn index(
         &self,
         id: &RangeId,
@@ -158,7 +159,7 @@ impl Source {
         Err(TreeError::Corrupt { file: (*id).into(), what, offset: None })
     }
 
-    /// These blocks of a range, of which there is at least one.
+    /// Reads one or more blocks of a range.
     pub(crate) async fn blocks(
         &self,
         id: &RangeId,
@@ -175,7 +176,7 @@ impl Source {
         .await
     }
 
-    /// Writes a file, and hands it to the worker that keeps it.
+    /// Writes a file and sends it to the worker that owns it.
     pub(crate) async fn write(
         &self,
         file: FileId,
@@ -188,7 +189,7 @@ impl Source {
         let (kept, workers, content) = (shared.file(file), Arc::clone(&shared.workers), body.clone());
         let mut keeping = tokio::spawn(async move { workers.keep(&kept, &content).await }.in_current_span());
         self.store(file, body, counters).await?;
-        // A worker that takes longer gets it in the background.
+        // After the timeout, the transfer continues in the background.
         let _ = timeout(shared.workers.handing_over, &mut keeping).await;
         Ok(())
     }
@@ -209,7 +210,7 @@ impl Source {
         Ok(())
     }
 
-    /// A part of a range.
+    /// Reads a part of a range.
     pub(crate) async fn part(
         &self,
         id: &RangeId,
@@ -232,8 +233,8 @@ impl Source {
     }
 }
 
-/// A read that is made a second time if what came is damaged, from the durable store: it may have been damaged on the way, or
-/// only in the copy.
+/// A read that is retried once, from the durable store, if the data is corrupt. It may have been corrupted in
+/// transit, or only in the copy.
 pub(crate) struct SoundRead {
     file: FileId,
     all: Source,
@@ -245,12 +246,12 @@ impl SoundRead {
         Self { file, all: source.clone(), durable: None }
     }
 
-    /// Where to read from now.
+    /// Returns the source for the current attempt.
     pub(crate) fn source(&self) -> &Source {
         self.durable.as_ref().unwrap_or(&self.all)
     }
 
-    /// What was read, unless it is to be read again.
+    /// Returns the result of the read, or `None` if it must be retried.
     pub(crate) fn accept<T>(&mut self, read: Result<T, TreeError>) -> Option<Result<T, TreeError>> {
         if self.durable.is_none() && matches!(read, Err(TreeError::Corrupt { .. })) {
             self.durable = Some(self.all.without_copy());
@@ -275,19 +276,21 @@ pub(crate) fn read_block(
         let what = format!("it ends before the end of block {block}");
         return Err(TreeError::Corrupt { file: (*id).into(), what, offset: None });
     };
-    // A block that is not compressed shares the memory of what it was read from, which must not be that of its neighbours.
+    // Copy, because an uncompressed block shares its input buffer and must not pin the memory of its
+    // neighbours.
     read_range_block(id, index, block, &Bytes::copy_from_slice(&stored))
 }
 
-/// Where a range or metarange is kept, relative to the storage namespace.
+/// Returns the key of a range or metarange, relative to the storage namespace.
 pub(crate) fn object_key(file: FileId) -> String {
     format!("_lakefs/{}", file.to_hex())
 }
 
-/// Decoding so many bytes takes some hundred microseconds.
+/// Decoding this many bytes takes a few hundred microseconds.
 const SHORT_WORK_BYTES: usize = 64 << 10;
 
-/// Does work on so many bytes; if they are many, where it does not hold up the tasks that share the thread.
+/// Runs work on an input of the given size. Large inputs are handled on another thread, so that other tasks
+/// are not blocked.
 pub(crate) async fn off_the_runtime<T: Send + 'static>(
     bytes: usize,
     work: impl FnOnce() -> Result<T, TreeError> + Send + 'static,

@@ -1,4 +1,4 @@
-//! Trees in an object store, read through memory.
+//! Tests of cached access to trees in an object store.
 
 mod blocks;
 mod copies;

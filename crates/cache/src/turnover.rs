@@ -1,14 +1,14 @@
-//! How long a cache of limited size keeps what is put into it.
+//! Turnover of a bounded cache: how long its entries last.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// A cache that is filled anew in less time is short of room.
+/// A cache that turns over in less than this time is short of space.
 const SHORT: Duration = Duration::from_mins(10);
 
-/// What is put into a cache, measured by its room.
+/// Tracks inserted bytes relative to a cache's capacity.
 #[derive(Debug)]
 pub(crate) struct Turnover {
     room: u64,
@@ -19,7 +19,7 @@ pub(crate) struct Turnover {
 struct Filling {
     begun: Instant,
     bytes: u64,
-    /// Whether the cache was short of room when it was filled the last time.
+    /// Whether the cache was short of space at its last turnover.
     was_short: bool,
 }
 
@@ -29,7 +29,7 @@ impl Turnover {
         Self { room: room as u64, filling: Mutex::new(filling) }
     }
 
-    /// So many bytes were put into the cache.
+    /// Records the insertion of `bytes` bytes.
     pub(crate) fn add(&self, bytes: usize) {
         let mut filling = self.filling.lock();
         filling.bytes += bytes as u64;
@@ -39,7 +39,7 @@ impl Turnover {
         }
     }
 
-    /// Whether the cache loses what is put into it soon.
+    /// Returns whether the cache is short of space, so that entries are evicted soon.
     pub(crate) fn is_short(&self) -> bool {
         let filling = self.filling.lock();
         filling.was_short && filling.begun.elapsed() < SHORT

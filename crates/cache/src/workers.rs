@@ -1,5 +1,5 @@
-//! Workers: processes that keep files of trees for all nodes together. Without them, and whenever they fail, nodes read from the
-//! object store.
+//! Workers: processes that cache tree files for all nodes. If there are none, or they fail, nodes read from
+//! the object store.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,28 +19,30 @@ use crate::hot_files::HotFiles;
 use crate::outcome::Outcome;
 use crate::ring::{Ring, task_owner};
 
-/// The metric of reads.
+/// Name of the metric that counts reads.
 const READS: &str = "worker_reads_total";
 
-/// How long a read waits for a worker, which may have to read from the object store itself.
+/// Timeout of a read from a worker, which may itself have to read from the object store.
 const PATIENCE: Duration = Duration::from_secs(1);
 
-/// How long a file that is stored waits for its worker. One that takes longer gets it in the background.
+/// Time that a write waits for the worker once the file is stored. After that, the transfer continues in the
+/// background.
 const HANDING_OVER: Duration = Duration::from_millis(50);
 
-/// A worker, as it is reached.
+/// A connection to a worker.
 #[async_trait]
 pub trait Worker: fmt::Debug + Send + Sync + 'static {
-    /// Part of a file, or all of it; `None` if the worker cannot say what it is: the object store knows then.
+    /// Reads a file or a part of it. Returns `None` if the worker cannot serve it; the caller then reads from
+    /// the object store.
     async fn read(&self, file: &TreeFile, part: Option<ByteRange>) -> Result<Option<Bytes>, Error>;
 
-    /// Has the worker keep all of a file. Says whether it does by now.
+    /// Asks the worker to cache a whole file. Returns whether it is cached by now.
     async fn fetch(&self, file: &TreeFile) -> Result<bool, Error>;
 
-    /// What a tree has at a path. An error leaves it to the caller to read the tree.
+    /// Looks up a path in a tree. On error, the caller reads the tree itself.
     async fn find(&self, tree: &TreeFile, key: &[u8]) -> Result<Option<Value>, Error>;
 
-    /// Takes a file that was just written.
+    /// Caches a file that was just written.
     async fn keep(&self, file: &TreeFile, content: Bytes) -> Result<(), Error>;
 
     /// Computes a part of a large tree.
@@ -56,33 +58,34 @@ pub struct TreeFile {
     pub id: FileId,
 }
 
-/// A worker as nodes are told of it.
+/// A worker as announced to nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WorkerPlace {
-    /// The name, which tells all nodes alike who keeps what.
+    /// The name, from which all nodes derive the same assignment of files.
     pub name: String,
-    /// The zone that it runs in, if that is known.
+    /// The worker's zone, if known.
     pub zone: Option<String>,
-    /// Whether it is known to have the installation's key-value store, and so does background tasks.
+    /// Whether the worker is known to have access to the installation's key-value store, and so runs
+    /// background tasks.
     pub has_kv: bool,
 }
 
-/// All workers of an installation, as they come and go.
+/// The changing set of workers of an installation.
 #[derive(Debug)]
 pub struct Workers {
-    /// The name of this process, if it is one of them.
+    /// The name of this process, if it is a worker.
     own_name: Option<String>,
     /// The zone of this process.
     zone: Option<String>,
     members: RwLock<Arc<Members>>,
     hot: HotFiles,
-    /// How long a read waits for a worker.
+    /// Timeout of a read from a worker.
     patience: Duration,
-    /// How long a file that is stored waits for its worker to have it, too.
+    /// Time that a write waits for the worker once the file is stored.
     pub(crate) handing_over: Duration,
 }
 
-/// The workers between two changes.
+/// The set of workers between two membership changes.
 #[derive(Debug)]
 struct Members {
     epoch: u64,
@@ -104,7 +107,7 @@ impl Members {
         Arc::new(Self { epoch, ring, list })
     }
 
-    /// A member under the name of `place`: the same connection if there is one.
+    /// Returns the member for `place`, reusing the existing connection of that name if there is one.
     fn keep(
         &self,
         place: WorkerPlace,
@@ -122,7 +125,7 @@ impl Members {
 }
 
 impl Workers {
-    /// Workers by their names. They stay until the first [change](Self::change).
+    /// Creates a set of named workers, valid until the first [change](Self::change).
     pub fn new(workers: impl IntoIterator<Item = (String, Arc<dyn Worker>)>) -> Self {
         let member = |(name, worker)| {
             let place = WorkerPlace { name, zone: None, has_kv: false };
@@ -139,27 +142,27 @@ impl Workers {
         }
     }
 
-    /// The same for a process in this zone: of a file's owners, one in the zone is asked first.
+    /// Sets the zone of this process. Owners in the same zone are tried first.
     #[must_use]
     pub fn seen_from(self, zone: Option<String>) -> Self {
         Self { zone, ..self }
     }
 
-    /// The same for a process that is the worker of this name.
+    /// Sets the name of this process, if it is a worker.
     #[must_use]
     pub fn seen_by(self, own_name: Option<String>) -> Self {
         Self { own_name, ..self }
     }
 
-    /// The same, waited for as long as it takes: for tests that count requests.
+    /// Overrides the timeouts, for tests that count requests.
     #[must_use]
     pub fn waited_for(self, patience: Duration) -> Self {
         Self { patience, handing_over: patience, ..self }
     }
 
-    /// Puts other workers in the place of all. Those that stay keep their connection, and what is known of their health.
-    /// Those for which `connect` has no connection are left out. Says whether it was done: a change of an epoch that is not
-    /// after the last one comes too late.
+    /// Replaces the set of workers. Workers that remain keep their connection and health state. Workers for
+    /// which `connect` returns no connection are skipped. Returns whether the change was applied: it is
+    /// ignored unless its epoch is newer than the last one.
     pub fn change(
         &self,
         epoch: u64,
@@ -175,19 +178,20 @@ impl Workers {
         true
     }
 
-    /// The workers now.
+    /// Returns the current workers.
     pub fn places(&self) -> Vec<WorkerPlace> {
         self.members.read().list.iter().map(|member| member.place.clone()).collect()
     }
 
-    /// How many workers are asked for files, and how many are left alone for some seconds because they failed.
+    /// Returns the number of workers in use, and the number skipped for a few seconds because they failed.
     pub fn used_and_resting(&self) -> (usize, usize) {
         let members = self.list();
         let resting = members.iter().filter(|member| member.health.rests()).count();
         (members.len() - resting, resting)
     }
 
-    /// Whether another process than this one is to do a background task: the task's owner among those with the key-value store.
+    /// Returns whether another process owns a background task. Only workers with access to the key-value
+    /// store own tasks.
     pub fn have_task(&self, task: &str) -> bool {
         let members = Arc::clone(&self.members.read());
         let able = members.list.iter().filter(|member| member.place.has_kv);
@@ -199,7 +203,8 @@ impl Workers {
         self.members.read().list.clone()
     }
 
-    /// The owners of a file that are worth asking, those in the own zone first. Equally near owners of a hot file take turns.
+    /// Returns the healthy owners of a file, those in this process's zone first. Equally near owners of a hot
+    /// file alternate.
     fn owners(&self, file: FileId) -> impl Iterator<Item = Arc<Member>> + use<> {
         let members = Arc::clone(&self.members.read());
         let mut owners: Vec<usize> = members.ring.owners(file).collect();
@@ -218,7 +223,7 @@ impl Workers {
         })
     }
 
-    /// Part of a file, or all of it; `None` if no worker has it soon.
+    /// Reads a file or a part of it. Returns `None` if no worker serves it in time.
     pub(crate) async fn read(&self, file: &TreeFile, part: Option<ByteRange>) -> Option<Bytes> {
         for member in self.owners(file.id) {
             if let Some(found) = self.answer(&member, member.worker.read(file, part)).await {
@@ -228,7 +233,7 @@ impl Workers {
         None
     }
 
-    /// Has a worker keep all of a file. Says whether one does by now.
+    /// Asks a worker to cache a whole file. Returns whether one has it by now.
     pub(crate) async fn fetch(&self, file: &TreeFile) -> bool {
         for member in self.owners(file.id) {
             let fetched = async { Ok(member.worker.fetch(file).await?.then_some(())) };
@@ -239,7 +244,8 @@ impl Workers {
         false
     }
 
-    /// What a worker answers, if it does so soon; `None` if it failed at once, so that another is worth asking.
+    /// Waits for a worker's response until the timeout. Returns `None` if the worker failed right away, so
+    /// that another is worth trying.
     async fn answer<T>(
         &self,
         member: &Member,
@@ -262,7 +268,7 @@ impl Workers {
         (outcome != Outcome::Failed).then_some(found)
     }
 
-    /// What a tree has at a path; `None` if its worker does not say soon.
+    /// Looks up a path in a tree. Returns `None` if the tree's worker does not respond in time.
     pub(crate) async fn find(&self, tree: &TreeFile, key: &[u8]) -> Option<Option<Value>> {
         let member = self.owners(tree.id).next()?;
         match timeout(self.patience, member.worker.find(tree, key)).await {
@@ -284,7 +290,7 @@ impl Workers {
         }
     }
 
-    /// Hands a file that was just written to its owner.
+    /// Sends a file that was just written to its owner.
     pub(crate) async fn keep(&self, file: &TreeFile, content: &Bytes) {
         for member in self.owners(file.id) {
             match timeout(self.patience, member.worker.keep(file, content.clone())).await {

@@ -1,4 +1,4 @@
-//! Who asks, and whether they may.
+//! Authentication and authorization of requests.
 
 use std::time::Duration;
 
@@ -17,15 +17,15 @@ use crate::sessions::{Mode, Sessions};
 use crate::signature::{Claim, sign};
 use crate::target::{Place, Target, query};
 
-/// The header with a session's token; URLs have a parameter.
+/// The header that carries a session token. URLs use a query parameter.
 const TOKEN_HEADER: &str = "x-amz-s3session-token";
 const TOKEN_PARAMETER: &str = "X-Amz-S3session-Token";
 
-/// The same for the token of credentials that end.
+/// The header that carries the token of temporary credentials.
 const SECURITY_HEADER: &str = "x-amz-security-token";
 const SECURITY_PARAMETER: &str = "X-Amz-Security-Token";
 
-/// The parameters that sign a URL, and are no part of what is asked.
+/// Query parameters that belong to a URL's signature, not to the operation.
 const SIGNATURE_PARAMETERS: [&str; 9] = [
     "X-Amz-Algorithm",
     "X-Amz-Content-Sha256",
@@ -38,31 +38,31 @@ const SIGNATURE_PARAMETERS: [&str; 9] = [
     "X-Amz-SignedHeaders",
 ];
 
-/// How far the clocks of client and server may be apart.
+/// Maximum clock skew between client and server.
 const SKEW: Duration = Duration::from_secs(15 * 60);
 
-/// By what a request is signed.
+/// The kind of credentials that signed a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Caller {
-    /// The access key itself, or credentials that end.
+    /// The access key itself, or temporary credentials.
     Iam,
     Session(Mode),
 }
 
-/// What a request that was checked is signed by.
+/// The credentials of a verified request.
 pub(crate) struct Signed {
     claim: Claim,
     secret: String,
 }
 
-/// Knows the keys and the sessions.
+/// Authenticates requests against the keys and sessions.
 #[derive(Debug)]
 pub(crate) struct Authentication {
     pub(crate) keys: Keys,
     pub(crate) sessions: Sessions,
 }
 
-/// The token of the session that a request is signed by.
+/// Returns the session token of a request.
 pub(crate) fn token<'a>(request: &'a Parts, target: &'a Target) -> Option<&'a str> {
     given(request, target, TOKEN_HEADER, TOKEN_PARAMETER)
 }
@@ -80,15 +80,16 @@ impl Authentication {
     pub(crate) fn check_token(&self, request: &Parts, target: &Target) -> S3Result<()> {
         match Claim::of(request, target) {
             Ok(claim) => self.secret(request, target, &claim).map(drop),
-            // The library knows more kinds of signatures, and what to say of none.
+            // The library supports more kinds of signatures, and reports a missing one.
             Err(_) => Ok(()),
         }
     }
 
-    /// Checks the signature of a request, and that who signed may do the operation; answers by what it is signed.
+    /// Verifies a request's signature and that the signer may perform the operation. Returns the signer's
+    /// credentials.
     ///
     /// # Errors
-    /// As S3 refuses it: `AccessDenied`, `ExpiredToken`, `SignatureDoesNotMatch` and the like.
+    /// The same errors as S3, such as `AccessDenied`, `ExpiredToken` and `SignatureDoesNotMatch`.
     pub(crate) fn check(&self, request: &Parts, target: &Target, operation: Operation) -> S3Result<Signed> {
         let claim = Claim::of(request, target)?;
         let (caller, secret) = self.caller(request, target, &claim)?;
@@ -98,10 +99,10 @@ impl Authentication {
         Ok(Signed { claim, secret })
     }
 
-    /// A request that was checked, with its bucket in the path and signed by the access key for the service `s3`.
+    /// Rewrites a verified request to path style and re-signs it with the access key for the service `s3`.
     ///
     /// # Errors
-    /// `NotImplemented` for payloads in a form that is not known here.
+    /// `NotImplemented` for an unsupported payload encoding.
     pub(crate) fn signed_anew(
         &self,
         mut request: Parts,

@@ -1,4 +1,4 @@
-//! Bodies on their way: counted, slowed down, cut or damaged.
+//! Body wrappers that count, throttle, truncate or corrupt.
 
 use std::io;
 use std::pin::Pin;
@@ -16,21 +16,21 @@ use crate::counters::Row;
 
 type Chunks = Pin<Box<dyn Stream<Item = Result<Bytes, axum::Error>> + Send>>;
 
-/// Which way a body goes.
+/// The direction of a body.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Direction {
     In,
     Out,
 }
 
-/// What happens to a body at one of its bytes.
+/// Damage applied to a body at a byte offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Damage {
     Cut(u64),
     Flip(u64),
 }
 
-/// The same body, whose bytes are added to `row` and come no faster than `bandwidth` bytes a second, if that is not 0.
+/// Wraps a body to count its bytes in `row` and limit it to `bandwidth` bytes per second (0 for no limit).
 pub(crate) fn metered(body: Body, row: &Arc<Row>, direction: Direction, bandwidth: u64) -> Body {
     if body.size_hint().exact() == Some(0) {
         return body;
@@ -64,7 +64,7 @@ fn time_for(bytes: u64, bandwidth: u64) -> Duration {
     Duration::from_micros(bytes.saturating_mul(1_000_000) / bandwidth)
 }
 
-/// The same body with a damage.
+/// Wraps a body to apply `damage`.
 pub(crate) fn damaged(body: Body, damage: Damage) -> Body {
     let chunks = body.into_data_stream().scan(0, move |passed, chunk| {
         let chunk = chunk.map_err(io::Error::other).map(|chunk| {
@@ -77,14 +77,14 @@ pub(crate) fn damaged(body: Body, damage: Damage) -> Body {
     let chunks = chunks.flat_map(|chunk| stream::iter(chunk.unwrap_or_else(|error| vec![Err(error)])));
     Body::from_stream(chunks.then(|chunk| async {
         if chunk.is_err() {
-            // What came before is sent first.
+            // Let the preceding data be sent first.
             tokio::task::yield_now().await;
         }
         chunk
     }))
 }
 
-/// What becomes of a chunk that begins at byte `start` of the body.
+/// Applies the damage to a chunk that starts at offset `start` of the body.
 fn damage_chunk(start: u64, chunk: Bytes, damage: Damage) -> Vec<io::Result<Bytes>> {
     let (Damage::Cut(place) | Damage::Flip(place)) = damage;
     let Some(at) = place.checked_sub(start).filter(|at| *at < chunk.len() as u64) else {
@@ -101,7 +101,7 @@ fn damage_chunk(start: u64, chunk: Bytes, damage: Damage) -> Vec<io::Result<Byte
     }
 }
 
-/// Reads a body to its end, so that its sender takes notice of the answer.
+/// Reads a body to its end, so that the sender reads the response.
 pub(crate) async fn drain(body: Body) {
     let mut chunks = body.into_data_stream();
     while let Some(Ok(_)) = chunks.next().await {}

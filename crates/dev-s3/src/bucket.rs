@@ -5,10 +5,10 @@ use std::str::FromStr;
 
 use serde::Serialize;
 
-/// What ends the name of a directory bucket, behind the id of its zone.
+/// Suffix of a directory bucket's name, after its zone id.
 const DIRECTORY_SUFFIX: &str = "--x-s3";
 
-/// What a bucket is like.
+/// The kind of a bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum BucketKind {
@@ -19,18 +19,18 @@ pub enum BucketKind {
 }
 
 impl BucketKind {
-    /// The kind of the bucket with this name.
+    /// Returns the kind of the bucket with this name.
     #[must_use]
     pub fn of(name: &str) -> Self {
         if name.ends_with(DIRECTORY_SUFFIX) { Self::Directory } else { Self::Ordinary }
     }
 }
 
-/// The name of a bucket. That of a directory bucket is `BASE--ZONE--x-s3`.
+/// The name of a bucket. A directory bucket is named `BASE--ZONE--x-s3`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BucketName(String);
 
-/// Why a text is no name of a bucket.
+/// Error for an invalid bucket name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid bucket name \"{0}\": it has 3 to 63 of a-z, 0-9, \"-\" and \".\"; that of a directory bucket is BASE--ZONE--x-s3, \
@@ -39,7 +39,7 @@ pub struct BucketName(String);
 pub struct InvalidBucketName(pub String);
 
 impl BucketName {
-    /// The name as a text.
+    /// Returns the name as a string.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0

@@ -1,4 +1,4 @@
-//! What a directory bucket refuses for a header of the request.
+//! Validation of request headers for directory buckets.
 
 use axum::body::{Body, to_bytes};
 use braid_objects::protocol::Expected;
@@ -7,10 +7,10 @@ use s3s::{S3Result, s3_error};
 
 const STORAGE_CLASS: HeaderName = HeaderName::from_static("x-amz-storage-class");
 
-/// The one storage class of a directory bucket.
+/// The only storage class of a directory bucket.
 pub(crate) const CLASS: &str = "EXPRESS_ONEZONE";
 
-/// Headers that ask for what directory buckets do not have.
+/// Headers for features that directory buckets lack.
 const MISSING: [&str; 13] = [
     "x-amz-acl",
     "x-amz-grant-full-control",
@@ -27,7 +27,7 @@ const MISSING: [&str; 13] = [
     "x-amz-website-redirect-location",
 ];
 
-/// Refuses a request with headers that a directory bucket does not take.
+/// Rejects a request with headers that a directory bucket does not support.
 ///
 /// # Errors
 /// `InvalidRequest` for `Content-MD5`, `InvalidStorageClass`, `NotImplemented`.
@@ -49,13 +49,13 @@ pub(crate) fn check_headers(headers: &HeaderMap) -> S3Result<()> {
     }
 }
 
-/// The most that 1,000 keys of 1,024 bytes can come to in XML.
+/// Maximum XML size of 1,000 keys of 1,024 bytes.
 const LONGEST_DELETION: usize = 8 << 20;
 
-/// Reads the body of `DeleteObjects`, which directory buckets want a checksum of, and compares it.
+/// Reads the body of `DeleteObjects` and verifies its checksum, which directory buckets require.
 ///
 /// # Errors
-/// `InvalidRequest` if there is none, `BadDigest`, `MaxMessageLengthExceeded`.
+/// `InvalidRequest` if there is no checksum, `BadDigest`, `MaxMessageLengthExceeded`.
 pub(crate) async fn check_deletion(headers: &HeaderMap, body: Body) -> S3Result<Body> {
     let mut names = headers.keys().map(HeaderName::as_str);
     let is_checksum = |name: &str| name.starts_with("x-amz-checksum-") || name == "x-amz-trailer";
@@ -72,12 +72,12 @@ pub(crate) async fn check_deletion(headers: &HeaderMap, body: Body) -> S3Result<
     let body = body.map_err(|_| s3_error!(MaxMessageLengthExceeded, "the request is too long"))?;
     let mut expected = Expected::of(headers, None);
     expected.update(&body);
-    // No MD5 is declared: it was refused before.
+    // There is no declared MD5: that was rejected earlier.
     expected.check(&[0; 16])?;
     Ok(Body::from(body))
 }
 
-/// Removes what is the case anyway, and an ordinary bucket would refuse.
+/// Removes the storage class header, which is redundant and which an ordinary bucket would reject.
 pub(crate) fn drop_class(headers: &mut HeaderMap) {
     headers.remove(STORAGE_CLASS);
 }

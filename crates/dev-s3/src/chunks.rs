@@ -1,7 +1,8 @@
 //! Bodies whose chunks are signed one by one, as AWS's SDK for Java sends them over plain HTTP.
 //!
-//! A chunk is signed together with the signature before it, the first with that of the request. A request that is signed anew
-//! cannot keep them: they are checked here, and the body goes on in the same form without signatures.
+//! Each chunk's signature covers the previous signature, starting with the request's. Re-signing the request
+//! breaks this chain, so the signatures are verified here and the body is forwarded in the same framing
+//! without them.
 
 use std::io;
 use std::pin::Pin;
@@ -23,18 +24,18 @@ const UNSIGNED: &str = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";
 /// Chunks are held in memory while they are checked.
 const LONGEST_CHUNK: usize = 64 << 20;
 
-/// What a chunk is checked with.
+/// State for verifying chunk signatures.
 struct Signer {
     key: Vec<u8>,
-    /// Time and scope, a line each.
+    /// Time and scope, one line each.
     context: String,
     previous: String,
 }
 
-/// The body in the form in which the protocol library takes it, and the headers that say so.
+/// Converts the body to the form that the protocol library accepts, and updates the headers to match.
 ///
 /// # Errors
-/// `NotImplemented` for a way to sign that is not known here.
+/// `NotImplemented` for an unsupported signing method.
 pub(crate) fn without_signatures(
     request: &mut Parts,
     body: Body,
@@ -65,7 +66,7 @@ pub(crate) fn without_signatures(
 }
 
 impl Signer {
-    /// Reads a chunk and answers it without its signature, and whether it is the last.
+    /// Reads a chunk. Returns it without its signature, and whether it is the last.
     async fn next<B: AsyncBufRead + Send>(&mut self, mut body: Pin<&mut B>) -> io::Result<(Bytes, bool)> {
         let head = line(&mut body).await?;
         let (length, signature) = head.split_once(";chunk-signature=").ok_or(io::ErrorKind::InvalidData)?;
@@ -87,7 +88,7 @@ impl Signer {
         Ok((chunk.into(), size == 0))
     }
 
-    /// The headers behind the last chunk, without their signature.
+    /// Reads the trailing headers after the last chunk and returns them without their signature.
     async fn trailers<B: AsyncBufRead + Send>(&mut self, mut body: Pin<&mut B>) -> io::Result<String> {
         let (mut trailers, mut signed) = (String::new(), String::new());
         loop {
@@ -115,7 +116,7 @@ impl Signer {
     }
 }
 
-/// A line without its end; empty at the end of the body.
+/// Reads a line without its terminator. Returns an empty string at the end of the body.
 async fn line<B: AsyncBufRead + Send>(body: &mut Pin<&mut B>) -> io::Result<String> {
     let mut line = Vec::new();
     body.as_mut().take(1 << 12).read_until(b'\n', &mut line).await?;
@@ -133,7 +134,7 @@ mod tests {
 
     const SECRET: &str = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
 
-    /// An example of S3's documentation: 66,560 times `a` in three chunks, the last of which is empty.
+    /// An example from S3's documentation: 66,560 times `a` in three chunks, the last of which is empty.
     struct Example {
         payload: &'static str,
         seed: &'static str,
@@ -174,7 +175,7 @@ mod tests {
             chunks.collect()
         }
 
-        /// What is handed on of a body that was sent in this way.
+        /// Returns the forwarded form of `body`.
         async fn handed_on(&self, body: String) -> Option<String> {
             let authorization = format!(
                 "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, \

@@ -1,4 +1,4 @@
-//! Writes to one key at once.
+//! Concurrent writes to one key.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -8,11 +8,11 @@ use s3s::{S3Result, s3_error};
 
 type Key = (String, String);
 
-/// The keys that are being written now, and by how many.
+/// The number of writes in progress per key.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct WritesInProgress(Arc<Mutex<HashMap<Key, usize>>>);
 
-/// A write that is under way until this is dropped.
+/// Guard that marks a write as in progress until it is dropped.
 #[derive(Debug)]
 pub(crate) struct WriteInProgress {
     writes: WritesInProgress,
@@ -23,7 +23,7 @@ impl WritesInProgress {
     /// Begins a write.
     ///
     /// # Errors
-    /// `ConditionalRequestConflict` if it has a condition, and another write to the key is under way.
+    /// `ConditionalRequestConflict` if the write is conditional and another write to the key is in progress.
     pub(crate) fn begin(&self, bucket: &str, key: &str, is_conditional: bool) -> S3Result<WriteInProgress> {
         let key = (bucket.to_owned(), key.to_owned());
         let mut writing = self.0.lock();

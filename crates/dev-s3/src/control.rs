@@ -1,4 +1,4 @@
-//! Paths for tests and their users, below a name that no bucket can have.
+//! Control endpoints for tests and users, under a path that is not a valid bucket name.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use crate::middleware::Middleware;
 
 const ROOT: &str = "/_dev/";
 
-/// Settings are short.
+/// Maximum body size; settings are short.
 const LONGEST: usize = 1 << 16;
 
-/// Answers a request that is for the server itself; `None` if it is for S3.
+/// Handles a control request. Returns `None` for an S3 request.
 pub(crate) async fn answer(middleware: &Middleware, request: &mut Request<Body>) -> Option<Response<Body>> {
     let path = request.uri().path().strip_prefix(ROOT)?.to_owned();
     let method = request.method().clone();

@@ -1,4 +1,4 @@
-//! What is counted: requests, bytes and faults.
+//! Counters of requests, bytes and faults.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +13,7 @@ use crate::faults::Fault;
 use crate::operation::Operation;
 use crate::prices::price;
 
-/// Counts since the start, or since they were reset.
+/// Counters since startup or the last reset.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     rows: Mutex<BTreeMap<(BucketKind, Operation), Arc<Row>>>,
@@ -29,7 +29,7 @@ pub(crate) struct Row {
 }
 
 impl Counters {
-    /// Counts a request; its bytes are for the caller to add.
+    /// Counts a request. The caller adds its bytes.
     pub(crate) fn request(&self, kind: BucketKind, operation: Operation) -> Arc<Row> {
         let row = Arc::clone(self.rows.lock().entry((kind, operation)).or_default());
         row.requests.fetch_add(1, Ordering::Relaxed);
@@ -55,14 +55,14 @@ impl Counters {
     }
 }
 
-/// What was counted.
+/// A snapshot of the counters.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Counts {
-    /// Operations that were asked for, by kind of bucket.
+    /// Requested operations, by kind of bucket.
     pub operations: Vec<Count>,
     /// Faults that were injected.
     pub faults: BTreeMap<Fault, u64>,
-    /// What all of it would cost on AWS, in US dollars, without storage.
+    /// Total cost on AWS in US dollars, excluding storage.
     pub usd: f64,
 }
 
@@ -73,13 +73,13 @@ pub struct Count {
     pub bucket: BucketKind,
     /// The operation.
     pub operation: Operation,
-    /// Requests, refused ones among them.
+    /// Requests, including rejected ones.
     pub requests: u64,
-    /// Bytes in the bodies of requests.
+    /// Bytes in request bodies.
     pub bytes_in: u64,
-    /// Bytes in the bodies of answers.
+    /// Bytes in response bodies.
     pub bytes_out: u64,
-    /// What they would cost on AWS, in US dollars.
+    /// Cost on AWS in US dollars.
     pub usd: f64,
 }
 
@@ -94,7 +94,7 @@ impl Count {
 }
 
 impl Counts {
-    /// How often an operation was asked for.
+    /// Returns the number of requests for an operation.
     #[must_use]
     pub fn requests(&self, bucket: BucketKind, operation: Operation) -> u64 {
         let of = |count: &&Count| (count.bucket, count.operation) == (bucket, operation);
@@ -103,7 +103,7 @@ impl Counts {
 }
 
 impl fmt::Display for Counts {
-    /// A table.
+    /// Formats the counts as a table.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,

@@ -1,4 +1,4 @@
-//! Times as signatures and clients have them.
+//! Time formats of signatures and clients.
 
 use std::time::Duration;
 
@@ -11,18 +11,18 @@ const COMPACT: &str = "%Y%m%dT%H%M%SZ";
 
 const ALMOST_A_SECOND: Duration = Duration::from_nanos(999_999_999);
 
-/// When something ends that lives so long from now. Clients are told whole seconds.
+/// Returns the expiry time for a lifetime that starts at `now`. Clients see whole seconds.
 pub(crate) fn end_of(now: Time, life: Duration) -> Time {
     now.plus(life + ALMOST_A_SECOND).whole_seconds()
 }
 
-/// Such as `20261222T210300Z`.
+/// Formats a time like `20261222T210300Z`.
 pub(crate) fn compact(time: Time) -> String {
     let timestamp = Timestamp::from_second(time.seconds).unwrap_or_default();
     timestamp.strftime(COMPACT).to_string()
 }
 
-/// The time that a signature writes so.
+/// Parses a time in the format of signatures.
 pub(crate) fn parse_compact(text: &str) -> Option<Time> {
     let time = DateTime::strptime(COMPACT, text).ok()?.to_zoned(TimeZone::UTC).ok()?;
     Some(Time::from_seconds(time.timestamp().as_second()))

@@ -1,4 +1,4 @@
-//! Faults that requests meet by chance; a seed gives the same ones again.
+//! Random fault injection, reproducible from a seed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,27 +10,27 @@ use serde::{Deserialize, Serialize};
 use crate::bucket::BucketKind;
 use crate::operation::Operation;
 
-/// What can go wrong with a request.
+/// A fault that can be injected into a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fault {
-    /// 503 `SlowDown`; nothing was done.
+    /// 503 `SlowDown`; the request has no effect.
     SlowDown,
-    /// The connection ends without an answer, after a write was done.
+    /// The write is applied, then the connection closes without a response.
     LostReply,
-    /// The connection ends in the middle of an object that is read.
+    /// The connection closes in the middle of a download.
     CutBody,
-    /// 200 with an error inside, for `CompleteMultipartUpload` and copies; nothing was done.
+    /// 200 with an error in the body, for `CompleteMultipartUpload` and copies; the request has no effect.
     ErrorInAnswer,
-    /// 409 `ConditionalRequestConflict` for a write with a condition; nothing was done.
+    /// 409 `ConditionalRequestConflict` for a conditional write; the request has no effect.
     Conflict,
-    /// The session of the request has ended before its time.
+    /// The request's session expires early.
     EndedSession,
-    /// One bit of an object that is read is wrong.
+    /// One bit of a downloaded object is flipped.
     FlippedBit,
 }
 
-/// Why a text names no fault.
+/// Error for an unknown fault name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown fault \"{0}\": there are slow-down, lost-reply, cut-body, error-in-answer, conflict, ended-session, flipped-bit"
@@ -49,7 +49,7 @@ impl Fault {
         Self::FlippedBit,
     ];
 
-    /// The name in settings.
+    /// Returns the name used in settings.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -92,7 +92,7 @@ impl fmt::Display for Fault {
     }
 }
 
-/// What decides which faults a request can meet.
+/// The properties of a request that determine which faults apply to it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FaultTarget {
     pub(crate) kind: BucketKind,
@@ -101,8 +101,8 @@ pub(crate) struct FaultTarget {
     pub(crate) has_session: bool,
 }
 
-/// Draws faults. Each has a sequence of its own, which goes on with every request that it applies to: the rate of one changes
-/// nothing about the others.
+/// Draws faults. Each fault has its own random sequence, which advances with every request it applies to, so
+/// one fault's rate does not affect the others.
 #[derive(Debug)]
 pub(crate) struct Faults {
     sequences: BTreeMap<Fault, SeededRandom>,
@@ -114,7 +114,7 @@ impl Faults {
         Self { sequences: (1..).zip(Fault::ALL).map(sequence).collect() }
     }
 
-    /// The faults that a request meets at these rates.
+    /// Draws the faults for a request at these rates.
     pub(crate) fn draw(&self, rates: &BTreeMap<Fault, f64>, request: &FaultTarget) -> BTreeSet<Fault> {
         let mut drawn = BTreeSet::new();
         for (fault, sequence) in &self.sequences {
@@ -126,7 +126,7 @@ impl Faults {
     }
 }
 
-/// A number from 0 up to, but not including, 1.
+/// Returns a random number in `0.0..1.0`.
 pub(crate) fn chance(random: &dyn Random) -> f64 {
     f64::from(u32::from_be_bytes(random.bytes())) / (f64::from(u32::MAX) + 1.0)
 }

@@ -1,6 +1,6 @@
-//! What requests are signed with: the access key, or credentials that end, as AWS gives them to roles.
+//! Signing credentials: the access key, and temporary credentials like those that AWS issues to roles.
 //!
-//! Nothing is kept of credentials that end: the id of their key says when, and the rest is derived from it.
+//! Temporary credentials are not stored: the key id encodes the expiry time, and the rest is derived from it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +14,10 @@ use serde::Serialize;
 use crate::date::end_of;
 use crate::signature::mac;
 
-/// What begins the id of a key that ends. The time in seconds follows, in 16 hexadecimal digits.
+/// Prefix of a temporary key id. The expiry time in seconds follows, as 16 hexadecimal digits.
 const ENDS: &str = "ASIA";
 
-/// Credentials that end, as containers are given them.
+/// Temporary credentials, in the form in which containers receive them.
 #[derive(Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub(crate) struct Credentials {
@@ -27,7 +27,7 @@ pub(crate) struct Credentials {
     expiration: String,
 }
 
-/// Knows the access key, and credentials that it gave.
+/// The access key and the temporary credentials derived from it.
 #[derive(Debug, Clone)]
 pub(crate) struct Keys {
     pub(crate) lasting: InternalKey,
@@ -35,7 +35,7 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
-    /// Credentials that live so long.
+    /// Issues temporary credentials with this lifetime.
     pub(crate) fn give(&self, life: Duration) -> Credentials {
         let ends_at = end_of(self.clock.now(), life);
         let access_key_id = format!("{ENDS}{:016X}", ends_at.seconds);
@@ -44,10 +44,10 @@ impl Keys {
         Credentials { secret_access_key, token, expiration: ends_at.to_string(), access_key_id }
     }
 
-    /// The secret of a key that comes with this token.
+    /// Returns the secret for a key id and its token.
     ///
     /// # Errors
-    /// `InvalidAccessKeyId` if there is no such key, or it lacks its token; `InvalidToken`, `ExpiredToken`.
+    /// `InvalidAccessKeyId` if the key is unknown or its token is missing; `InvalidToken`, `ExpiredToken`.
     pub(crate) fn secret(&self, key_id: &str, token: Option<&str>) -> S3Result<String> {
         if key_id != self.lasting.access_key_id {
             let token = token.ok_or_else(|| unknown(key_id))?;
@@ -73,7 +73,7 @@ impl Keys {
     }
 }
 
-/// For the protocol library, which knows no tokens: they are checked before.
+/// For the protocol library, which does not support tokens. They are checked earlier.
 #[async_trait::async_trait]
 impl S3Auth for Keys {
     async fn get_secret_key(&self, key_id: &str) -> S3Result<SecretKey> {

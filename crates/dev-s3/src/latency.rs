@@ -1,12 +1,12 @@
-//! How long a request latency_random.
+//! Simulated request latency.
 
 use std::time::Duration;
 
-/// The longest wait, in medians.
+/// Maximum latency, as a multiple of the median.
 const LONGEST: f64 = 20.0;
 
-/// The wait of a request that draws `chance`, 0 to 1, where half of all wait at most `median`. Of a hundred, one latency_random 2.5 times
-/// as long or longer; of a thousand, one 6 times.
+/// Returns the latency for a random draw `chance` (0 to 1) and the given `median`. The 99th percentile is 2.5
+/// times the median, and the 99.9th is 6 times.
 pub(crate) fn wait(median: Duration, chance: f64) -> Duration {
     let tail = 0.25 * (0.5 / (1.0 - chance)).sqrt();
     median.mul_f64((0.75 + tail).min(LONGEST))

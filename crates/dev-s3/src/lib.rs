@@ -1,8 +1,9 @@
 //! A local S3 with ordinary and directory buckets, for tests, benchmarks and users without a cloud.
 //!
-//! A request passes the `middleware`: it is counted and delayed there, and may meet a fault. What is for a directory bucket is
-//! then checked by the rules of such buckets and signed anew, because the protocol library knows neither sessions nor their
-//! signatures. The `operations` carry it out on a store of `braid-objects`.
+//! A request first passes the `middleware`, which counts it, delays it and may inject a fault. A request for
+//! a directory bucket is then checked against the rules of such buckets and re-signed, because the protocol
+//! library supports neither sessions nor their signatures. The `operations` execute it on a `braid-objects`
+//! store.
 
 mod authentication;
 mod bodies;

@@ -1,4 +1,4 @@
-//! Listings of directory buckets: in no order, and continued by tokens that say nothing.
+//! Listings of directory buckets: unordered, with opaque continuation tokens.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -7,39 +7,39 @@ use braid_types::Random;
 use parking_lot::Mutex;
 use s3s::{S3Result, s3_error};
 
-/// How many tokens are remembered; older ones are refused.
+/// Number of tokens remembered; older ones are rejected.
 const TOKENS: usize = 10_000;
 
-/// Listings under way.
+/// Listings in progress.
 #[derive(Debug)]
 pub(crate) struct Listings<T> {
     random: Arc<dyn Random>,
     tokens: Mutex<VecDeque<(String, Place<T>)>>,
 }
 
-/// Where a listing goes on.
+/// The position at which a listing continues.
 #[derive(Debug)]
 struct Place<T> {
-    /// What was asked for.
+    /// The query of the listing.
     question: String,
     lines: Arc<[T]>,
     from: usize,
 }
 
-/// A part of a listing.
+/// A page of a listing.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Page<T> {
     pub(crate) lines: Vec<T>,
-    /// The token with which the listing goes on; `None` at its end.
+    /// The continuation token; `None` on the last page.
     pub(crate) next: Option<String>,
 }
 
-/// How long pages are.
+/// Page size settings.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Length {
-    /// As asked for.
+    /// The requested limit.
     pub(crate) limit: usize,
-    /// Whether some pages are shorter, or empty, with more to come.
+    /// Whether pages before the last may be short or empty.
     pub(crate) varies: bool,
 }
 
@@ -48,7 +48,7 @@ impl<T: Clone> Listings<T> {
         Self { random, tokens: Mutex::default() }
     }
 
-    /// Shuffles what was found and answers the first page.
+    /// Shuffles the results and returns the first page.
     pub(crate) fn begin(&self, question: String, mut lines: Vec<T>, length: Length) -> Page<T> {
         for last in (1..lines.len()).rev() {
             lines.swap(last, self.below(last + 1));
@@ -56,7 +56,7 @@ impl<T: Clone> Listings<T> {
         self.page(Place { question, lines: lines.into(), from: 0 }, length)
     }
 
-    /// Answers the page that a token stands for. The same token gives the same lines again.
+    /// Returns the page for a continuation token. The same token returns the same entries again.
     ///
     /// # Errors
     /// `InvalidArgument` if the token comes from another listing.
@@ -101,7 +101,7 @@ impl<T: Clone> Listings<T> {
         token
     }
 
-    /// A number below `limit`, which is not 0.
+    /// Returns a random number below `limit`, which must not be 0.
     fn below(&self, limit: usize) -> usize {
         usize::from_be_bytes(self.random.bytes()) % limit
     }

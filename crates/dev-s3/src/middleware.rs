@@ -1,4 +1,4 @@
-//! What a request passes before and after it is carried out: counters, latency, faults, and for directory buckets the sign-in.
+//! Middleware around each request: counters, latency, faults and, for directory buckets, authentication.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,10 +26,10 @@ use crate::sessions::Mode;
 use crate::settings::{Outage, Settings};
 use crate::target::Target;
 
-/// How much longer than asked for a sleep takes in the mean: the runtime counts whole milliseconds.
+/// Mean time by which a sleep overshoots, because the runtime counts whole milliseconds.
 const OVERSLEPT: Duration = Duration::from_millis(1);
 
-/// Stands in front of the protocol library.
+/// The layer in front of the protocol library.
 #[derive(Debug)]
 pub(crate) struct Middleware {
     pub(crate) front: Front,
@@ -38,16 +38,16 @@ pub(crate) struct Middleware {
     pub(crate) counters: Counters,
     pub(crate) buckets: Arc<Registry>,
     pub(crate) faults: Faults,
-    /// What latencies are drawn from.
+    /// Random source for latencies.
     pub(crate) latency_random: SeededRandom,
 }
 
-/// The connection ends without an answer.
+/// Error that closes the connection without a response.
 #[derive(Debug, thiserror::Error)]
 #[error("the reply is lost")]
 pub(crate) struct LostReply;
 
-/// A request, as far as it is understood.
+/// A parsed request.
 struct Asked {
     parts: Parts,
     target: Target,
@@ -73,7 +73,7 @@ impl Asked {
 }
 
 impl Middleware {
-    /// Answers a request about buckets and objects.
+    /// Handles a request for a bucket or object.
     pub(crate) async fn answer(&self, request: Request<Body>) -> Result<Response<Body>, LostReply> {
         let (parts, body) = request.into_parts();
         let asked = Asked::of(parts);
@@ -81,7 +81,7 @@ impl Middleware {
         let row = self.counters.request(asked.target.kind, asked.operation);
         let faults = self.faults.draw(&settings.faults, &asked.fault_target());
         let latency = wait(settings.latency(asked.target.kind), chance(&self.latency_random));
-        // Even a sleep of no time takes a millisecond.
+        // Even a zero-length sleep takes a millisecond.
         if !latency.is_zero() {
             tokio::time::sleep(latency.saturating_sub(OVERSLEPT)).await;
         }
@@ -103,7 +103,7 @@ impl Middleware {
         Ok(response.map(|body| metered(body, &row, Direction::Out, settings.bandwidth)))
     }
 
-    /// The answer of a fault that leaves nothing done.
+    /// Returns the response for a fault that prevents the request from being executed.
     fn answer_fault(&self, asked: &Asked, faults: &BTreeSet<Fault>) -> Option<Response<Body>> {
         let injects = |fault| {
             faults.contains(&fault) && {
@@ -129,7 +129,7 @@ impl Middleware {
         None
     }
 
-    /// What becomes of the answer to a request that was carried out.
+    /// Applies faults to the response of an executed request.
     fn spoil(&self, response: Response<Body>, faults: &BTreeSet<Fault>) -> Result<Response<Body>, LostReply> {
         if !response.status().is_success() {
             return Ok(response);
@@ -182,7 +182,7 @@ impl Middleware {
         Ok(signed)
     }
 
-    /// The request as the protocol library takes it.
+    /// Converts the request to the form that the protocol library accepts.
     async fn handed_on(&self, asked: Asked, signed: &Signed, body: Body) -> S3Result<Request<Body>> {
         let body = match asked.operation {
             Operation::DeleteObjects => check_deletion(&asked.parts.headers, body).await?,
@@ -191,7 +191,8 @@ impl Middleware {
         self.authentication.signed_anew(asked.parts, &asked.target, signed, body)
     }
 
-    /// Begins a session, also for a bucket that is not there yet: SDKs ask for one before they make the bucket.
+    /// Creates a session, even if the bucket does not exist yet: SDKs request one before they create the
+    /// bucket.
     fn new_session(&self, asked: &Asked, life: Duration) -> Response<Body> {
         let mode = match asked.parts.headers.get("x-amz-create-session-mode").map(HeaderValue::as_bytes) {
             None | Some(b"ReadWrite") => Mode::ReadWrite,
@@ -212,7 +213,7 @@ impl Middleware {
     }
 }
 
-/// The answer of a zone that is out of order, if there is one.
+/// Returns the response during a zone outage, unless the outage is silent.
 async fn out_of_order(outage: Outage, body: Body) -> Response<Body> {
     match outage {
         Outage::Unavailable => {
@@ -223,13 +224,13 @@ async fn out_of_order(outage: Outage, body: Body) -> Response<Body> {
     }
 }
 
-/// The answer to a request that is refused before its body is looked at.
+/// Returns the response for a request that is rejected before its body is processed.
 async fn turned_away(error: S3Error, body: Body) -> Response<Body> {
     drain(body).await;
     refused(error)
 }
 
-/// The answer that says an error.
+/// Converts an error to a response.
 pub(crate) fn refused(error: S3Error) -> Response<Body> {
     match error.to_http_response() {
         Ok(response) => response.map(Body::new),

@@ -1,4 +1,4 @@
-//! Which operation of S3 a request asks for, by its method, parameters and headers.
+//! Classification of requests into S3 operations, by method, parameters and headers.
 
 use http::Method;
 use http::request::Parts;
@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::target::{Place, Target};
 
-/// An operation of S3, by its name there.
+/// An S3 operation, named as in the S3 API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[expect(missing_docs, reason = "the names are those of S3's documentation")]
 pub enum Operation {
@@ -31,12 +31,12 @@ pub enum Operation {
     RenameObject,
     UploadPart,
     UploadPartCopy,
-    /// One that is not done here.
+    /// An unsupported operation.
     Other,
 }
 
 impl Operation {
-    /// What is asked for.
+    /// Returns the operation of a request.
     pub(crate) fn of(request: &Parts, target: &Target) -> Self {
         match &target.place {
             Place::Root if request.method == Method::GET => Self::ListBuckets,
@@ -82,7 +82,7 @@ impl Operation {
         }
     }
 
-    /// Whether it may change something.
+    /// Returns whether the operation may modify data.
     pub(crate) fn writes(self) -> bool {
         !matches!(
             self,
@@ -98,7 +98,7 @@ impl Operation {
         )
     }
 
-    /// Whether it reads from another object, which a session does not allow.
+    /// Returns whether the operation reads from another object, which a session does not allow.
     pub(crate) fn copies(self) -> bool {
         matches!(self, Self::CopyObject | Self::UploadPartCopy)
     }

@@ -1,4 +1,4 @@
-//! What requests would cost on AWS, in US dollars, by its price list for us-east-1 of 2025. Storage is not in it.
+//! AWS request prices in US dollars, from the 2025 price list for us-east-1. Storage is not included.
 
 use crate::bucket::BucketKind;
 use crate::operation::Operation;
@@ -7,20 +7,20 @@ const GB: f64 = 1e9;
 
 /// Prices of a kind of bucket.
 struct Prices {
-    /// Of 1,000 PUT, COPY, POST and LIST requests.
+    /// Per 1,000 PUT, COPY, POST and LIST requests.
     writes: f64,
-    /// Of 1,000 GET and other requests. Deletions are free.
+    /// Per 1,000 GET and other requests. Deletions are free.
     reads: f64,
-    /// Of a GB that comes in.
+    /// Per GB uploaded.
     gb_in: f64,
-    /// Of a GB that is read.
+    /// Per GB downloaded.
     gb_out: f64,
 }
 
 const ORDINARY: Prices = Prices { writes: 0.005, reads: 0.0004, gb_in: 0.0, gb_out: 0.0 };
 const DIRECTORY: Prices = Prices { writes: 0.001_13, reads: 0.000_03, gb_in: 0.0032, gb_out: 0.0006 };
 
-/// The price of so many requests for an operation, with the bytes that they transferred.
+/// Returns the price of `requests` requests for an operation, including the bytes that they transferred.
 pub(crate) fn price(kind: BucketKind, operation: Operation, requests: u64, bytes: [u64; 2]) -> f64 {
     let prices = match kind {
         BucketKind::Ordinary => ORDINARY,

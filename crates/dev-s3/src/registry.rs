@@ -1,4 +1,4 @@
-//! Which buckets there are.
+//! The registry of buckets.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use s3s::{S3Result, s3_error};
 
 use crate::bucket::{BucketKind, BucketName};
 
-/// Where the store keeps an empty object for each bucket. No bucket can have this name.
+/// The internal bucket that holds an empty marker object per bucket. Not a valid bucket name.
 const NAMES: &str = "_buckets";
 
 /// The buckets of a store. They outlive the process if the store does.
@@ -30,7 +30,7 @@ impl std::fmt::Debug for Registry {
 }
 
 impl Registry {
-    /// The buckets that `store` has.
+    /// Loads the buckets of `store`.
     pub(crate) async fn open(
         store: Arc<LocalStore>,
         key: &InternalKey,
@@ -42,7 +42,7 @@ impl Registry {
         Ok(Self { store, names: RwLock::new(names), random })
     }
 
-    /// Makes a bucket; whether it was not there yet.
+    /// Creates a bucket. Returns whether it is new.
     pub(crate) async fn create(&self, bucket: &BucketName) -> Result<bool, ObjectError> {
         self.store.bucket(NAMES).put(bucket.as_str(), Bytes::new(), PutOptions::default()).await?;
         Ok(self.names.write().insert(bucket.to_string()))
@@ -68,7 +68,7 @@ impl Registry {
     pub(crate) async fn end_uploads(&self, bucket: &str) -> Result<(), ObjectError> {
         let objects = self.store.bucket(bucket);
         loop {
-            // Those of the last page are gone, so this is always the first.
+            // The previous page's uploads are aborted, so always list from the start.
             let page = objects.list_uploads("", None).await?;
             for upload in page.items {
                 objects.abort_upload(&upload.key, &upload.upload).await?;
@@ -79,7 +79,7 @@ impl Registry {
         }
     }
 
-    /// Whether a bucket has no objects, and no uploads either if it is a directory bucket.
+    /// Returns whether a bucket has no objects and, if it is a directory bucket, no uploads.
     pub(crate) async fn is_empty(&self, bucket: &str) -> Result<bool, ObjectError> {
         let objects = self.store.bucket(bucket);
         let has_uploads = BucketKind::of(bucket) == BucketKind::Directory
@@ -87,7 +87,7 @@ impl Registry {
         Ok(!has_uploads && objects.list("", None, 1).await?.items.is_empty())
     }
 
-    /// The names of the buckets of a kind, in order.
+    /// Returns the sorted names of the buckets of a kind.
     pub(crate) fn names(&self, kind: BucketKind) -> Vec<String> {
         self.names.read().iter().filter(|name| BucketKind::of(name) == kind).cloned().collect()
     }
@@ -101,7 +101,7 @@ impl BucketRules for Registry {
         Err(s3_error!(NoSuchBucket, "there is no bucket \"{bucket}\""))
     }
 
-    /// Those of directory buckets are random: half of them look like an MD5, the others do not.
+    /// Entity tags in directory buckets are random. Half of them look like an MD5.
     fn tag(&self, bucket: &str) -> Option<String> {
         let random: [u8; 16] = self.random.bytes();
         let length = if random[0].is_multiple_of(2) { 16 } else { 14 };

@@ -1,4 +1,4 @@
-//! The server: started, changed, read and stopped within a process.
+//! The in-process server and its controls.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -31,24 +31,24 @@ use crate::registry::Registry;
 use crate::sessions::Sessions;
 use crate::settings::{InvalidSettings, Settings};
 
-/// The id of the one access key.
+/// The id of the only access key.
 pub const ACCESS_KEY_ID: &str = "dev-s3";
 
-/// Its secret, which is none: the server listens on this machine only.
+/// The secret of the access key. It is public, as the server listens on loopback only.
 pub const SECRET_ACCESS_KEY: &str = "dev-s3-secret";
 
-/// How a server is started.
+/// Startup options of a server.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// A loopback address to listen on; port 0 takes a free one.
+    /// A loopback address to listen on; port 0 picks a free port.
     pub listen: SocketAddr,
     /// Folder for the data; without one, it is kept in memory.
     pub data: Option<PathBuf>,
-    /// Buckets to make if they are not there.
+    /// Buckets to create if they do not exist.
     pub buckets: Vec<BucketName>,
-    /// What can be changed later.
+    /// Settings that can be changed at run time.
     pub settings: Settings,
-    /// Decides which requests are slow or fail.
+    /// Seed that determines which requests are slow or fail.
     pub seed: u64,
 }
 
@@ -59,27 +59,27 @@ impl Default for Options {
     }
 }
 
-/// Why a server does not start.
+/// Error from starting a server.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The access key is known to everybody.
+    /// The address is not a loopback address. That is required because the access key is public.
     #[error("{0} is no loopback address: this server is for programs on this machine only")]
     NotLoopback(SocketAddr),
-    /// The address cannot be taken.
+    /// The address cannot be bound.
     #[error("cannot listen on {0}")]
     Listen(SocketAddr, #[source] std::io::Error),
     /// The data cannot be opened.
     #[error("cannot open the data")]
     Open(#[from] OpenError),
-    /// The buckets cannot be read or made.
+    /// The buckets cannot be read or created.
     #[error("cannot open the buckets")]
     Buckets(#[from] ObjectError),
-    /// The settings make no sense.
+    /// The settings are invalid.
     #[error(transparent)]
     Settings(#[from] InvalidSettings),
 }
 
-/// A running server. It ends when this is dropped.
+/// A running server. It stops when dropped.
 #[derive(Debug)]
 pub struct DevS3 {
     address: SocketAddr,
@@ -88,7 +88,7 @@ pub struct DevS3 {
 }
 
 impl DevS3 {
-    /// Starts a server. `clock` must show the time of its clients, as signatures hold it.
+    /// Starts a server. `clock` must agree with the clients' clocks, because signatures contain the time.
     ///
     /// # Errors
     /// [`StartError`].
@@ -109,19 +109,19 @@ impl DevS3 {
         Ok(Self { address, middleware, task })
     }
 
-    /// Where it listens.
+    /// Returns the listening address.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// The endpoint for clients.
+    /// Returns the endpoint URL for clients.
     #[must_use]
     pub fn url(&self) -> String {
         format!("http://{}", self.address)
     }
 
-    /// How Braid reaches it with the access key.
+    /// Returns the configuration with which Braid connects, using the access key.
     #[must_use]
     pub fn config(&self) -> S3Config {
         let credentials = S3Credentials {
@@ -132,27 +132,27 @@ impl DevS3 {
         S3Config { endpoint_url: Some(self.url()), ..S3Config::aws("us-east-1", credentials) }
     }
 
-    /// What was counted so far.
+    /// Returns the counts so far.
     #[must_use]
     pub fn counts(&self) -> Counts {
         self.middleware.counters.counts()
     }
 
-    /// Counts from 0 again.
+    /// Resets the counts to 0.
     pub fn reset_counts(&self) {
         self.middleware.counters.reset();
     }
 
-    /// The settings now.
+    /// Returns the current settings.
     #[must_use]
     pub fn settings(&self) -> Settings {
         self.middleware.settings.read().clone()
     }
 
-    /// Sets the settings for requests from now on.
+    /// Replaces the settings for subsequent requests.
     ///
     /// # Errors
-    /// [`InvalidSettings`]; nothing changes then.
+    /// [`InvalidSettings`]; the settings are then unchanged.
     pub fn set(&self, settings: Settings) -> Result<(), InvalidSettings> {
         settings.check()?;
         *self.middleware.settings.write() = settings;
@@ -162,15 +162,15 @@ impl DevS3 {
     /// Removes all objects and uploads of a bucket.
     ///
     /// # Errors
-    /// What the store says.
+    /// Any error from the store.
     pub async fn empty(&self, bucket: &BucketName) -> Result<(), ObjectError> {
         self.middleware.buckets.empty(bucket.as_str()).await
     }
 
-    /// Ends the server, and requests under way with it.
+    /// Stops the server and cancels requests in flight.
     pub async fn stop(mut self) {
         self.task.abort();
-        // It was told to end.
+        // The task was told to stop.
         let _ = (&mut self.task).await;
     }
 }
@@ -229,7 +229,7 @@ async fn serve(listener: TcpListener, middleware: Arc<Middleware>) {
 }
 
 async fn talk(stream: TcpStream, middleware: Arc<Middleware>) {
-    // A connection that cannot be tuned still serves.
+    // The connection still works without this option.
     let _ = stream.set_nodelay(true);
     let service =
         service_fn(move |request: Request<Incoming>| answer(Arc::clone(&middleware), request.map(Body::new)));

@@ -1,4 +1,4 @@
-//! Sessions: credentials for one directory bucket that live for minutes.
+//! Sessions: credentials for one directory bucket that are valid for minutes.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -11,10 +11,10 @@ use s3s::{S3Result, s3_error};
 
 use crate::date::end_of;
 
-/// For how long it is remembered that a session was there.
+/// Time for which an expired session is remembered.
 const REMEMBERED: Duration = Duration::from_secs(3600);
 
-/// What a session allows.
+/// The permissions of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     ReadWrite,
@@ -53,7 +53,7 @@ impl Sessions {
         Self { clock, random, known: Mutex::default() }
     }
 
-    /// Begins a session for a bucket; answers its token and the rest of it.
+    /// Creates a session for a bucket. Returns the token and the session.
     pub(crate) fn begin(&self, bucket: &str, mode: Mode, life: Duration) -> (String, Session) {
         let now = self.clock.now();
         let session = Session {
@@ -70,7 +70,7 @@ impl Sessions {
         (token, session)
     }
 
-    /// The session of a request about `bucket` that has this token, and is signed with this key.
+    /// Returns the session with this token and key id, for a request to `bucket`.
     ///
     /// # Errors
     /// `InvalidToken`, `ExpiredToken`; `AccessDenied` if the session is for another bucket.
@@ -87,7 +87,7 @@ impl Sessions {
         Ok(session.clone())
     }
 
-    /// Ends a session before its time.
+    /// Expires a session early.
     pub(crate) fn end(&self, token: &str) {
         if let Some(session) = self.known.lock().get_mut(token) {
             session.ends_at = Time::default();

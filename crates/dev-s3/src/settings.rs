@@ -1,4 +1,4 @@
-//! What can be changed while the server runs.
+//! Settings that can be changed while the server runs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::bucket::BucketKind;
 use crate::faults::Fault;
 
-/// How the server behaves.
+/// Run-time settings of the server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
@@ -16,37 +16,37 @@ pub struct Settings {
     pub latency_ms: f64,
     /// Median latency of requests to directory buckets, in milliseconds; 0 turns it off.
     pub directory_latency_ms: f64,
-    /// Bytes a second that each request transfers at most, in each direction; 0 for no limit.
+    /// Maximum bytes per second for each request, in each direction; 0 for no limit.
     pub bandwidth: u64,
-    /// Life of new sessions, in seconds.
+    /// Lifetime of new sessions, in seconds.
     pub session_seconds: u32,
-    /// Life of new credentials that end, in seconds.
+    /// Lifetime of new temporary credentials, in seconds.
     pub credentials_seconds: u32,
     /// Whether listings of directory buckets have short and empty pages.
     pub short_pages: bool,
-    /// How often each fault happens, 0 to 1.
+    /// Probability of each fault, 0 to 1.
     pub faults: BTreeMap<Fault, f64>,
-    /// What all requests to directory buckets meet, if their zone is out of order.
+    /// A zone outage that affects all requests to directory buckets.
     pub directory_outage: Option<Outage>,
 }
 
-/// How a zone is out of order.
+/// The kind of a zone outage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outage {
-    /// Every request is answered 503 `ServiceUnavailable`, as by a bucket that was not used for months.
+    /// Every request gets 503 `ServiceUnavailable`, as from a bucket that has been unused for months.
     Unavailable,
-    /// No request is ever answered.
+    /// No request ever gets a response.
     Silent,
 }
 
-/// Why settings are refused.
+/// Error for invalid settings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid settings: {0}")]
 pub struct InvalidSettings(pub(crate) String);
 
 impl Default for Settings {
-    /// Latencies that resemble AWS's, and no faults.
+    /// Returns settings with latencies like AWS's and no faults.
     fn default() -> Self {
         Self {
             latency_ms: 30.0,
@@ -62,16 +62,17 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Settings without latency, for tests that do not measure.
+    /// Returns settings without latency, for tests that do not measure time.
     #[must_use]
     pub fn instant() -> Self {
         Self { latency_ms: 0.0, directory_latency_ms: 0.0, ..Self::default() }
     }
 
-    /// Refuses what makes no sense.
+    /// Validates the settings.
     ///
     /// # Errors
-    /// A latency that is negative or above an hour, a rate that is not 0 to 1, sessions or credentials without a life.
+    /// If a latency is negative or above an hour, a rate is outside 0 to 1, or sessions or credentials have a
+    /// lifetime of zero.
     pub fn check(&self) -> Result<(), InvalidSettings> {
         let invalid = |rule: &str| Err(InvalidSettings(rule.to_owned()));
         let is_latency = |milliseconds: f64| (0.0..=3_600_000.0).contains(&milliseconds);
@@ -87,7 +88,7 @@ impl Settings {
         Ok(())
     }
 
-    /// These settings with those of a JSON object in place of their own.
+    /// Returns these settings, overridden by the fields of a JSON object.
     pub(crate) fn changed_by(&self, json: &[u8]) -> Result<Self, InvalidSettings> {
         let invalid = |error: serde_json::Error| InvalidSettings(error.to_string());
         let changes: serde_json::Map<String, serde_json::Value> =

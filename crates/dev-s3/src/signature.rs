@@ -1,7 +1,7 @@
-//! Signature Version 4: what a request claims, whether that is true, and new signatures.
+//! Signature Version 4: parsing, verification and signing.
 //!
-//! The protocol library checks signatures too, but refuses those in the scope `s3express`. So requests for directory buckets
-//! are checked here, and signed anew for the library.
+//! The protocol library verifies signatures too, but rejects the scope `s3express`. So requests for directory
+//! buckets are verified here and re-signed for the library.
 
 use hmac::digest::MacError;
 use hmac::{Hmac, KeyInit, Mac};
@@ -18,25 +18,25 @@ pub(crate) const PAYLOAD: HeaderName = HeaderName::from_static("x-amz-content-sh
 const DATE: HeaderName = HeaderName::from_static("x-amz-date");
 const UNSIGNED: &str = "UNSIGNED-PAYLOAD";
 
-/// What a request says of its signature.
+/// The unverified signature fields of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Claim {
     pub(crate) key_id: String,
     /// Date, region and service.
     pub(crate) scope: [String; 3],
-    /// As it is written.
+    /// The signing time, as written in the request.
     pub(crate) signed_at: String,
-    /// For how many seconds a URL is valid; `None` for a signature in a header.
+    /// Lifetime of a presigned URL in seconds; `None` for a signature in a header.
     pub(crate) lives: Option<u64>,
     headers: Vec<String>,
     pub(crate) signature: String,
 }
 
 impl Claim {
-    /// The signature of a request.
+    /// Parses the signature of a request.
     ///
     /// # Errors
-    /// `AccessDenied` if there is none, and what says that it is incomplete.
+    /// `AccessDenied` if there is no signature, or the matching S3 error if it is incomplete.
     pub(crate) fn of(request: &Parts, target: &Target) -> S3Result<Self> {
         if target.asks("X-Amz-Signature") {
             return Self::of_url(target);
@@ -98,10 +98,10 @@ impl Claim {
         Ok(Self { key_id: key_id.to_owned(), scope, signed_at, lives, headers, signature })
     }
 
-    /// Checks that the request is signed with this secret as it came.
+    /// Verifies that the request, as received, is signed with this secret.
     ///
     /// # Errors
-    /// `SignatureDoesNotMatch`; `AccessDenied` if a header of Amazon's is not signed.
+    /// `SignatureDoesNotMatch`; `AccessDenied` if an `x-amz-` header is not signed.
     pub(crate) fn verify(&self, request: &Parts, target: &Target, secret: &str) -> S3Result<()> {
         let mismatch =
             || s3_error!(SignatureDoesNotMatch, "the signature is not that of this request and key");
@@ -115,14 +115,14 @@ impl Claim {
         mac.verify(&given).map_err(|_| mismatch())
     }
 
-    /// A header that must be signed, and is not.
+    /// Returns a header that must be signed but is not.
     fn unsigned_header<'a>(&self, headers: &'a HeaderMap) -> Option<&'a str> {
         let mut names = headers.keys().map(HeaderName::as_str).filter(|name| name.starts_with("x-amz-"));
         names.find(|name| *name != PAYLOAD.as_str() && !self.headers.iter().any(|signed| signed == name))
     }
 }
 
-/// How the payload is signed, as the request says.
+/// Returns the payload hash or signing mode that the request declares.
 pub(crate) fn payload(request: &Parts) -> &str {
     request.headers.get(PAYLOAD).and_then(|value| value.to_str().ok()).unwrap_or(UNSIGNED)
 }
@@ -148,7 +148,7 @@ pub(crate) fn sign(request: &mut Parts, key_id: &str, secret: &str, now: &str) {
     request.headers.insert(AUTHORIZATION, value(&authorization));
 }
 
-/// The request as it is signed.
+/// Returns the canonical request.
 fn canonical(request: &Parts, target: &Target, signed_headers: &[String]) -> String {
     let query = query(target.parameters.iter().filter(|(name, _)| name != "X-Amz-Signature"));
     let path = encode_path(&decode(request.uri.path()));
@@ -172,19 +172,19 @@ fn mac_of(secret: &str, scope: &[String; 3], signed_at: &str, canonical: &str) -
     mac(&signing_key(secret, scope), &text)
 }
 
-/// The key that a secret gives for a date, a region and a service.
+/// Derives the signing key for a date, region and service from a secret.
 pub(crate) fn signing_key(secret: &str, scope: &[String; 3]) -> Vec<u8> {
     let parts = scope.iter().map(String::as_str).chain(["aws4_request"]);
     parts.fold(format!("AWS4{secret}").into_bytes(), |key, part| mac(&key, part).bytes())
 }
 
-/// The signature of a text.
+/// Computes the signature of a string.
 pub(crate) fn mac(key: &[u8], text: &str) -> Signature {
     let mac = Hmac::<Sha256>::new_from_slice(key).expect("a key may have any length");
     Signature(mac.chain_update(text))
 }
 
-/// A signature that was computed here.
+/// A locally computed signature.
 pub(crate) struct Signature(Hmac<Sha256>);
 
 impl Signature {
@@ -192,7 +192,7 @@ impl Signature {
         self.0.finalize().into_bytes().to_vec()
     }
 
-    /// Compares it with a given one. That takes equally long wherever the first difference is.
+    /// Compares the signature with `given` in constant time.
     pub(crate) fn verify(self, given: &[u8]) -> Result<(), MacError> {
         self.0.verify_slice(given)
     }
@@ -206,7 +206,7 @@ mod tests {
 
     const SECRET: &str = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
 
-    /// The presigned URL of S3's documentation.
+    /// The presigned URL from S3's documentation.
     const URL: &str = "/test.txt?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=AKIAIOSFODNN7EXAMPLE%2F20130524\
                        %2Fus-east-1%2Fs3%2Faws4_request&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400\
                        &X-Amz-SignedHeaders=host\

@@ -1,4 +1,4 @@
-//! What a request is about: the bucket, in the path or in the host's name, the key, and the parameters.
+//! The target of a request: its bucket (from the path or the host name), key and parameters.
 
 use http::header::{AUTHORIZATION, HOST};
 use http::request::Parts;
@@ -6,13 +6,13 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 
 use crate::bucket::BucketKind;
 
-/// What Signature Version 4 encodes in names and values of parameters.
+/// Characters that Signature Version 4 encodes in parameter names and values.
 const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// The same in a path.
+/// Characters that it encodes in a path.
 const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 
-/// What a request names, decoded.
+/// The decoded resource that a request names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Place {
     Root,
@@ -20,7 +20,7 @@ pub(crate) enum Place {
     Object(String, String),
 }
 
-/// What a request is about.
+/// The target of a request.
 #[derive(Debug, Clone)]
 pub(crate) struct Target {
     pub(crate) place: Place,
@@ -49,17 +49,17 @@ impl Target {
         Self { place, kind, parameters }
     }
 
-    /// The value of a parameter.
+    /// Returns the value of a parameter.
     pub(crate) fn parameter(&self, wanted: &str) -> Option<&str> {
         self.parameters.iter().find(|(name, _)| name == wanted).map(|(_, value)| value.as_str())
     }
 
-    /// Whether the request has a parameter.
+    /// Returns whether the request has a parameter.
     pub(crate) fn asks(&self, name: &str) -> bool {
         self.parameter(name).is_some()
     }
 
-    /// The bucket, if the request names one.
+    /// Returns the bucket, if the request names one.
     pub(crate) fn bucket(&self) -> Option<&str> {
         match &self.place {
             Place::Root => None,
@@ -67,7 +67,7 @@ impl Target {
         }
     }
 
-    /// The path with the bucket in front, as signatures write it.
+    /// Returns the canonical path, starting with the bucket.
     pub(crate) fn path(&self) -> String {
         match &self.place {
             Place::Root => "/".to_owned(),
@@ -77,7 +77,7 @@ impl Target {
     }
 }
 
-/// The query of these parameters as signatures write it: encoded, in order.
+/// Returns the canonical query string of these parameters: encoded and sorted.
 pub(crate) fn query<'a>(parameters: impl Iterator<Item = &'a (String, String)>) -> String {
     let encode = |text: &str| utf8_percent_encode(text, IN_QUERY).to_string();
     let mut pairs: Vec<(String, String)> =
@@ -86,7 +86,7 @@ pub(crate) fn query<'a>(parameters: impl Iterator<Item = &'a (String, String)>) 
     pairs.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join("&")
 }
 
-/// A decoded path as signatures write it.
+/// Encodes a path in canonical form.
 pub(crate) fn encode_path(path: &str) -> String {
     utf8_percent_encode(path, IN_PATH).to_string()
 }
@@ -104,7 +104,8 @@ fn place_of_path(path: &str) -> Place {
     }
 }
 
-/// Clients put a directory bucket's name into the host's unless that is an IP address.
+/// Returns the bucket in the host name. Clients put a directory bucket's name there unless the host is an IP
+/// address.
 fn bucket_of_host(request: &Parts) -> Option<String> {
     let host = request.headers.get(HOST)?.to_str().ok()?;
     let (first, _) = host.split_once('.')?;

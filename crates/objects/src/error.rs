@@ -1,110 +1,110 @@
-//! What can go wrong, with the key it went wrong on.
+//! Object store errors, each with the affected key.
 
 use braid_types::{Code, Error};
 
-/// Why a request to an object store failed.
+/// Error from a request to an object store.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ObjectError {
     /// There is no such object.
     #[error("no object \"{key}\"")]
     NotFound {
-        /// The key asked for.
+        /// The requested key.
         key: String,
     },
-    /// The key is taken, and the write was not to replace anything.
+    /// The key exists, and the write must not overwrite it.
     #[error("object \"{key}\" already exists")]
     AlreadyExists {
         /// The key to be written.
         key: String,
     },
-    /// The object is not the one that the write was to replace.
+    /// The object is not the version that the write expected to replace.
     #[error("object \"{key}\" is not the one expected: it has etag {found:?}")]
     Changed {
         /// The key to be written.
         key: String,
-        /// Its entity tag; `None` if there is no such object.
+        /// The current entity tag; `None` if there is no such object.
         found: Option<String>,
     },
-    /// The store refuses these credentials, or they lack the right.
+    /// The store rejects the credentials, or they lack permission.
     #[error("access to \"{key}\" denied: {reason}")]
     Denied {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// What the store said.
+        /// The store's message.
         reason: String,
     },
-    /// The key breaks a rule for keys.
+    /// The key is invalid.
     #[error("invalid key \"{key}\": {rule}")]
     InvalidKey {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// The rule.
+        /// The violated rule.
         rule: String,
     },
     /// No byte of the object is in the range.
     #[error("the range asked for has no byte of object \"{key}\"")]
     InvalidRange {
-        /// The key asked for.
+        /// The requested key.
         key: String,
     },
-    /// There is no such upload in parts: it was completed or aborted, or never begun.
+    /// There is no such multipart upload: it was completed, aborted or never created.
     #[error("no such upload of \"{key}\"")]
     NoSuchUpload {
-        /// The key of the object to be.
+        /// The key of the upload.
         key: String,
     },
     /// An upload cannot be completed with these parts.
     #[error("the parts of \"{key}\" do not make an object: {rule}")]
     InvalidPart {
-        /// The key of the object to be.
+        /// The key of the upload.
         key: String,
-        /// What is wrong with them.
+        /// The violated rule.
         rule: String,
     },
-    /// What was to be written failed before its end; nothing was written.
+    /// The source of the content failed before its end; nothing was written.
     #[error("the content of \"{key}\" broke off: {reason}")]
     BrokenOff {
         /// The key to be written.
         key: String,
-        /// What the source said.
+        /// The source's error message.
         reason: String,
     },
-    /// The request breaks another rule.
+    /// The request is invalid for another reason.
     #[error("invalid request for \"{key}\": {rule}")]
     InvalidRequest {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// The rule.
+        /// The violated rule.
         rule: String,
     },
-    /// The store does not do this.
+    /// The store does not support the operation.
     #[error("cannot {what} \"{key}\" here")]
     Unsupported {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// What it does not do, as a verb.
+        /// The unsupported operation, as a verb phrase.
         what: String,
     },
-    /// No answer came in time; the request may still be carried out.
+    /// No response arrived in time; the request may still take effect.
     #[error("no answer in time about \"{key}\"")]
     Timeout {
-        /// The key asked for.
+        /// The requested key.
         key: String,
     },
-    /// The store could not take the request now and did nothing.
+    /// The store is temporarily unavailable; the request had no effect.
     #[error("store unavailable for \"{key}\": {reason}")]
     Unavailable {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// What the store said.
+        /// The store's message.
         reason: String,
     },
-    /// The answer was lost: the request may have been carried out or not.
+    /// The response was lost; the request may or may not have taken effect.
     #[error("no answer about \"{key}\": {reason}")]
     Unknown {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// How it was lost.
+        /// The cause of the loss.
         reason: String,
     },
     /// The disk is full; nothing was written.
@@ -113,28 +113,29 @@ pub enum ObjectError {
         /// The key to be written.
         key: String,
     },
-    /// What is stored is not what was written.
+    /// The stored data is corrupt.
     #[error("object \"{key}\" is damaged: {reason}")]
     Damaged {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// How that shows.
+        /// A description of the corruption.
         reason: String,
-        /// Where in the object the damaged part begins, in bytes, where that is known.
+        /// Byte offset of the corrupt part in the object, if known.
         offset: Option<u64>,
     },
-    /// The disk, or the store, failed before anything could be seen of the request.
+    /// The disk or the store failed before the request had any visible effect.
     #[error("request for \"{key}\" failed: {reason}")]
     Io {
-        /// The key asked for.
+        /// The requested key.
         key: String,
-        /// What the system said.
+        /// The system's error message.
         reason: String,
     },
 }
 
 impl ObjectError {
-    /// What a caller sees of it who asked for something about `subject`: the path, address or namespace that they know.
+    /// Converts this to a user-facing error about `subject`: the path, address or namespace that the caller
+    /// knows.
     #[must_use]
     pub fn about(&self, subject: &str) -> Error {
         let code = match self {
@@ -162,7 +163,7 @@ impl ObjectError {
         Error::new(code, subject, message)
     }
 
-    /// The key that the failed request was about.
+    /// Returns the key of the failed request.
     #[must_use]
     pub fn key(&self) -> &str {
         match self {
@@ -186,7 +187,7 @@ impl ObjectError {
         }
     }
 
-    /// Whether the store is to blame, or who runs it, and not the request.
+    /// Returns whether the fault lies with the store or its operator, not with the request.
     #[must_use]
     pub fn is_failure(&self) -> bool {
         self.is_retryable()
@@ -196,20 +197,20 @@ impl ObjectError {
             )
     }
 
-    /// Whether the same request may succeed later. A conditional write that [may have
-    /// happened](Self::may_have_happened) needs a look at what is there first.
+    /// Returns whether a retry may succeed. Before retrying a conditional write that [may have
+    /// happened](Self::may_have_happened), check the object's current state.
     #[must_use]
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Timeout { .. } | Self::Unavailable { .. } | Self::Unknown { .. })
     }
 
-    /// Whether a write that failed so may have been carried out all the same, now or later.
+    /// Returns whether a write that failed with this error may have taken effect, or may still do so.
     #[must_use]
     pub fn may_have_happened(&self) -> bool {
         matches!(self, Self::Timeout { .. } | Self::Unknown { .. })
     }
 
-    /// The same error about another name of the object: wrappers that change keys name the caller's.
+    /// Replaces the key in the error, so that wrappers that map keys can report the caller's key.
     #[must_use]
     pub fn renamed(mut self, name: &str) -> Self {
         match &mut self {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// The key with which URLs of the local store are signed, and its endpoint answers. Made by the caller.
+/// The key that signs the local store's URLs and that its endpoint accepts. Created by the caller.
 #[derive(Clone, PartialEq, Eq)]
 pub struct InternalKey {
     /// The public half.

@@ -1,4 +1,4 @@
-//! An object store in memory, for tests and for a process that keeps nothing.
+//! An in-memory object store, for tests and for processes that persist nothing.
 
 mod transfers;
 
@@ -20,7 +20,7 @@ use crate::{
     Presigned, PutOptions, PutResult,
 };
 
-/// Objects in a map. Its presigned URLs are well formed, but nobody serves them.
+/// Objects in a map. Its presigned URLs are well formed, but are not served.
 #[derive(Debug)]
 pub struct MemoryStore {
     clock: Arc<dyn Clock>,
@@ -35,7 +35,7 @@ struct Object {
 }
 
 impl MemoryStore {
-    /// An empty store that dates objects by `clock`.
+    /// Creates an empty store that timestamps objects with `clock`.
     #[must_use]
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         Self { clock, objects: RwLock::default(), uploads: RwLock::default() }
@@ -52,7 +52,7 @@ impl MemoryStore {
         Object { meta, body }
     }
 
-    /// An object, and the part of its content that `range` names.
+    /// Returns an object's metadata and the `range` of its content.
     fn part_of(&self, key: &str, range: Option<ByteRange>) -> Result<(ObjectMeta, Bytes), ObjectError> {
         check_key(key)?;
         let objects = self.objects.read();

@@ -1,4 +1,4 @@
-//! The port: what Braid asks of an object store, and what each implementation promises.
+//! The object store port: its operations and the guarantees of every implementation.
 
 use std::time::Duration;
 
@@ -7,30 +7,30 @@ use bytes::Bytes;
 
 use crate::{ByteRange, ObjectError, Transfers};
 
-/// The longest key, in bytes of UTF-8, as in S3.
+/// Maximum key length in bytes of UTF-8, as in S3.
 pub const MAX_KEY_BYTES: usize = 1024;
 
-/// The most objects one page of a listing holds, as in S3.
+/// Maximum number of objects in one page of a listing, as in S3.
 pub const MAX_PAGE: usize = 1000;
 
-/// The longest time a presigned URL may live, as in S3.
+/// Maximum lifetime of a presigned URL, as in S3.
 pub const MAX_PRESIGN_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// A key that nobody writes: that it is absent is an answer of the store.
+/// A key that is never written. A "not found" response for it shows that the store is reachable.
 pub(crate) const ABSENT_KEY: &str = "_braid/ready";
 
 /// One bucket of one object store, or the part of it under a key prefix.
 ///
-/// Keys are 1 to [`MAX_KEY_BYTES`] bytes of UTF-8, given and answered without the prefix; any character is
-/// allowed, and `a` and `a/b` are unrelated objects. What every implementation keeps (the conformance suite
-/// checks it):
+/// Keys are 1 to [`MAX_KEY_BYTES`] bytes of UTF-8, passed and returned without the prefix. Any character is
+/// allowed, and `a` and `a/b` are unrelated objects. Every implementation guarantees the following, which the
+/// conformance suite checks:
 ///
-/// 1. `put` returns when the object is durable; a reader then sees the whole of it, and before that the
-///    whole of the one before. There is never half an object.
+/// 1. `put` is atomic and returns when the object is durable. A reader sees either the whole new object or,
+///    before that, the whole old one.
 /// 2. Of any number of concurrent `put`s of one absent key with `if_absent`, exactly one succeeds.
 /// 3. `delete` of an absent key succeeds.
-/// 4. `list` answers in the order of the keys' bytes.
-/// 5. A presigned URL does what the call did, with no further right, until it expires.
+/// 4. `list` returns keys in byte order.
+/// 5. A presigned URL allows the signed request and nothing else, until it expires.
 /// 6. Every error names its key and says whether the write may have happened.
 #[async_trait]
 pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
@@ -40,24 +40,25 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     /// [`ObjectError::AlreadyExists`] if the key was taken and `if_absent` is set.
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError>;
 
-    /// Reads the object, or the part of it that `range` names (clipped to the object's end).
+    /// Reads the object, or its `range` (clipped to the object's end).
     ///
     /// # Errors
-    /// [`ObjectError::NotFound`]; [`ObjectError::InvalidRange`] if the range has no byte of the object, as every
-    /// range of an empty object.
+    /// [`ObjectError::NotFound`]; [`ObjectError::InvalidRange`] if the range contains no byte of the object,
+    /// which holds for every range of an empty object.
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError>;
 
-    /// Describes the object.
+    /// Returns the object's metadata.
     ///
     /// # Errors
     /// [`ObjectError::NotFound`].
     async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError>;
 
-    /// Removes the object if it is there.
+    /// Deletes the object if it exists.
     async fn delete(&self, key: &str) -> Result<(), ObjectError>;
 
-    /// Lists objects whose keys start with `prefix` and are greater than `after`, at most `limit` (and at most
-    /// [`MAX_PAGE`]) of them. A page may be shorter than its limit; only `next: None` says that it is the last.
+    /// Lists objects whose keys start with `prefix` and are greater than `after`, at most `limit` (and at
+    /// most [`MAX_PAGE`]) of them. A page may be shorter than its limit; only `next: None` marks the last
+    /// page.
     async fn list(
         &self,
         prefix: &str,
@@ -65,7 +66,7 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         limit: usize,
     ) -> Result<Page<ObjectMeta>, ObjectError>;
 
-    /// Makes sure that the bucket is there and can be asked for its objects.
+    /// Checks that the bucket exists and is accessible.
     ///
     /// # Errors
     /// [`ObjectError::InvalidRequest`] if there is no such bucket.
@@ -76,8 +77,8 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         }
     }
 
-    /// Makes sure that the store keeps rule 2, once for each bucket. It may write an object whose key begins with `prefix`,
-    /// and remove it.
+    /// Checks, once per bucket, that the store supports conditional writes (rule 2). May write and then
+    /// delete an object whose key starts with `prefix`.
     ///
     /// # Errors
     /// [`ObjectError::Unsupported`] if it does not.
@@ -86,7 +87,7 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         Ok(())
     }
 
-    /// A URL with which anyone may read the object for `ttl`, counted in whole seconds.
+    /// Returns a URL with which anyone may read the object for `ttl`, counted in whole seconds.
     ///
     /// # Errors
     /// [`ObjectError::InvalidRequest`] if `ttl` is under a second or over [`MAX_PRESIGN_TTL`]. The object need
@@ -98,8 +99,8 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         options: PresignGetOptions,
     ) -> Result<Presigned, ObjectError>;
 
-    /// A URL with which anyone may write the object for `ttl`, counted in whole seconds, under the given
-    /// conditions.
+    /// Returns a URL with which anyone may write the object for `ttl`, counted in whole seconds, under the
+    /// given conditions.
     ///
     /// # Errors
     /// [`ObjectError::InvalidRequest`] if `ttl` is under a second or over [`MAX_PRESIGN_TTL`].
@@ -111,31 +112,31 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     ) -> Result<Presigned, ObjectError>;
 }
 
-/// How an object is written.
+/// Options of a write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PutOptions {
-    /// Write only if the key is free.
+    /// Write only if the key does not exist.
     pub if_absent: bool,
     /// The object's media type.
     pub content_type: Option<String>,
 }
 
 impl PutOptions {
-    /// Options of a write that must not replace anything.
+    /// Returns options for a write that must not overwrite an object.
     #[must_use]
     pub fn if_absent() -> Self {
         Self { if_absent: true, content_type: None }
     }
 }
 
-/// What a write answers.
+/// The result of a write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PutResult {
     /// The object's entity tag, without quotes.
     pub etag: String,
 }
 
-/// What is known of an object without reading it.
+/// An object's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ObjectMeta {
     /// Its key.
@@ -144,23 +145,23 @@ pub struct ObjectMeta {
     pub size: u64,
     /// Its entity tag, without quotes. Not always a checksum of the content.
     pub etag: String,
-    /// When it was last written, in seconds since 1970.
+    /// Time of the last write, in seconds since 1970.
     pub last_modified: i64,
-    /// Its media type; listings of S3 leave it out.
+    /// Its media type; S3 listings omit it.
     pub content_type: Option<String>,
 }
 
-/// A part of a listing.
+/// A page of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Page<T> {
-    /// What was found, in order.
+    /// The items, in order.
     pub items: Vec<T>,
-    /// What to give as `after` for the next page; `None` if this is the last.
+    /// The value of `after` for the next page; `None` on the last page.
     pub next: Option<String>,
 }
 
 impl<T> Page<T> {
-    /// The first `limit` of `found`, which is ordered by `key`.
+    /// Builds a page from the first `limit` items of `found`, which is ordered by `key`.
     pub(crate) fn of(found: impl Iterator<Item = T>, limit: usize, key: impl Fn(&T) -> &str) -> Self {
         let limit = limit.max(1);
         let mut items: Vec<T> = found.take(limit + 1).collect();
@@ -171,41 +172,41 @@ impl<T> Page<T> {
     }
 }
 
-/// What the answer to a presigned GET should say.
+/// Response header overrides for a presigned GET.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PresignGetOptions {
-    /// Media type to answer with instead of the object's own.
+    /// Media type to return instead of the object's own.
     pub content_type: Option<String>,
     /// Name under which a browser saves the object (`Content-Disposition: attachment`).
     pub download_name: Option<String>,
 }
 
-/// What a presigned PUT allows. With any of these but the length, its request must be sent with headers.
+/// Constraints on a presigned PUT. All but the length require the request to carry headers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PresignPutOptions {
     /// The media type that must be sent.
     pub content_type: Option<String>,
     /// The length that must be sent.
     pub content_length: Option<u64>,
-    /// Write only if the key is free.
+    /// Write only if the key does not exist.
     pub if_absent: bool,
 }
 
 /// A request that anyone may send until it expires.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Presigned {
-    /// Where to send it.
+    /// The URL.
     pub url: String,
     /// The HTTP method, `GET` or `PUT`.
     pub method: String,
     /// Headers that must be sent as they are (`host` and `content-length`, which every HTTP client sends by
     /// itself, are left out).
     pub headers: Vec<(String, String)>,
-    /// When it expires, in seconds since 1970; may be sooner than asked for.
+    /// Expiry time in seconds since 1970; may be earlier than requested.
     pub expires_at: i64,
 }
 
-/// Refuses a key that no store takes.
+/// Rejects a key that no store accepts.
 ///
 /// # Errors
 /// [`ObjectError::InvalidKey`].
@@ -220,10 +221,10 @@ pub fn check_key(key: &str) -> Result<(), ObjectError> {
     Ok(())
 }
 
-/// The whole seconds a presigned URL is to live.
+/// Validates the lifetime of a presigned URL and returns it in whole seconds.
 ///
 /// # Errors
-/// [`ObjectError::InvalidRequest`] if that is none, or more than [`MAX_PRESIGN_TTL`].
+/// [`ObjectError::InvalidRequest`] if that is zero or more than [`MAX_PRESIGN_TTL`].
 pub(crate) fn check_ttl(key: &str, ttl: Duration) -> Result<u32, ObjectError> {
     let allowed = Duration::from_secs(1)..=MAX_PRESIGN_TTL;
     if !allowed.contains(&ttl) {

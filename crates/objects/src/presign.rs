@@ -1,4 +1,4 @@
-//! URLs that carry their own right to one request, signed by the SDK.
+//! Presigned URLs, signed by the SDK.
 
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
@@ -17,7 +17,7 @@ use crate::{
     InternalKey, ObjectError, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, check_key,
 };
 
-/// Signs URLs; makes no request.
+/// Signs URLs without sending a request.
 #[derive(Debug, Clone)]
 pub(crate) struct Presigner {
     client: Client,
@@ -28,7 +28,7 @@ pub(crate) struct Presigner {
     clock: Arc<dyn Clock>,
 }
 
-/// By what a URL is signed, and from when and for how long it is valid.
+/// The signer and validity period of a URL.
 struct Validity {
     signer: Builder,
     config: PresigningConfig,
@@ -36,18 +36,18 @@ struct Validity {
 }
 
 impl Presigner {
-    /// Signs URLs of S3, as clients reach it.
+    /// Creates a presigner for S3, with the address that clients use.
     pub(crate) fn new(config: &S3Config, clock: Arc<dyn Clock>) -> Self {
         let url = config.public_url.as_deref().or(config.endpoint_url.as_deref());
         let credentials = SigningCredentials::new(config.credentials.clone(), Arc::clone(&clock));
         let (encryption, requester_pays) = (config.encryption.clone(), config.requester_pays);
-        // A URL signed by the session of a directory bucket would end with it.
+        // A URL signed with a directory bucket's session would expire with the session.
         let settings = client(config, url).config().to_builder().disable_s3_express_session_auth(true);
         let client = Client::from_conf(settings.build());
         Self { client, credentials, encryption, requester_pays, is_for_directory: false, clock }
     }
 
-    /// Signs URLs of the local store's endpoint at `public_url`.
+    /// Creates a presigner for the local store's endpoint at `public_url`.
     pub(crate) fn local(public_url: &str, key: &InternalKey, clock: Arc<dyn Clock>) -> Self {
         let credentials = S3Credentials {
             access_key_id: key.access_key_id.clone(),
@@ -58,12 +58,13 @@ impl Presigner {
         Self::new(&S3Config { endpoint_url, ..S3Config::aws("us-east-1", credentials) }, clock)
     }
 
-    /// Signs for another region.
+    /// Returns a presigner for another region.
     pub(crate) fn to(&self, region: &str) -> Self {
         Self { client: in_region(&self.client, region), ..self.clone() }
     }
 
-    /// Signs for a directory bucket, which knows neither encryption of single objects nor other payers.
+    /// Returns a presigner for a directory bucket, which supports neither per-object encryption nor requester
+    /// pays.
     pub(crate) fn to_directory(&self) -> Self {
         Self { encryption: None, requester_pays: false, is_for_directory: true, ..self.clone() }
     }
@@ -77,7 +78,7 @@ impl Presigner {
     ) -> Result<Presigned, ObjectError> {
         let mut validity = self.validity(key, ttl).await?;
         if self.is_for_directory {
-            // Nothing else tells whether data came as it was written: entity tags there are random.
+            // Entity tags are random there, so only the checksum can verify the data.
             validity.signer = validity.signer.interceptor(Addition::URL_WITH_CHECKSUM);
         }
         let disposition = options.download_name.as_deref().map(disposition);
@@ -103,7 +104,7 @@ impl Presigner {
         let validity = self.validity(key, ttl).await?;
         let length = options.content_length.map(|length| signed_length(key, length)).transpose()?;
         let request = self.client.put_object().bucket(bucket).key(key).set_content_length(length);
-        // Who asks for no header at all may not be able to send any.
+        // A caller that requests no headers may be unable to send any.
         let takes_headers = options.if_absent || options.content_type.is_some();
         let encryption = self.encryption.as_ref().filter(|_| takes_headers);
         let request = request.set_server_side_encryption(encryption.map(S3Encryption::algorithm));
@@ -152,7 +153,7 @@ impl Presigner {
             .expect("the time to live was checked");
         let (credentials, expires_at) = (self.credentials.until(now + i64::from(seconds)).await)
             .map_err(|error| no_credentials(key, &error))?;
-        // Of what is uploaded by URL the signer has seen nothing.
+        // The signer never sees the uploaded content, so it cannot compute a checksum.
         let mut signer = aws_sdk_s3::Config::builder()
             .credentials_provider(credentials)
             .request_checksum_calculation(RequestChecksumCalculation::WhenRequired);
@@ -179,7 +180,8 @@ fn presigned(signed: &PresignedRequest, expires_at: i64) -> Presigned {
     }
 }
 
-/// A `Content-Disposition` that names the file (RFC 6266), in ASCII for old browsers and in full.
+/// Returns a `Content-Disposition` that names the file (RFC 6266), both in ASCII for old browsers and in
+/// full.
 fn disposition(name: &str) -> String {
     let plain = |c: char| if c.is_ascii_graphic() && !"\"\\%/".contains(c) || c == ' ' { c } else { '_' };
     let ascii: String = name.chars().map(plain).collect();

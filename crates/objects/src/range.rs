@@ -1,4 +1,4 @@
-//! Which bytes of an object are wanted.
+//! Byte ranges of objects.
 
 use std::ops::Range;
 
@@ -14,7 +14,8 @@ pub enum ByteRange {
 }
 
 impl ByteRange {
-    /// The offsets this is in an object of `size` bytes, clipped to its end; `None` if there is no byte in it.
+    /// Resolves the range against an object of `size` bytes, clipped to its end. Returns `None` if the result
+    /// is empty.
     #[must_use]
     pub fn within(self, size: u64) -> Option<Range<u64>> {
         let (from, to) = match self {
@@ -25,7 +26,7 @@ impl ByteRange {
         (from < to).then_some(from..to)
     }
 
-    /// The value of a `Range` header that says this; `None` if the range is empty whatever the object.
+    /// Returns the value of the `Range` header, or `None` if the range is empty for every object.
     #[must_use]
     pub fn header(self) -> Option<String> {
         match self {

@@ -1,4 +1,4 @@
-//! From a storage namespace to the store that holds it.
+//! Mapping of storage namespaces to object stores.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -9,20 +9,21 @@ use crate::{Counted, Counters, Counts, ObjectError, ObjectStore, Prefixed, Stora
 
 /// Opens storage namespaces.
 pub trait Stores: Send + Sync + Debug + 'static {
-    /// The store of the objects under `namespace`; their keys are relative to it. Makes no request, so the
+    /// Returns the store of the objects under `namespace`, with keys relative to it. Sends no request, so the
     /// bucket need not exist.
     ///
     /// # Errors
     /// [`ObjectError::Unsupported`] if this process has no such storage.
     fn open(&self, namespace: &StorageUri) -> Result<Arc<dyn ObjectStore>, ObjectError>;
 
-    /// The store of a fast copy of what is under `namespace`, if there is one, and what it is used for. Its keys are the same.
+    /// Returns the store that holds the fast copy of `namespace`, if any, and its durability mode. It uses
+    /// the same keys.
     fn fast_copy(&self, namespace: &StorageUri) -> Option<(Arc<dyn ObjectStore>, Durability)> {
         let _ = namespace;
         None
     }
 
-    /// Where data that is uploaded to `namespace` goes from now on, if not into `namespace` itself.
+    /// Returns the location for new data uploaded to `namespace`, if it is not `namespace` itself.
     fn data_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
         let _ = namespace;
         None
@@ -34,34 +35,34 @@ pub trait Stores: Send + Sync + Debug + 'static {
 pub struct FastCopies {
     /// The bucket, and the prefix in it.
     pub storage: StorageUri,
-    /// When a commit is answered.
+    /// The point at which a commit is acknowledged.
     pub durability: Durability,
 }
 
-/// When committed data counts as written.
+/// The point at which committed data counts as written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Durability {
-    /// When it is in the durable store.
+    /// Once it is in the durable store.
     #[default]
     Durable,
-    /// When it is in the fast copy. The durable store gets it a little later.
+    /// Once it is in the fast copy. The durable store gets it a little later.
     Express,
 }
 
 /// Opens one bucket of one storage.
 pub trait Buckets: Send + Sync + Debug + 'static {
-    /// The store of the whole bucket. Makes no request.
+    /// Returns the store of the whole bucket. Sends no request.
     fn bucket(&self, name: &str) -> Arc<dyn ObjectStore>;
 }
 
-/// The storages of a process: the local one, S3, or both. Buckets are opened once and kept.
+/// The storages of a process: local, S3 or both. Buckets are opened once and cached.
 #[derive(Debug)]
 pub struct StoreSet {
     local: Option<Arc<dyn Buckets>>,
     remote: Option<Arc<dyn Buckets>>,
-    /// Where copies of remote namespaces are.
+    /// Location of the fast copies of remote namespaces.
     copies: Option<FastCopies>,
-    /// Where data of remote namespaces goes.
+    /// Location for the data of remote namespaces.
     data: Option<StorageUri>,
     open: DashMap<String, Arc<dyn ObjectStore>>,
     local_traffic: Arc<Counters>,
@@ -83,19 +84,19 @@ impl StoreSet {
         }
     }
 
-    /// The same with fast copies of what is in S3.
+    /// Enables fast copies of S3 namespaces.
     #[must_use]
     pub fn with_fast_copies(self, copies: Option<FastCopies>) -> Self {
         Self { copies, ..self }
     }
 
-    /// The same with new data of what is in S3 under `data`, a place in a directory bucket.
+    /// Puts new data of S3 namespaces under `data`, a location in a directory bucket.
     #[must_use]
     pub fn with_data_in(self, data: Option<StorageUri>) -> Self {
         Self { data, ..self }
     }
 
-    /// What went to the local storage so far, and what to the remote one.
+    /// Returns the request counts of the local and the remote storage.
     #[must_use]
     pub fn traffic(&self) -> (Counts, Counts) {
         (self.local_traffic.counts(), self.remote_traffic.counts())
@@ -121,7 +122,7 @@ impl Stores for StoreSet {
         Ok(under_prefix(store, namespace))
     }
 
-    /// What is in a directory bucket is fast already.
+    /// A namespace in a directory bucket is already fast.
     fn fast_copy(&self, namespace: &StorageUri) -> Option<(Arc<dyn ObjectStore>, Durability)> {
         let FastCopies { storage, durability } = self.copies.as_ref()?;
         if !is_ordinary(namespace) {
@@ -154,7 +155,7 @@ impl Stores for SingleStore {
     }
 }
 
-/// Whether a namespace is in an ordinary bucket of S3.
+/// Returns whether a namespace is in an ordinary S3 bucket.
 fn is_ordinary(namespace: &StorageUri) -> bool {
     !namespace.is_local() && !is_directory_bucket(namespace.bucket())
 }

@@ -1,4 +1,4 @@
-//! Content on its way, chunk by chunk, so that memory does not grow with it.
+//! Content streamed in chunks, so that memory use does not grow with its size.
 
 use std::io;
 use std::pin::Pin;
@@ -13,11 +13,12 @@ use crate::{ObjectError, ObjectMeta};
 
 /// Chunks of content; the stream ends with the first error.
 ///
-/// It can be shared between threads, which protocol libraries ask of bodies, though only one of them can read it.
+/// It can be shared between threads, as protocol libraries require of bodies, but only one thread can read
+/// it.
 pub struct ByteStream<E>(Mutex<BoxStream<'static, Result<Bytes, E>>>);
 
 impl<E> ByteStream<E> {
-    /// The chunks of `stream`.
+    /// Wraps `stream`.
     pub fn new(stream: impl Stream<Item = Result<Bytes, E>> + Send + 'static) -> Self {
         Self(Mutex::new(stream.boxed()))
     }
@@ -51,18 +52,18 @@ pub struct Source {
 }
 
 impl Source {
-    /// Content of `length` bytes, or of a length that nobody knows yet. What fails in `body` fails the write.
+    /// Creates a source of `length` bytes, or of unknown length. An error in `body` fails the write.
     pub fn new(body: impl Stream<Item = io::Result<Bytes>> + Send + 'static, length: Option<u64>) -> Self {
         Self { body: ByteStream::new(body), length }
     }
 
-    /// How many bytes there will be, if that is known.
+    /// Returns the length in bytes, if known.
     #[must_use]
     pub fn length(&self) -> Option<u64> {
         self.length
     }
 
-    /// The chunks, which fail if they do not come to the length that was said.
+    /// Returns the chunks as a stream that fails if their total differs from the declared length.
     pub fn into_checked(self) -> ByteStream<io::Error> {
         let Some(length) = self.length else { return self.body };
         let state = (self.body, 0, length);
@@ -78,7 +79,7 @@ impl Source {
         }))
     }
 
-    /// The same content, each chunk of which is shown to `look` as it passes.
+    /// Calls `look` on each chunk as it passes.
     pub(crate) fn inspected(self, look: impl Fn(&Bytes) + Send + 'static) -> Self {
         let body = self.body.inspect(move |chunk| {
             if let Ok(chunk) = chunk {
@@ -103,9 +104,9 @@ impl From<Bytes> for Source {
 /// An object being read.
 #[derive(Debug)]
 pub struct Reading {
-    /// What object it is; all of the chunks are of this state of it.
+    /// The object's metadata. All chunks belong to this version of the object.
     pub meta: ObjectMeta,
-    /// The chunks asked for.
+    /// The requested content.
     pub body: ByteStream<ObjectError>,
 }
 

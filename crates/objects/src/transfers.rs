@@ -1,4 +1,4 @@
-//! The other half of the port: content that does not fit in memory, and objects that are uploaded in parts.
+//! The second half of the port: streamed content and multipart uploads.
 
 use std::time::Duration;
 
@@ -6,28 +6,27 @@ use async_trait::async_trait;
 
 use crate::{ByteRange, ObjectError, Page, Presigned, PutResult, Reading, Source};
 
-/// The highest number of a part, as in S3.
+/// The highest part number, as in S3.
 pub const MAX_PART_NUMBER: u16 = 10_000;
 
-/// Large objects of a store, by the rules of [`ObjectStore`](crate::ObjectStore), and further:
+/// Transfers of large objects. The rules of [`ObjectStore`](crate::ObjectStore) apply, and also these:
 ///
-/// 1. Memory does not grow with the content.
-/// 2. Content that breaks off, or a call that is dropped before its end, leaves nothing that a reader, or a listing
-///    of objects, sees.
-/// 3. A part replaces the part that had its number. Parts may come in any order, several at once.
-/// 4. Completing names an object's content in one step; parts that are not named go, and the upload is over.
+/// 1. Memory use does not grow with the content.
+/// 2. A failed source or a cancelled call leaves nothing visible to a reader or in a listing of objects.
+/// 3. A part replaces any part with the same number. Parts may arrive in any order and concurrently.
+/// 4. Completion sets the object's content atomically, deletes unlisted parts and ends the upload.
 #[async_trait]
 pub trait Transfers: Send + Sync {
-    /// Reads the object, or the part of it that `range` names, chunk by chunk.
+    /// Streams the object, or its `range`.
     ///
     /// # Errors
-    /// Those of [`get`](crate::ObjectStore::get).
+    /// The same as [`get`](crate::ObjectStore::get).
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let _ = range;
         Err(unsupported(key, "stream"))
     }
 
-    /// Writes the object from a source, in place of the one that is there.
+    /// Writes the object from a source, replacing any existing one.
     ///
     /// # Errors
     /// [`ObjectError::BrokenOff`] if the source fails.
@@ -41,8 +40,8 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(key, "stream"))
     }
 
-    /// Writes what is at `from` to `key` as well, with its media type. The content does not pass through here if the
-    /// store can do without.
+    /// Copies the object at `from` to `key`, with its media type. The copy is server-side if the store
+    /// supports that.
     ///
     /// # Errors
     /// [`ObjectError::NotFound`] names the source.
@@ -51,7 +50,7 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(key, "copy"))
     }
 
-    /// Begins an upload in parts and answers its id.
+    /// Starts a multipart upload and returns its id.
     async fn start_upload(&self, key: &str, content_type: Option<String>) -> Result<String, ObjectError> {
         let _ = content_type;
         Err(unsupported(key, "upload in parts"))
@@ -67,7 +66,7 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(part.key, "upload in parts"))
     }
 
-    /// Writes a part with what is at `from`, or in a range of it.
+    /// Copies the object at `from`, or a range of it, into a part.
     ///
     /// # Errors
     /// Those of [`put_part`](Self::put_part) and [`copy`](Self::copy), and [`ObjectError::InvalidRange`].
@@ -81,11 +80,12 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(part.key, "upload in parts"))
     }
 
-    /// Makes an object of parts: their numbers, ascending, and entity tags.
+    /// Creates the object from parts, given as ascending numbers with entity tags.
     ///
     /// # Errors
-    /// [`ObjectError::NoSuchUpload`], also if it was completed before; [`ObjectError::InvalidPart`] if a part is not
-    /// there, has another tag or is out of order, or S3 finds one but the last too small (5 MiB).
+    /// [`ObjectError::NoSuchUpload`], also if it was already completed; [`ObjectError::InvalidPart`] if a
+    /// part is missing, has another tag or is out of order, or if S3 finds a part other than the last smaller
+    /// than 5 MiB.
     async fn complete_upload(
         &self,
         key: &str,
@@ -96,13 +96,13 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(key, "upload in parts"))
     }
 
-    /// Gives an upload up and removes its parts. One that is not there is given up.
+    /// Aborts an upload and deletes its parts. Succeeds if the upload does not exist.
     async fn abort_upload(&self, key: &str, upload: &str) -> Result<(), ObjectError> {
         let _ = upload;
         Err(unsupported(key, "upload in parts"))
     }
 
-    /// The parts of an upload with numbers above `after`, in order, at most `limit` (and at most
+    /// Lists the parts of an upload with numbers above `after`, in order, at most `limit` (and at most
     /// [`MAX_PAGE`](crate::MAX_PAGE)) of them.
     ///
     /// # Errors
@@ -118,18 +118,19 @@ pub trait Transfers: Send + Sync {
         Err(unsupported(key, "upload in parts"))
     }
 
-    /// The first [`MAX_PAGE`](crate::MAX_PAGE) uploads under way to keys that start with `prefix` and are greater than
-    /// `after`, by key.
+    /// Lists the first [`MAX_PAGE`](crate::MAX_PAGE) uploads in progress whose keys start with `prefix` and
+    /// are greater than `after`, in key order.
     async fn list_uploads(&self, prefix: &str, after: Option<&str>) -> Result<Page<UploadMeta>, ObjectError> {
         let _ = after;
         Err(unsupported(prefix, "list uploads of"))
     }
 
-    /// A URL with which anyone may write the part for `ttl`, counted in whole seconds; with `length`, only so many bytes.
+    /// Returns a URL with which anyone may write the part for `ttl`, counted in whole seconds. With `length`,
+    /// the part must have that size.
     ///
     /// # Errors
-    /// [`ObjectError::InvalidRequest`] if `ttl` is under a second or over [`MAX_PRESIGN_TTL`](crate::MAX_PRESIGN_TTL), or
-    /// the number is none. The upload need not exist.
+    /// [`ObjectError::InvalidRequest`] if `ttl` is under a second or over
+    /// [`MAX_PRESIGN_TTL`](crate::MAX_PRESIGN_TTL), or the part number is invalid. The upload need not exist.
     async fn presign_part(
         &self,
         part: PartPlace<'_>,
@@ -141,10 +142,10 @@ pub trait Transfers: Send + Sync {
     }
 }
 
-/// Where a part of an upload goes.
+/// The destination of a part of an upload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PartPlace<'a> {
-    /// The key of the object to be.
+    /// The key of the upload.
     pub key: &'a str,
     /// The upload's id.
     pub upload: &'a str,
@@ -153,12 +154,12 @@ pub struct PartPlace<'a> {
 }
 
 impl<'a> PartPlace<'a> {
-    /// The same part under another name of the object.
+    /// Returns the same part with another object key.
     pub(crate) fn at(self, key: &'a str) -> Self {
         Self { key, ..self }
     }
 
-    /// Refuses a number that no part has.
+    /// Rejects an invalid part number.
     pub(crate) fn check(&self) -> Result<(), ObjectError> {
         crate::check_key(self.key)?;
         if (1..=MAX_PART_NUMBER).contains(&self.number) {
@@ -178,11 +179,11 @@ pub struct PartMeta {
     pub size: u64,
     /// Its entity tag, without quotes.
     pub etag: String,
-    /// When it was uploaded, in seconds since 1970.
+    /// Upload time, in seconds since 1970.
     pub last_modified: i64,
 }
 
-/// Some parts of an upload.
+/// A page of an upload's parts.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PartPage {
     /// The parts, by number.
@@ -194,11 +195,11 @@ pub struct PartPage {
 /// An upload that is neither completed nor aborted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadMeta {
-    /// The key of the object to be.
+    /// The key of the upload.
     pub key: String,
     /// The upload's id.
     pub upload: String,
-    /// When it began, in seconds since 1970.
+    /// Start time, in seconds since 1970.
     pub started: i64,
 }
 

@@ -1,19 +1,19 @@
-//! Storage namespaces: where a repository's objects live.
+//! Storage namespaces, the locations of repositories' objects.
 
 use std::fmt;
 use std::str::FromStr;
 
 /// A parsed `s3://bucket/prefix`.
 ///
-/// A bucket whose name holds a dot, such as `braid.local`, is a bucket of the embedded local store; any other
-/// is one of S3's. The prefix is empty or ends in `/`.
+/// A bucket whose name contains a dot, such as `braid.local`, belongs to the embedded local store; any other
+/// belongs to S3. The prefix is empty or ends in `/`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct StorageUri {
     bucket: String,
     prefix: String,
 }
 
-/// Why a text is not a storage namespace.
+/// Error for an invalid storage namespace.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid storage namespace \"{text}\": {rule}")]
 pub struct InvalidStorageUri {
@@ -24,32 +24,34 @@ pub struct InvalidStorageUri {
 }
 
 impl StorageUri {
-    /// The bucket's name.
+    /// Returns the bucket's name.
     #[must_use]
     pub fn bucket(&self) -> &str {
         &self.bucket
     }
 
-    /// What every key begins with: empty, or ending in `/`.
+    /// Returns the key prefix, which is empty or ends in `/`.
     #[must_use]
     pub fn prefix(&self) -> &str {
         &self.prefix
     }
 
-    /// Whether this is in the embedded local store.
+    /// Returns whether this is in the embedded local store.
     #[must_use]
     pub fn is_local(&self) -> bool {
         is_local_bucket(&self.bucket)
     }
 
-    /// A place in here for what belongs to `other`, apart from that of any other namespace.
+    /// Returns a location within this namespace for the data of `other`, separate from that of any other
+    /// namespace.
     #[must_use]
     pub fn place_for(&self, other: &Self) -> Self {
         let prefix = format!("{}{}/{}", self.prefix, other.bucket, other.prefix);
         Self { bucket: self.bucket.clone(), prefix }
     }
 
-    /// The part of an absolute address `s3://bucket/key` after this namespace; `None` if it is not in here.
+    /// Returns the part of an absolute address `s3://bucket/key` after this namespace, or `None` if it is
+    /// outside the namespace.
     #[must_use]
     pub fn relative<'a>(&self, address: &'a str) -> Option<&'a str> {
         let path = address.strip_prefix("s3://")?;
@@ -65,19 +67,19 @@ pub fn split_address(address: &str) -> Option<(&str, &str)> {
     Some((&address[..address.len() - path.len() + bucket.len()], key))
 }
 
-/// Whether a bucket of this name is the embedded local store's.
+/// Returns whether a bucket of this name belongs to the embedded local store.
 #[must_use]
 pub fn is_local_bucket(bucket: &str) -> bool {
     is_bucket_name(bucket) && bucket.contains('.')
 }
 
-/// Whether this is a directory bucket, as S3 Express One Zone has them, or an access point of one.
+/// Returns whether this is a directory bucket (S3 Express One Zone), or an access point of one.
 #[must_use]
 pub fn is_directory_bucket(bucket: &str) -> bool {
     bucket.ends_with("--x-s3") || bucket.ends_with("--xa-s3")
 }
 
-/// S3's rules for names of buckets, but for the list of reserved prefixes and suffixes.
+/// Checks S3's bucket naming rules, except for the reserved prefixes and suffixes.
 fn is_bucket_name(name: &str) -> bool {
     let edge = |c: Option<char>| c.is_some_and(|c| c.is_ascii_lowercase() || c.is_ascii_digit());
     let inside = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '.';
@@ -102,14 +104,15 @@ impl FromStr for StorageUri {
         if prefix.len() > MAX_PREFIX_BYTES {
             return Err(invalid("the prefix has at most 512 bytes"));
         }
-        // Slashes in front and inside are part of the keys, as in lakeFS: `s3://bucket//name` is not `s3://bucket/name`.
+        // Leading and inner slashes are part of the keys, as in lakeFS: `s3://bucket//name` is not
+        // `s3://bucket/name`.
         let prefix = prefix.trim_end_matches('/');
         let ending = if prefix.is_empty() { "" } else { "/" };
         Ok(Self { bucket: bucket.to_owned(), prefix: format!("{prefix}{ending}") })
     }
 }
 
-/// Leaves half of a key to what is under the prefix.
+/// Leaves half of the maximum key length for the keys under the prefix.
 const MAX_PREFIX_BYTES: usize = 512;
 
 impl fmt::Display for StorageUri {

@@ -69,13 +69,13 @@ fn paths(count: u64) -> Records {
     (0..count).map(record).collect()
 }
 
-/// Keys between which there is no room for a shorter one.
+/// Keys with no shorter key between them.
 fn adjacent() -> Records {
     let keys = (0..=255).flat_map(|byte| [vec![b'a', byte], vec![b'a', byte, 0], vec![b'a', byte, 0xff]]);
     keys.map(|key| (key, b"value".to_vec())).collect()
 }
 
-/// Keys of any bytes, runs of the highest among them.
+/// Keys of arbitrary bytes, including runs of 0xff.
 fn bytes() -> Records {
     let mut records: Records =
         (0..3_000).map(|number| (noise(number, 1 + number as usize % 7), noise(number, 9))).collect();
@@ -100,7 +100,7 @@ fn large_values() -> Records {
     (0..20).map(|number| (format!("large/{number:02}").into_bytes(), value(number))).collect()
 }
 
-/// Bytes that look random and are the same in each run (SplitMix64).
+/// Returns deterministic pseudorandom bytes (SplitMix64).
 fn noise(seed: u64, len: usize) -> Vec<u8> {
     let word = |index: u64| {
         let mixed = (seed ^ index << 40).wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);

@@ -1,4 +1,5 @@
-//! A block's contents, checked: entries, then the restart points, from which a key can be read without those before it.
+//! A block's validated contents: entries, then restart points, where a key can be read without the preceding
+//! keys.
 
 use std::ops::Range;
 
@@ -18,7 +19,7 @@ pub(crate) struct Block {
 /// An entry's parts, as ranges of the block's contents.
 #[derive(Debug, Clone)]
 pub(crate) struct Entry {
-    /// How many bytes of the key before it start its key.
+    /// Length of the prefix shared with the previous key.
     pub(crate) shared: usize,
     /// The rest of its key.
     pub(crate) suffix: Range<usize>,
@@ -27,7 +28,7 @@ pub(crate) struct Entry {
 }
 
 impl Block {
-    /// A block without entries, to stand for one that has not been read.
+    /// Returns an empty block, as a placeholder for one that has not been read.
     pub(crate) fn empty() -> Self {
         Self {
             offset: 0,
@@ -37,7 +38,7 @@ impl Block {
         }
     }
 
-    /// Checks the restart points of a block that stands at `offset` in its file.
+    /// Validates the restart points of the block at `offset` in its file.
     pub(crate) fn parse(contents: Bytes, offset: u64) -> Result<Self, Corruption> {
         let corrupted = |what| Corruption::new(offset, what);
         let len = contents.len();
@@ -56,34 +57,35 @@ impl Block {
         Ok(block)
     }
 
-    /// Where the block stands in its file.
+    /// Returns the block's offset in its file.
     pub(crate) fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// The block's contents, to which an entry's ranges refer.
+    /// Returns the block's contents, to which an entry's ranges refer.
     pub(crate) fn contents(&self) -> &Bytes {
         &self.contents
     }
 
-    /// Where the entries end.
+    /// Returns the end offset of the entries.
     pub(crate) fn entries_end(&self) -> usize {
         self.entries_end
     }
 
-    /// How many restart points there are: at least one.
+    /// Returns the number of restart points, which is at least one.
     pub(crate) fn restarts(&self) -> usize {
         self.restarts
     }
 
-    /// Where restart point `index` leads.
+    /// Returns the offset of restart point `index`.
     pub(crate) fn restart(&self, index: usize) -> usize {
         let word =
             self.contents[self.entries_end + 4 * index..].first_chunk().expect("restart points were counted");
         u32::from_le_bytes(*word) as usize
     }
 
-    /// Reads the lengths of the entry at `at`, which is before the end of the entries, and checks that it ends there too.
+    /// Parses the entry at `at`, which must be before the end of the entries, and checks that it does not
+    /// extend past that end.
     #[inline]
     pub(crate) fn entry(&self, at: usize) -> Result<Entry, Corruption> {
         let entries = &self.contents[..self.entries_end];
@@ -119,7 +121,7 @@ impl Block {
     }
 }
 
-/// The three lengths that start the entry at `at`, and where its key starts.
+/// Returns the three lengths that start the entry at `at`, and the offset of its key.
 #[inline]
 fn entry_lengths(entries: &[u8], at: usize) -> Option<([u32; 3], usize)> {
     let (shared, shared_len) = varint::take_u32(&entries[at..])?;

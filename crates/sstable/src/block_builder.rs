@@ -2,7 +2,7 @@
 
 use crate::{key, varint};
 
-/// Builds a block from keys in ascending order, and then the next.
+/// Builds blocks, one after another, from keys in ascending order.
 #[derive(Debug)]
 pub(crate) struct BlockBuilder {
     restart_interval: usize,
@@ -13,7 +13,7 @@ pub(crate) struct BlockBuilder {
 }
 
 impl BlockBuilder {
-    /// A builder that stores every `restart_interval`th key whole; at least one.
+    /// Creates a builder that stores every `restart_interval`th key in full. The interval is at least 1.
     pub(crate) fn new(restart_interval: usize) -> Self {
         Self { restart_interval, contents: Vec::new(), restarts: Vec::new(), count: 0, last_key: Vec::new() }
     }
@@ -31,37 +31,37 @@ impl BlockBuilder {
         self.count += 1;
     }
 
-    /// Whether the next key will be stored whole.
+    /// Returns whether the next key will be stored in full.
     pub(crate) fn at_restart(&self) -> bool {
         self.count.is_multiple_of(self.restart_interval)
     }
 
-    /// How many entries the block has.
+    /// Returns the number of entries in the block.
     pub(crate) fn count(&self) -> usize {
         self.count
     }
 
-    /// The block's length in bytes if it were finished now.
+    /// Returns the block's length in bytes if it were finished now.
     pub(crate) fn len(&self) -> usize {
         self.contents.len() + 4 * self.restarts.len() + 4
     }
 
-    /// The key added last, in this block or in one before it; empty if there was none.
+    /// Returns the last key added to this or an earlier block; empty if there is none.
     pub(crate) fn last_key(&self) -> &[u8] {
         &self.last_key
     }
 
-    /// Goes on behind this key, which is stored elsewhere. The block has no entries.
+    /// Continues after this key, which is stored elsewhere. The block must be empty.
     pub(crate) fn pass(&mut self, key: &[u8]) {
         debug_assert_eq!(self.count, 0, "entries would lose the key that they share with");
         self.last_key.clear();
         self.last_key.extend_from_slice(key);
     }
 
-    /// Ends the block and hands its contents to `store`; the builder then starts the next.
+    /// Finishes the block and passes its contents to `store`. The builder then starts the next block.
     pub(crate) fn finish<T>(&mut self, store: impl FnOnce(&[u8]) -> T) -> T {
         if self.restarts.is_empty() {
-            // Readers want at least one restart point, even in a block without entries.
+            // Readers require at least one restart point, even in an empty block.
             self.restarts.push(0);
         }
         let count = u32::try_from(self.restarts.len()).expect("a block has fewer restart points than bytes");
@@ -75,7 +75,7 @@ impl BlockBuilder {
         stored
     }
 
-    /// Notes a restart point, where nothing is shared.
+    /// Records a restart point, where no prefix is shared.
     fn restart(&mut self) -> usize {
         let at = u32::try_from(self.contents.len())
             .expect("limits of keys, values and properties keep blocks below 4 GiB");

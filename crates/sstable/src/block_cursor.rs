@@ -1,4 +1,4 @@
-//! Walks the entries of a block and rebuilds their keys, checking each and its order.
+//! A cursor over a block's entries that reconstructs their keys and validates each key and its order.
 
 use std::ops::Range;
 
@@ -8,7 +8,7 @@ use crate::block::{Block, Entry};
 use crate::key::{KEY_TRAILER_LEN, KIND_VALUE, SEPARATOR_TRAILER};
 use crate::{Corruption, Defect};
 
-/// What a block's keys are.
+/// The kind of keys in a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum KeyForm {
     /// Internal keys of records, each a plain value.
@@ -28,33 +28,34 @@ impl KeyForm {
     }
 }
 
-/// Walks a block's entries. Keys must ascend, also from one block to the next if it is entered without a seek.
+/// Iterates over a block's entries. Keys must ascend, also across blocks if the next one is entered without a
+/// seek.
 #[derive(Debug, Clone)]
 pub(crate) struct BlockCursor {
     form: KeyForm,
     block: Block,
-    /// Where the entry stands that was read last.
+    /// Offset of the current entry.
     at: usize,
-    /// Where the entry after it stands.
+    /// Offset of the next entry.
     next: usize,
-    /// The whole key of the entry read last. Empty: there is none, so the next one needs no order.
+    /// The full key of the current entry. Empty if there is none; the next key's order is then not checked.
     key: Vec<u8>,
     value: Range<usize>,
 }
 
 impl BlockCursor {
-    /// A cursor before the first entry of `block`.
+    /// Creates a cursor before the first entry of `block`.
     pub(crate) fn new(block: Block, form: KeyForm) -> Self {
         Self { form, block, at: 0, next: 0, key: Vec::new(), value: 0..0 }
     }
 
-    /// Goes before the first entry of `block`, whose key has to come after the one read last.
+    /// Moves before the first entry of `block`, whose key must be greater than the current one.
     pub(crate) fn enter(&mut self, block: Block) {
         self.block = block;
         self.next = 0;
     }
 
-    /// Leaves its block; what is entered next has to come after `user_key`.
+    /// Leaves the block. The keys of the next block entered must be greater than `user_key`.
     pub(crate) fn pass(&mut self, user_key: &[u8]) {
         self.enter(Block::empty());
         self.key.clear();
@@ -62,19 +63,19 @@ impl BlockCursor {
         self.key.extend_from_slice(&SEPARATOR_TRAILER[..self.form.trailer_len()]);
     }
 
-    /// Whether the entry read last is the last of its block.
+    /// Returns whether the current entry is the last of its block.
     #[inline]
     pub(crate) fn is_at_end(&self) -> bool {
         self.next == self.block.entries_end()
     }
 
-    /// Goes before the first entry of its block, which may have any key.
+    /// Moves before the first entry of the block, which may have any key.
     pub(crate) fn rewind(&mut self) {
         self.key.clear();
         self.next = 0;
     }
 
-    /// Reads the next entry; false at the end of the block.
+    /// Reads the next entry. Returns false at the end of the block.
     #[inline]
     pub(crate) fn advance(&mut self) -> Result<bool, Corruption> {
         if self.is_at_end() {
@@ -91,7 +92,7 @@ impl BlockCursor {
         Ok(true)
     }
 
-    /// Reads the first entry whose user key is `user_key` or after it; false if the block has none.
+    /// Reads the first entry whose user key is at or after `user_key`. Returns false if the block has none.
     pub(crate) fn seek(&mut self, user_key: &[u8]) -> Result<bool, Corruption> {
         self.rewind();
         if self.block.entries_end() == 0 {
@@ -114,39 +115,39 @@ impl BlockCursor {
         Ok(())
     }
 
-    /// The whole key of the entry read last.
+    /// Returns the full key of the current entry.
     pub(crate) fn key(&self) -> &[u8] {
         &self.key
     }
 
-    /// The key of the entry read last, without trailer.
+    /// Returns the key of the current entry, without its trailer.
     #[inline]
     pub(crate) fn user_key(&self) -> &[u8] {
         &self.key[..self.key.len() - self.form.trailer_len()]
     }
 
-    /// The value of the entry read last.
+    /// Returns the value of the current entry.
     #[inline]
     pub(crate) fn value(&self) -> &[u8] {
         &self.block.contents()[self.value.clone()]
     }
 
-    /// The value of the entry read last, sharing the block's memory.
+    /// Returns the value of the current entry, sharing the block's memory.
     pub(crate) fn value_bytes(&self) -> Bytes {
         self.block.contents().slice(self.value.clone())
     }
 
-    /// Where the entry read last stands in the block's contents.
+    /// Returns the offset of the current entry in the block's contents.
     pub(crate) fn at(&self) -> usize {
         self.at
     }
 
-    /// Says what is wrong with the block.
+    /// Builds a corruption error for this block.
     pub(crate) fn corruption(&self, what: Defect) -> Corruption {
         Corruption::new(self.block.offset(), what)
     }
 
-    /// The last restart point whose key is before `user_key`, or the first of all.
+    /// Returns the last restart point whose key is before `user_key`, or else the first one.
     fn last_restart_before(&self, user_key: &[u8]) -> Result<usize, Corruption> {
         // Keys of restart points under `low` are before `user_key`, those from `high` on are not.
         let (mut low, mut high) = (0, self.block.restarts());
@@ -174,7 +175,8 @@ impl BlockCursor {
     #[inline]
     fn check(&self, entry: &Entry) -> Result<(), Defect> {
         let at = self.next;
-        // The key buffer may hold a key of the block before, of which the first entry can share nothing.
+        // The key buffer may hold a key of the previous block, with which the first entry must share no
+        // prefix.
         let previous = if at == 0 { 0 } else { self.key.len() };
         if entry.shared > previous {
             return Err(Defect::SharedPrefix { at, shared: entry.shared, previous });
@@ -189,7 +191,8 @@ impl BlockCursor {
         Ok(())
     }
 
-    /// Whether the entry's user key, of `user_len` bytes, comes after the one read last. Only what is not shared is compared.
+    /// Returns whether the entry's user key, of `user_len` bytes, is greater than the current one. Only the
+    /// unshared suffix is compared.
     #[inline]
     fn ascends(&self, entry: &Entry, user_len: usize) -> bool {
         let previous = self.user_key();

@@ -1,33 +1,36 @@
-//! Where data blocks end. No id depends on it: readers take blocks as they are.
+//! Boundaries of data blocks. No id depends on them, and readers accept any.
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::block_builder::BlockBuilder;
 
-/// Largest block that is aimed at, in bytes: with a record of the longest kind, blocks stay far below the format's 4 GiB.
+/// Maximum target block size, in bytes. Even with the longest record, blocks stay far below the format's 4
+/// GiB limit.
 const MAX_BLOCK_BYTES: usize = 64 * 1024 * 1024;
-/// From this part of the block size on, a block is ended rather than made too long by a record.
+/// Percentage of the block size above which a block is ended rather than overfilled by the next record.
 const FLUSH_PERCENT: usize = 90;
 
-/// Where data blocks end. Lengths are uncompressed, in bytes; those above 64 MiB are taken as that.
+/// The rule for ending data blocks. Lengths are uncompressed bytes, capped at 64 MiB.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BlockEnds {
-    /// Before the record that would make a block longer than this, once it is 90 % full: where lakeFS ends blocks, to the byte.
+    /// End a block that is 90 % full before the record that would make it longer than this. Matches lakeFS's
+    /// boundaries exactly.
     Size(usize),
-    /// Where the content says so, so that a change moves only the ends near it, and two versions of a table have most of their
-    /// blocks in common, byte for byte.
+    /// Content-defined boundaries. A change moves only nearby boundaries, so most blocks of two versions of a
+    /// table are byte-identical.
     Content {
         /// A block may end once it is this long.
         min: usize,
         /// A block ends once it is this long.
         max: usize,
-        /// A block that may end does so after a record whose key has a hash (XXH3, 64 bits) that this divides. Zero is taken as 1.
+        /// A block that may end does so after a record whose key hash (XXH3, 64 bits) is divisible by this.
+        /// Zero is treated as 1.
         one_in: u64,
     },
 }
 
 impl BlockEnds {
-    /// The same with numbers in their ranges.
+    /// Clamps the numbers to their valid ranges.
     pub(crate) fn clamped(self) -> Self {
         match self {
             Self::Size(size) => Self::Size(size.clamp(1, MAX_BLOCK_BYTES)),
@@ -37,7 +40,7 @@ impl BlockEnds {
         }
     }
 
-    /// Whether the block ends before a record of these lengths, after one whose user key is `last`.
+    /// Returns whether the block ends before a record of these lengths. `last` is the previous user key.
     pub(crate) fn end_before(
         &self,
         block: &BlockBuilder,
@@ -52,7 +55,8 @@ impl BlockEnds {
         }
     }
 
-    /// Whether a block of this length ends after a record with this user key, whatever comes next.
+    /// Returns whether a block of this length ends after a record with this user key, regardless of the next
+    /// record.
     pub(crate) fn end_after(&self, len: usize, last: &[u8]) -> bool {
         match *self {
             Self::Size(_) => false,
@@ -63,7 +67,7 @@ impl BlockEnds {
     }
 }
 
-/// The estimate is lakeFS's, byte for byte, so that its blocks break where ours do.
+/// Uses exactly lakeFS's size estimate, so that block boundaries match.
 fn is_full(block: &BlockBuilder, size: usize, key_len: usize, value_len: usize) -> bool {
     let len = block.len();
     if len >= size {

@@ -6,9 +6,11 @@ use crate::block::Block;
 use crate::record_cursor::{BlockStart, Blocks, RecordCursor};
 use crate::{Corruption, Table};
 
-/// Walks a table's records in key order, from the first unless it seeks. It owns a clone of its table.
+/// Iterates over a table's records in key order, starting at the first unless it seeks. It owns a clone of
+/// its table.
 ///
-/// After a corruption it returns that same error until it seeks again, so that no part of a table passes for the whole.
+/// After a corruption it returns the same error until the next seek, so that a partial read cannot be
+/// mistaken for the whole table.
 #[derive(Debug, Clone)]
 pub struct Cursor {
     records: RecordCursor<TableBlocks>,
@@ -22,19 +24,19 @@ impl Cursor {
         Self { records: RecordCursor::new(TableBlocks { table, next: 0 }) }
     }
 
-    /// Goes before the first record: the next [`next`](Self::next) returns it.
+    /// Moves before the first record, so that [`next`](Self::next) returns it.
     pub fn seek_to_first(&mut self) {
         self.records.seek_to_first();
     }
 
-    /// Goes before the first record whose key is `key` or after it: the next [`next`](Self::next) returns it.
+    /// Moves before the first record whose key is at or after `key`, so that [`next`](Self::next) returns it.
     pub fn seek(&mut self, key: &[u8]) -> Result<(), Corruption> {
         self.records.seek(key)
     }
 
-    /// Steps to the first record whose key is `key` or after it, and says whether there is one. If it stands behind that already,
-    /// it steps to the next one. Of the blocks that lie between only those are read that it cannot tell from their separators to
-    /// hold smaller keys alone.
+    /// Advances to the first record whose key is at or after `key`, and returns whether there is one. If the
+    /// cursor is already at or past that record, advances by one. Skips the blocks whose separators show that
+    /// they hold only smaller keys.
     pub fn step_to(&mut self, key: &[u8]) -> Result<bool, Corruption> {
         loop {
             if let Some(here) = self.next_block() {
@@ -48,7 +50,7 @@ impl Cursor {
         }
     }
 
-    /// Steps to the next record and returns its key and value, or `None` at the end.
+    /// Advances to the next record and returns its key and value, or `None` at the end.
     #[expect(
         clippy::should_implement_trait,
         reason = "the record borrows from the cursor, which no `Iterator` allows"
@@ -58,23 +60,24 @@ impl Cursor {
         self.records.next()
     }
 
-    /// The key of the record that [`next`](Self::next) returned, if it was the last thing done and returned one.
+    /// Returns the current key, if the last operation was a [`next`](Self::next) that returned a record.
     pub fn key(&self) -> Option<&[u8]> {
         self.records.key()
     }
 
-    /// The value of the record that [`key`](Self::key) is of, sharing the memory of its block.
+    /// Returns the value for the current [`key`](Self::key), sharing the memory of its block.
     pub fn value(&self) -> Option<Bytes> {
         self.records.value()
     }
 
-    /// The record that was stepped to, under the same conditions as its [`key`](Self::key).
+    /// Returns the current record, under the same conditions as [`key`](Self::key).
     #[inline]
     pub fn record(&self) -> Option<Record<'_>> {
         self.records.record()
     }
 
-    /// Standing before the block `here`, goes before the one that may have the first record from `key` on, if that comes later.
+    /// Skips from the start of block `here` to the block that may hold the first record at or after `key`, if
+    /// that is a later block.
     fn pass_blocks(&mut self, here: usize, key: &[u8]) {
         let index = self.table().index();
         let target = index.find(key).unwrap_or(index.blocks());
@@ -83,7 +86,8 @@ impl Cursor {
         }
     }
 
-    /// The block before whose first record it stands; the number of blocks after the last. `None` within a block.
+    /// Returns the block at whose start the cursor is, or the number of blocks if it is after the last.
+    /// Returns `None` within a block.
     pub fn next_block(&self) -> Option<usize> {
         let next = self.records.blocks().next;
         match self.records.block_start()? {
@@ -92,8 +96,8 @@ impl Cursor {
         }
     }
 
-    /// Goes before the first record of a block that is not the first, past those before it. What comes then has to come after
-    /// their keys.
+    /// Skips to the start of `block`, which must not be the first. Its keys must be greater than those of the
+    /// skipped blocks.
     pub fn skip_to(&mut self, block: usize) {
         let separator = self.table().index().separator(block - 1);
         self.records.pass(&separator).next = block;

@@ -1,4 +1,4 @@
-//! One data block of a table, read alone.
+//! One data block of a table, read on its own.
 
 use bytes::Bytes;
 
@@ -7,8 +7,8 @@ use crate::block_cursor::{BlockCursor, KeyForm};
 use crate::record_cursor::{Blocks, RecordCursor};
 use crate::{Corruption, Record};
 
-/// A data block that was decoded, and whose first and last key are where the index has them; clones share it. Its records are
-/// checked when they are read.
+/// A decoded data block whose first and last keys match the index. Clones share it. Its records are validated
+/// when they are read.
 #[derive(Debug, Clone)]
 pub struct DataBlock {
     block: Block,
@@ -19,7 +19,7 @@ impl DataBlock {
         Self { block }
     }
 
-    /// The value of the record with this key, sharing the block's memory; `None` if the block has no such record.
+    /// Returns the value for this key, sharing the block's memory, or `None` if the block has no such record.
     ///
     /// # Errors
     /// [`Corruption`].
@@ -29,32 +29,33 @@ impl DataBlock {
         Ok(found.then(|| records.value_bytes()))
     }
 
-    /// A cursor before the block's first record. It owns a clone of the block.
+    /// Returns a cursor before the block's first record. It owns a clone of the block.
     pub fn cursor(&self) -> DataCursor {
         DataCursor { records: RecordCursor::new(OneBlock { block: self.block.clone(), is_read: false }) }
     }
 
-    /// How much memory the block takes, in bytes. One that was not compressed shares that of the bytes it was read from.
+    /// Returns the block's memory use in bytes. An uncompressed block shares the buffer that it was read
+    /// from.
     pub fn memory_bytes(&self) -> usize {
         size_of::<Self>() + self.block.contents().len()
     }
 }
 
-/// Walks a block's records in key order.
+/// Iterates over a block's records in key order.
 ///
-/// After a corruption it returns that same error until it seeks again.
+/// After a corruption it returns the same error until the next seek.
 #[derive(Debug, Clone)]
 pub struct DataCursor {
     records: RecordCursor<OneBlock>,
 }
 
 impl DataCursor {
-    /// Goes before the first record: the next [`next`](Self::next) returns it.
+    /// Moves before the first record, so that [`next`](Self::next) returns it.
     pub fn seek_to_first(&mut self) {
         self.records.seek_to_first();
     }
 
-    /// Goes before the first record whose key is `key` or after it: the next [`next`](Self::next) returns it.
+    /// Moves before the first record whose key is at or after `key`, so that [`next`](Self::next) returns it.
     ///
     /// # Errors
     /// [`Corruption`].
@@ -62,7 +63,7 @@ impl DataCursor {
         self.records.seek(key)
     }
 
-    /// Steps to the next record and returns its key and value, or `None` at the end of the block.
+    /// Advances to the next record and returns its key and value, or `None` at the end of the block.
     ///
     /// # Errors
     /// [`Corruption`].
@@ -75,12 +76,12 @@ impl DataCursor {
         self.records.next()
     }
 
-    /// The key of the record that [`next`](Self::next) returned, if it was the last thing done and returned one.
+    /// Returns the current key, if the last operation was a [`next`](Self::next) that returned a record.
     pub fn key(&self) -> Option<&[u8]> {
         self.records.key()
     }
 
-    /// The value of the record that [`key`](Self::key) is of, sharing the block's memory.
+    /// Returns the value for the current [`key`](Self::key), sharing the block's memory.
     pub fn value(&self) -> Option<Bytes> {
         self.records.value()
     }

@@ -1,12 +1,12 @@
-//! What is wrong with a file that is read, or with what is to be written.
+//! Errors from reading and writing tables.
 
-/// Bytes that are not a table this crate reads: damaged, cut short, or of another kind.
+/// Error for bytes that are not a readable table: corrupt, truncated or of an unsupported kind.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("corrupted table at offset {offset}: {what}")]
 pub struct Corruption {
-    /// Where the damaged block or footer starts, in bytes from the start of the file.
+    /// Offset of the corrupt block or footer in the file, in bytes.
     pub offset: u64,
-    /// What is wrong there.
+    /// The defect.
     pub what: Defect,
 }
 
@@ -16,14 +16,14 @@ impl Corruption {
     }
 }
 
-/// What is wrong with a table's bytes. `at` is an entry's offset within its block's uncompressed contents.
+/// A defect in a table's bytes. `at` is an entry's offset within its block's uncompressed contents.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Defect {
-    /// The file cannot hold a footer.
+    /// The file is too short for a footer.
     #[error("{len} bytes cannot hold a footer")]
     TooShort {
-        /// Length in bytes of what there is.
+        /// The actual length in bytes.
         len: u64,
     },
     /// The file does not end like a block-based table.
@@ -32,44 +32,44 @@ pub enum Defect {
         /// The number found.
         found: u64,
     },
-    /// Only format version 2 is read.
+    /// Only format version 2 is supported.
     #[error("format version {found} is not 2")]
     FormatVersion {
         /// The version found.
         found: u32,
     },
-    /// Only CRC32C is read.
+    /// Only CRC32C is supported.
     #[error("checksum type {found} is not crc32c (1)")]
     ChecksumType {
         /// The type found.
         found: u8,
     },
-    /// The footer's block handles are cut short, or overflow.
+    /// The footer's block handles are truncated or overflow.
     #[error("the footer's block handles cannot be read")]
     FooterHandles,
     /// The footer's unused bytes are not zero.
     #[error("the footer's padding is not zero")]
     FooterPadding,
-    /// There is more of the file than its footer leaves room for.
+    /// The file is longer than its footer implies.
     #[error("the footer ends a file of {stated} bytes, there are {found}")]
     FileLength {
-        /// The length that the footer gives the file, in bytes.
+        /// The file length that the footer implies, in bytes.
         stated: u64,
-        /// Length in bytes of what there is.
+        /// The actual length in bytes.
         found: u64,
     },
-    /// What is given as a block of the table is longer or shorter than the index says.
+    /// The supplied block's length differs from that in the index.
     #[error("{found} bytes are not the block, which has {stated}")]
     BlockLength {
-        /// The length that the index says, in bytes, with the trailer.
+        /// The length in the index, in bytes, including the trailer.
         stated: u64,
-        /// Length in bytes of what is given.
+        /// The supplied length in bytes.
         found: u64,
     },
-    /// What is given as a stored block cannot even hold its trailer.
+    /// The supplied block is too short for its trailer.
     #[error("{len} bytes cannot hold a block")]
     BlockTooShort {
-        /// Length in bytes of what there is.
+        /// The actual length in bytes.
         len: usize,
     },
     /// A handle points outside of the part of the file that holds blocks.
@@ -77,10 +77,10 @@ pub enum Defect {
     BlockOutside {
         /// The length the handle claims, in bytes, without the trailer.
         size: u64,
-        /// Where the file's blocks end.
+        /// The end offset of the file's blocks.
         limit: u64,
     },
-    /// The block's bytes are not those that were written.
+    /// The block's checksum does not match.
     #[error("checksum {stored:#010x} is stored, the bytes have {computed:#010x}")]
     Checksum {
         /// The checksum in the block's trailer.
@@ -88,13 +88,13 @@ pub enum Defect {
         /// The checksum of the bytes.
         computed: u32,
     },
-    /// The block is compressed in a way that is not read.
+    /// The block's compression type is not supported.
     #[error("compression type {found} is neither none (0), snappy (1) nor zstd (7)")]
     CompressionType {
         /// The type found.
         found: u8,
     },
-    /// A compressed block claims more bytes than snappy can make of it.
+    /// A compressed block claims a greater length than snappy can expand it to.
     #[error("{stored} bytes of snappy cannot become the {claimed} they claim")]
     SnappyClaim {
         /// Uncompressed length that is claimed, in bytes.
@@ -102,13 +102,13 @@ pub enum Defect {
         /// Compressed length, in bytes.
         stored: u64,
     },
-    /// A compressed block cannot be uncompressed.
+    /// A compressed block cannot be decompressed.
     #[error("snappy: {reason}")]
     Snappy {
-        /// The decoder's words.
+        /// The decoder's error message.
         reason: String,
     },
-    /// A block compressed with Zstandard claims more bytes than a block has.
+    /// A block compressed with Zstandard claims more than the maximum block size.
     #[error("a block claims to become {claimed} bytes, more than {limit}")]
     ZstdClaim {
         /// Uncompressed length that is claimed, in bytes.
@@ -121,13 +121,13 @@ pub enum Defect {
     ZstdLength {
         /// Uncompressed length that is claimed, in bytes.
         claimed: u64,
-        /// The length that the frame says, or has.
+        /// The frame's declared or actual length.
         found: u64,
     },
-    /// A block compressed with Zstandard cannot be uncompressed.
+    /// A block compressed with Zstandard cannot be decompressed.
     #[error("zstd: {reason}")]
     Zstd {
-        /// The decoder's words.
+        /// The decoder's error message.
         reason: String,
     },
     /// The number of restart points is zero, or does not fit the block.
@@ -143,16 +143,16 @@ pub enum Defect {
     RestartOffset {
         /// The restart point's number.
         index: usize,
-        /// What it says.
+        /// Its offset.
         at: usize,
     },
-    /// A restart point does not lead to an entry with a whole key.
+    /// A restart point does not point to an entry with a full key.
     #[error("restart point {at} does not lead to an entry that stores its key whole")]
     RestartEntry {
-        /// Where it leads.
+        /// Its offset.
         at: usize,
     },
-    /// An entry's lengths are cut short, or overflow.
+    /// An entry's lengths are truncated or overflow.
     #[error("the lengths of the entry at {at} cannot be read")]
     EntryLengths {
         /// The entry.
@@ -164,17 +164,17 @@ pub enum Defect {
         /// The entry.
         at: usize,
     },
-    /// An entry claims more of the key before it than there is.
+    /// An entry's shared prefix is longer than the previous key.
     #[error("the entry at {at} shares {shared} bytes with a key of {previous}")]
     SharedPrefix {
         /// The entry.
         at: usize,
-        /// How many bytes it claims to share.
+        /// The claimed length of the shared prefix.
         shared: usize,
-        /// How many there are.
+        /// The length of the previous key.
         previous: usize,
     },
-    /// A key has no room for its trailer.
+    /// A key is too short for its trailer.
     #[error("the key of the entry at {at} has {len} bytes, too few for a trailer")]
     KeyLength {
         /// The entry.
@@ -188,7 +188,7 @@ pub enum Defect {
         /// The entry.
         at: usize,
     },
-    /// A record that is not a plain value: a deletion, a merge operand.
+    /// A record that is not a plain value, such as a deletion or a merge operand.
     #[error("the record at {at} is of kind {kind}, not a plain value (1)")]
     RecordKind {
         /// The entry.
@@ -208,7 +208,7 @@ pub enum Defect {
         /// The limit in bytes.
         limit: usize,
     },
-    /// The index's blocks overlap, or do not stand in key order.
+    /// The index's blocks overlap or are not in key order.
     #[error("the index entry at {at} points at bytes before the end of the block before it")]
     IndexOverlap {
         /// The entry.
@@ -220,13 +220,13 @@ pub enum Defect {
     /// The metaindex has no properties block.
     #[error("the metaindex names no properties block")]
     NoProperties,
-    /// A range deletion that may hide records; those are not read.
+    /// A range deletion that may hide records, which is not supported.
     #[error("the range deletion at {at} may hide records, which is not supported")]
     RangeDeletion {
         /// The entry.
         at: usize,
     },
-    /// The properties are longer than any table's are.
+    /// The properties exceed the size limit.
     #[error("the properties take more than {limit} bytes")]
     PropertiesTooLong {
         /// The limit in bytes.
@@ -238,13 +238,13 @@ pub enum Defect {
         /// The entry.
         at: usize,
     },
-    /// A property that reading needs is absent.
+    /// A required property is missing.
     #[error("property {name:?} is absent")]
     PropertyAbsent {
         /// The property.
         name: &'static str,
     },
-    /// A property has a value that cannot be read, or that says that the table is of a kind that is not read.
+    /// A property has an invalid value, or one that marks the table as an unsupported kind.
     #[error("property {name:?} has the value \"{}\", which is not supported", value.escape_ascii())]
     PropertyValue {
         /// The property.
@@ -257,14 +257,14 @@ pub enum Defect {
     PropertyCount {
         /// The property.
         name: &'static str,
-        /// What it says.
+        /// The stated count.
         stated: u64,
-        /// What is there.
+        /// The actual count.
         found: u64,
     },
 }
 
-/// Why a record, or a whole table, was not written. A refused record leaves the writer as it was.
+/// Error from writing a record or a table. A rejected record leaves the writer unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WriteError {
     /// Keys must strictly ascend in byte order.
@@ -303,7 +303,7 @@ pub enum WriteError {
         /// The limit in bytes.
         limit: usize,
     },
-    /// Names that begin with `rocksdb.` are the format's own.
+    /// Names that begin with `rocksdb.` are reserved by the format.
     #[error("property {name:?} has a name that the format keeps for itself")]
     ReservedProperty {
         /// The refused name.

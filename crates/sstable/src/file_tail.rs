@@ -1,4 +1,4 @@
-//! The last bytes of a file, or all of it, and the blocks that stand there.
+//! The tail of a file, or all of it, and the blocks within it.
 
 use std::ops::Range;
 
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use crate::block::Block;
 use crate::{BlockHandle, Corruption, Defect, FOOTER_LEN, Footer, TRAILER_LEN, decode_block, footer};
 
-/// The last bytes of a file whose length is known: a footer and what stands before it.
+/// The tail of a file of known length: the footer and the bytes before it.
 #[derive(Debug, Clone)]
 pub(crate) struct FileTail {
     bytes: Bytes,
@@ -15,12 +15,12 @@ pub(crate) struct FileTail {
     footer: Footer,
 }
 
-/// Why a block is not read.
+/// The reason that a block cannot be read.
 #[derive(Debug)]
 pub(crate) enum Unread {
-    /// It stands before the tail: so many last bytes of the file are needed.
+    /// The block starts before the tail; a tail of `needed` bytes is required.
     Short { needed: u64 },
-    /// It is damaged, or what leads to it is.
+    /// The block, or the metadata that locates it, is corrupt.
     Corrupted(Corruption),
 }
 
@@ -31,15 +31,15 @@ impl From<Corruption> for Unread {
 }
 
 impl FileTail {
-    /// All of a file.
+    /// Wraps a whole file.
     pub(crate) fn whole(bytes: Bytes) -> Result<Self, Corruption> {
         let file_len = bytes.len() as u64;
         let footer = Footer::parse(&bytes, file_len)?;
         Ok(Self { bytes, file_len, footer })
     }
 
-    /// The last bytes of a file. Its length, if it is not known, follows from the footer, which stands right after the
-    /// metaindex in the files of this crate, of lakeFS and of RocksDB.
+    /// Wraps the tail of a file. An unknown file length is derived from the footer, which directly follows
+    /// the metaindex in files from this crate, lakeFS and RocksDB.
     pub(crate) fn new(bytes: Bytes, file_len: Option<u64>) -> Result<Self, Unread> {
         let len = bytes.len() as u64;
         let can_grow = file_len.is_none_or(|file_len| file_len >= FOOTER_LEN as u64);
@@ -74,7 +74,7 @@ impl FileTail {
         footer::check_place(handle, self.file_len - FOOTER_LEN as u64)
     }
 
-    /// Makes sure that these blocks have a place in the file, and are in the tail.
+    /// Checks that these blocks lie within the file and within the tail.
     pub(crate) fn require(&self, handles: &[BlockHandle]) -> Result<(), Unread> {
         for handle in handles {
             self.check_place(*handle)?;
@@ -85,18 +85,18 @@ impl FileTail {
         }
     }
 
-    /// Reads a block that is in the tail, if it is in the file.
+    /// Reads a block. If it lies within the file, it must also lie within the tail.
     pub(crate) fn read(&self, handle: BlockHandle) -> Result<Block, Corruption> {
         let contents = decode_block(&self.stored(handle)?, handle.offset)?;
         Block::parse(contents, handle.offset)
     }
 
-    /// A block that is in the tail, if it is in the file: its payload and its trailer.
+    /// Returns a block's payload and trailer. If it lies within the file, it must also lie within the tail.
     pub(crate) fn stored(&self, handle: BlockHandle) -> Result<Bytes, Corruption> {
         Ok(self.bytes.slice(self.range(handle)?))
     }
 
-    /// The same, borrowed.
+    /// Like `stored`, but borrowed.
     pub(crate) fn stored_slice(&self, handle: BlockHandle) -> Result<&[u8], Corruption> {
         Ok(&self.bytes[self.range(handle)?])
     }
@@ -109,7 +109,7 @@ impl FileTail {
         Ok(start..start + handle.size as usize + TRAILER_LEN)
     }
 
-    /// Where the tail starts in the file.
+    /// Returns the tail's offset in the file.
     fn start(&self) -> u64 {
         self.file_len - self.bytes.len() as u64
     }

@@ -1,4 +1,4 @@
-//! The end of a file, from which everything else is found.
+//! The footer of a file, which locates everything else.
 
 use crate::{BlockHandle, Corruption, Defect};
 
@@ -8,10 +8,11 @@ pub const FOOTER_LEN: usize = 53;
 const MAGIC: u64 = 0x88e2_41b7_85f4_cff7;
 const FORMAT_VERSION: u32 = 2;
 const CHECKSUM_CRC32C: u8 = 1;
-/// Where the handles, zero-padded, end in the footer. The checksum type is before them, version and magic number after.
+/// End offset of the zero-padded handles in the footer. The checksum type precedes them; the version and
+/// magic number follow.
 const HANDLES_END: usize = 41;
 
-/// The end of a file: the blocks that everything else is found from.
+/// The footer: the handles of the blocks that locate everything else.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Footer {
     /// The block that names the other meta blocks.
@@ -44,8 +45,8 @@ impl Footer {
     }
 }
 
-/// The length that the footer at the end of `tail` gives its file, if it stands right after the metaindex. Offsets of
-/// corruptions are from the start of the tail.
+/// Returns the file length implied by the footer at the end of `tail`, assuming that it directly follows the
+/// metaindex. Offsets in errors are relative to the tail.
 pub(crate) fn file_len(tail: &[u8]) -> Result<u64, Corruption> {
     let offset = tail.len().saturating_sub(FOOTER_LEN) as u64;
     let footer = parse_fields(last_bytes(tail)?).map_err(|what| Corruption::new(offset, what))?;

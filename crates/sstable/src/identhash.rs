@@ -1,4 +1,5 @@
-//! lakeFS's typed encoding of what it hashes: a type byte before each value, lengths as eight bytes big endian.
+//! lakeFS's typed encoding for hashing: a type byte before each value, and lengths as eight bytes, big
+//! endian.
 
 use std::collections::BTreeMap;
 

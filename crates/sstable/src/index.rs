@@ -1,11 +1,11 @@
-//! Walks an index as it is stored: of one level, or of two (an index of index blocks, the *partitions*).
+//! A cursor over a stored index, which has one level or two (an index of index blocks, the *partitions*).
 
 use crate::block::Block;
 use crate::block_cursor::{BlockCursor, KeyForm};
 use crate::file_tail::{FileTail, Unread};
 use crate::{BlockHandle, Corruption, Defect, TRAILER_LEN};
 
-/// Walks the entries for data blocks in key order.
+/// Iterates over the entries for data blocks in key order.
 #[derive(Debug, Clone)]
 pub(crate) struct IndexCursor {
     top: BlockCursor,
@@ -14,13 +14,14 @@ pub(crate) struct IndexCursor {
 }
 
 impl IndexCursor {
-    /// A cursor before the first entry of the index that is, or starts with, the block `top`.
+    /// Creates a cursor before the first entry of the index whose only or top-level block is `top`.
     pub(crate) fn new(top: Block, two_levels: bool) -> Self {
         let no_partition = BlockCursor::new(Block::empty(), KeyForm::Bound);
         Self { top: BlockCursor::new(top, KeyForm::Bound), partition: two_levels.then_some(no_partition) }
     }
 
-    /// Steps to the next entry and returns where its data block stands; `None` at the end. The file has all partitions.
+    /// Advances to the next entry and returns the handle of its data block, or `None` at the end. `file` must
+    /// contain all partitions.
     pub(crate) fn advance(&mut self, file: &FileTail) -> Result<Option<BlockHandle>, Corruption> {
         let Some(partition) = &mut self.partition else {
             return next_handle(&mut self.top);
@@ -36,17 +37,17 @@ impl IndexCursor {
         }
     }
 
-    /// The separator of the data block of the entry that was read last.
+    /// Returns the separator of the current entry.
     pub(crate) fn separator(&self) -> &[u8] {
         self.lowest().user_key()
     }
 
-    /// That separator as it is stored: an internal key.
+    /// Returns that separator as stored, as an internal key.
     pub(crate) fn internal_separator(&self) -> &[u8] {
         self.lowest().key()
     }
 
-    /// Says what is wrong with the entry that was read last, which stands where `what` is told.
+    /// Builds a corruption error for the current entry. `what` receives the entry's offset.
     pub(crate) fn corruption(&self, what: impl FnOnce(usize) -> Defect) -> Corruption {
         self.lowest().corruption(what(self.lowest().at()))
     }
@@ -56,7 +57,7 @@ impl IndexCursor {
     }
 }
 
-/// Makes sure that the file has the partitions which the top level of an index leads to.
+/// Checks that `file` contains the partitions that the top level of an index points to.
 pub(crate) fn require_partitions(top: &Block, file: &FileTail) -> Result<(), Unread> {
     let mut partitions = Vec::new();
     walk(IndexCursor::new(top.clone(), false), file, |_, handle| {
@@ -66,7 +67,8 @@ pub(crate) fn require_partitions(top: &Block, file: &FileTail) -> Result<(), Unr
     file.require(&partitions)
 }
 
-/// Hands each entry to `each`: the cursor at it, and where its block stands. Blocks stand in the file, one after the other.
+/// Calls `each` with the cursor and the block handle of every entry. The blocks must lie within the file, in
+/// order.
 pub(crate) fn walk(
     mut cursor: IndexCursor,
     file: &FileTail,
@@ -88,7 +90,7 @@ fn next_handle(cursor: &mut BlockCursor) -> Result<Option<BlockHandle>, Corrupti
     if cursor.advance()? { handle_at(cursor).map(Some) } else { Ok(None) }
 }
 
-/// The handle that is the value of the entry read last.
+/// Decodes the handle in the current entry's value.
 pub(crate) fn handle_at(cursor: &BlockCursor) -> Result<BlockHandle, Corruption> {
     match BlockHandle::take(cursor.value()) {
         Some((handle, len)) if len == cursor.value().len() => Ok(handle),

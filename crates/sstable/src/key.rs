@@ -10,23 +10,24 @@ pub(crate) const KEY_TRAILER_LEN: usize = 8;
 pub(crate) const KIND_VALUE: u8 = 1;
 /// The trailer of each record written: a plain value at sequence number zero, as external files must have.
 pub(crate) const RECORD_TRAILER: [u8; KEY_TRAILER_LEN] = [KIND_VALUE, 0, 0, 0, 0, 0, 0, 0];
-/// The trailer of each separator written. The last of its user key, so a separator equal to a block's last user key is
-/// still not below the record: a greater trailer would hide the record from RocksDB's point lookups.
+/// The trailer of each separator written. It sorts last for its user key, so a separator equal to a block's
+/// last user key is not below that record. A greater trailer would hide the record from RocksDB's point
+/// lookups.
 pub(crate) const SEPARATOR_TRAILER: [u8; KEY_TRAILER_LEN] = [0; KEY_TRAILER_LEN];
 
-/// Order of two internal keys, each at least a trailer long.
+/// Compares two internal keys, each at least as long as a trailer.
 pub(crate) fn compare(left: &[u8], right: &[u8]) -> Ordering {
     let (left_user, left_trailer) = split(left);
     let (right_user, right_trailer) = split(right);
     left_user.cmp(right_user).then(Reverse(left_trailer).cmp(&Reverse(right_trailer)))
 }
 
-/// The user key of an internal key, which is at least a trailer long.
+/// Returns the user key of an internal key, which must be at least as long as a trailer.
 pub(crate) fn user_key(key: &[u8]) -> &[u8] {
     split(key).0
 }
 
-/// The sequence number in an internal key's trailer.
+/// Returns the sequence number in an internal key's trailer.
 pub(crate) fn sequence_number(key: &[u8]) -> u64 {
     split(key).1 >> 8
 }
@@ -37,7 +38,7 @@ fn split(key: &[u8]) -> (&[u8], u64) {
     (user, u64::from_le_bytes(*trailer))
 }
 
-/// How many bytes two keys have in common at their start.
+/// Returns the length of the common prefix of two keys.
 pub(crate) fn shared_prefix(left: &[u8], right: &[u8]) -> usize {
     let words =
         left.chunks_exact(8).zip(right.chunks_exact(8)).take_while(|(left, right)| left == right).count() * 8;
@@ -58,7 +59,7 @@ pub(crate) fn separate(last: &[u8], next: &[u8], out: &mut Vec<u8>) {
         out[shared] += 1;
         return;
     }
-    // Here one more than `last` is `next` itself, so what can be raised is a later byte.
+    // Incrementing this byte of `last` would yield `next` itself, so increment a later byte.
     succeed_from(last, shared + 1, out);
 }
 
@@ -68,7 +69,8 @@ pub(crate) fn succeed(last: &[u8], out: &mut Vec<u8>) {
     succeed_from(last, 0, out);
 }
 
-/// `last` up to the first byte from `from` on that can be raised, raised; all of `last` if there is none.
+/// Truncates `last` after the first byte at or after `from` that can be incremented, and increments it.
+/// Copies all of `last` if there is no such byte.
 fn succeed_from(last: &[u8], from: usize, out: &mut Vec<u8>) {
     let raised = last[from..].iter().position(|&byte| byte != 0xff);
     let Some(raised) = raised.map(|position| from + position) else {

@@ -1,9 +1,9 @@
 //! The range file: a reader and a writer of RocksDB block-based tables over bytes.
 //!
-//! A file is data blocks, an index of them, a block of properties, a block that finds the properties (the metaindex) and a
-//! footer. Each block carries a checksum. Inside a block, keys are *internal keys*: the caller's key (the *user key*)
-//! and an eight-byte trailer. An index entry's key, a *separator*, is not below any key of the block it points at and below
-//! every key of the next block.
+//! A file consists of data blocks, their index, a properties block, a block that locates the properties (the
+//! metaindex) and a footer. Each block carries a checksum. Inside a block, keys are *internal keys*: the
+//! caller's key (the *user key*) and an eight-byte trailer. An index entry's key, a *separator*, is at or
+//! above every key of its block and below every key of the next block.
 
 mod block;
 mod block_builder;

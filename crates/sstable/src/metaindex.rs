@@ -1,4 +1,4 @@
-//! The metaindex: the names of the blocks that are neither data nor index, and where they stand.
+//! The metaindex: the names and handles of the blocks that are neither data nor index.
 
 use crate::block::Block;
 use crate::block_builder::BlockBuilder;
@@ -8,10 +8,10 @@ use crate::properties::Totals;
 use crate::{BlockHandle, Corruption, Defect, key};
 
 const PROPERTIES: &str = "rocksdb.properties";
-/// What the names of blocks of range deletions start with.
+/// Name prefix of range deletion blocks.
 const RANGE_DELETIONS: &str = "rocksdb.range_del";
 
-/// The blocks that matter to a reader. Others, filters say, are not needed.
+/// The blocks that a reader needs. Others, such as filters, are ignored.
 #[derive(Debug)]
 pub(crate) struct Metaindex {
     pub(crate) properties: BlockHandle,
@@ -35,15 +35,15 @@ pub(crate) fn parse(block: Block) -> Result<Metaindex, Corruption> {
     Ok(Metaindex { properties, range_deletions })
 }
 
-/// The metaindex of a table that has properties alone.
+/// Builds the metaindex of a table whose only meta block is the properties.
 pub(crate) fn build(properties: BlockHandle) -> BlockBuilder {
     let mut block = BlockBuilder::new(1);
     block.add(PROPERTIES.as_bytes(), &properties.encode());
     block
 }
 
-/// Refuses range deletions that may hide records, and counts the others. One at sequence number zero, as in an external
-/// file, hides nothing: it would have to be newer than the record.
+/// Rejects range deletions that may hide records, and counts the others. One at sequence number zero, as in
+/// an external file, hides nothing, because it would have to be newer than the record.
 pub(crate) fn count_range_deletions(block: Block, totals: &mut Totals) -> Result<(), Corruption> {
     let mut cursor = BlockCursor::new(block, KeyForm::Bound);
     while cursor.advance()? {

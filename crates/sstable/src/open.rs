@@ -1,4 +1,4 @@
-//! Reads all of a table that is not data: what it takes to read its records.
+//! Reading of a table's metadata: everything but its data blocks.
 
 use crate::block::Block;
 use crate::file_tail::{FileTail, Unread};
@@ -8,15 +8,15 @@ use crate::properties::{self, NUM_ENTRIES, Properties, Totals};
 use crate::separators::{Separators, SeparatorsBuilder};
 use crate::{Corruption, Defect, TableIndex, metaindex};
 
-/// The most that the separators of a table take together, in bytes. An index that is damaged, or made to harm, could have
-/// keys that are long because each shares nearly all of the one before.
+/// Maximum total size of a table's separators, in bytes. In a corrupt or malicious index, prefix compression
+/// could expand to very long keys.
 const MAX_SEPARATOR_BYTES: usize = 64 * 1024 * 1024;
 
-/// What a table has beside its data blocks.
+/// A table's metadata.
 #[derive(Debug)]
 pub(crate) struct Opened {
     pub(crate) index: TableIndex,
-    /// The index as it is stored; of two levels, the top.
+    /// The stored index block; the top level if there are two.
     pub(crate) index_block: Block,
     pub(crate) two_levels: bool,
     pub(crate) properties: Properties,
@@ -50,14 +50,14 @@ pub(crate) fn open(file: &FileTail) -> Result<Opened, Unread> {
     Ok(Opened { index, index_block, two_levels, properties, properties_offset, range_deletions })
 }
 
-/// How many records the properties say that there are: RocksDB counts range deletions with them.
+/// Returns the record count from the properties, without the range deletions that RocksDB includes in it.
 fn count_records(properties: &Properties, range_deletions: &Totals) -> Result<u64, Defect> {
     let stated = properties::number(properties, NUM_ENTRIES)?;
     let found = range_deletions.entries;
     stated.checked_sub(found).ok_or(Defect::PropertyCount { name: NUM_ENTRIES, stated, found })
 }
 
-/// The index in one level: what it says of each data block.
+/// Flattens the index to one level: the separator and position of each data block.
 fn flatten(index: IndexCursor, file: &FileTail) -> Result<(Separators, Places), Corruption> {
     let mut separators = SeparatorsBuilder::default();
     let mut handles = Vec::new();

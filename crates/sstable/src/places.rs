@@ -1,17 +1,17 @@
-//! Where a table's data blocks stand: mostly one right after the other, so that one number each says it.
+//! Positions of a table's data blocks. Blocks are usually contiguous, so one offset per block is enough.
 
 use crate::{BlockHandle, TRAILER_LEN};
 
-/// Blocks in the order of the file, of which none overlaps another.
+/// Positions of non-overlapping blocks, in file order.
 #[derive(Debug, Clone)]
 pub(crate) struct Places {
-    /// Where each starts, and where the last ends.
+    /// The start of each block, and the end of the last.
     bounds: Offsets,
     /// The lengths of their payloads, if there are gaps between blocks.
     sizes: Option<Box<[u64]>>,
 }
 
-/// Offsets in a file, of half the size if it is below 4 GiB.
+/// File offsets, stored at half the width if the file is smaller than 4 GiB.
 #[derive(Debug, Clone)]
 enum Offsets {
     Narrow(Box<[u32]>),
@@ -19,7 +19,7 @@ enum Offsets {
 }
 
 impl Places {
-    /// The places of blocks that stand one after the other.
+    /// Builds the positions from handles in file order.
     pub(crate) fn new(handles: &[BlockHandle]) -> Self {
         let end = handles.last().map_or(0, block_end);
         let starts = handles.iter().map(|handle| handle.offset);
@@ -37,7 +37,7 @@ impl Places {
         BlockHandle { offset, size }
     }
 
-    /// What they take on the heap, in bytes.
+    /// Returns the heap size in bytes.
     pub(crate) fn heap_bytes(&self) -> usize {
         self.bounds.heap_bytes() + self.sizes.as_deref().map_or(0, size_of_val)
     }
@@ -74,7 +74,7 @@ fn block_end(handle: &BlockHandle) -> u64 {
 mod tests {
     use super::*;
 
-    /// Blocks of these payloads with these gaps before them.
+    /// Returns handles for blocks with these payload sizes and preceding gaps.
     fn handles(start: u64, blocks: &[(u64, u64)]) -> Vec<BlockHandle> {
         let mut end = start;
         let mut handles = Vec::new();

@@ -1,6 +1,6 @@
-//! The properties of a table: what RocksDB, lakeFS and this crate need to know to read it, beside the writer's own.
+//! The properties of a table: those that RocksDB, lakeFS and this crate need to read it, and user properties.
 //!
-//! Integers are varints unless a name says otherwise. Those written are the ones that lakeFS writes, with its values.
+//! Integers are varints unless noted otherwise. This crate writes the same properties and values as lakeFS.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,14 @@ use crate::block_cursor::{BlockCursor, KeyForm};
 use crate::key::KEY_TRAILER_LEN;
 use crate::{Compression, Corruption, Defect, MAX_PROPERTIES_BYTES, varint};
 
-/// What the names of the format's own properties start with.
+/// Name prefix of the format's own properties.
 pub(crate) const RESERVED_PREFIX: &str = "rocksdb.";
 
 pub(crate) const NUM_ENTRIES: &str = "rocksdb.num.entries";
 pub(crate) const NUM_DATA_BLOCKS: &str = "rocksdb.num.data.blocks";
-/// Lengths of all internal keys.
+/// Total length of all internal keys.
 pub(crate) const RAW_KEY_SIZE: &str = "rocksdb.raw.key.size";
-/// Lengths of all values.
+/// Total length of all values.
 pub(crate) const RAW_VALUE_SIZE: &str = "rocksdb.raw.value.size";
 
 const COMPARATOR: &str = "rocksdb.comparator";
@@ -27,16 +27,16 @@ const INDEX_TYPE_BINARY_SEARCH: [u8; 4] = 0u32.to_le_bytes();
 const INDEX_TYPE_TWO_LEVEL: [u8; 4] = 2u32.to_le_bytes();
 const INDEX_KEY_IS_USER_KEY: &str = "rocksdb.index.key.is.user.key";
 const INDEX_VALUE_IS_DELTA: &str = "rocksdb.index.value.is.delta.encoded";
-/// What lakeFS says, and RocksDB for any column family whose id is not known.
+/// The value that lakeFS writes, and that RocksDB writes for an unknown column family.
 const UNKNOWN_COLUMN_FAMILY: u64 = 0x7fff_ffff;
 
-/// The most that names and values of a table's properties take together, in bytes: what a writer may be given, and the
-/// format's own. A block that is made to harm could have names that are long because each shares nearly all of the one before.
+/// Maximum total size of a table's property names and values, in bytes: the user properties plus the format's
+/// own. In a malicious block, prefix compression could expand to very long names.
 const MAX_READ_BYTES: usize = MAX_PROPERTIES_BYTES + 64 * 1024;
 
 pub(crate) type Properties = BTreeMap<String, Vec<u8>>;
 
-/// What a table has. Sizes are in bytes.
+/// Totals of a table. Sizes are in bytes.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Totals {
     pub(crate) entries: u64,
@@ -52,7 +52,7 @@ pub(crate) struct Totals {
 }
 
 impl Totals {
-    /// The lengths of all keys, without what makes them internal, and values.
+    /// Returns the total length of all user keys and values.
     pub(crate) fn raw_bytes(&self) -> u64 {
         self.raw_key_size + self.raw_value_size - self.entries * KEY_TRAILER_LEN as u64
     }
@@ -65,7 +65,7 @@ impl Totals {
     }
 }
 
-/// The format's own properties of a table.
+/// Returns the format's own properties for a table.
 pub(crate) fn describe(totals: &Totals, compression: Compression) -> Properties {
     let fixed: [(&str, &[u8]); 12] = [
         (INDEX_TYPE, &INDEX_TYPE_BINARY_SEARCH),
@@ -126,13 +126,13 @@ pub(crate) fn parse(block: Block) -> Result<Properties, Corruption> {
     Ok(properties)
 }
 
-/// The properties that are not the format's own.
+/// Returns the user properties.
 pub(crate) fn own(properties: &Properties) -> Properties {
     let own = properties.iter().filter(|(name, _)| !name.starts_with(RESERVED_PREFIX));
     own.map(|(name, value)| (name.clone(), value.clone())).collect()
 }
 
-/// Whether the index has two levels; an error if the table is of a kind that is not read.
+/// Returns whether the index has two levels, or an error if the table is of an unsupported kind.
 pub(crate) fn has_two_levels(properties: &Properties) -> Result<bool, Defect> {
     expect_value(properties, COMPARATOR, BYTEWISE)?;
     expect_value(properties, INDEX_KEY_IS_USER_KEY, &[0])?;
@@ -145,7 +145,7 @@ pub(crate) fn has_two_levels(properties: &Properties) -> Result<bool, Defect> {
     }
 }
 
-/// The integer that a property holds.
+/// Returns the integer value of a property.
 pub(crate) fn number(properties: &Properties, name: &'static str) -> Result<u64, Defect> {
     let value = properties.get(name).ok_or(Defect::PropertyAbsent { name })?;
     match varint::take(value) {
@@ -154,7 +154,7 @@ pub(crate) fn number(properties: &Properties, name: &'static str) -> Result<u64,
     }
 }
 
-/// Refuses any other value than `expected`. RocksDB leaves out what has its default value.
+/// Rejects any value other than `expected`. RocksDB omits properties that have their default value.
 fn expect_value(properties: &Properties, name: &'static str, expected: &[u8]) -> Result<(), Defect> {
     match properties.get(name) {
         Some(value) if value != expected => Err(Defect::PropertyValue { name, value: value.clone() }),

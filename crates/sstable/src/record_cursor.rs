@@ -1,4 +1,4 @@
-//! Walks records from block to block.
+//! A cursor over records across blocks.
 
 use bytes::Bytes;
 
@@ -8,20 +8,21 @@ use crate::{Corruption, Defect, Record};
 
 /// Data blocks in key order.
 pub(crate) trait Blocks {
-    /// Goes before the first block.
+    /// Moves before the first block.
     fn rewind(&mut self);
 
-    /// Goes to the block that has the first record at or after `key`, or the one before it, and reads it. `None` if all keys are
-    /// below.
+    /// Reads the block that holds the first record at or after `key`, or the block before it. Returns `None`
+    /// if all keys are smaller.
     fn seek(&mut self, key: &[u8]) -> Result<Option<Block>, Corruption>;
 
     /// Reads the next block; `None` after the last.
     fn next(&mut self) -> Result<Option<Block>, Corruption>;
 }
 
-/// Walks the records of blocks in key order, from the first unless it seeks.
+/// Iterates over the records of blocks in key order, starting at the first unless it seeks.
 ///
-/// After a corruption it returns that same error until it seeks again, so that no part passes for the whole.
+/// After a corruption it returns the same error until the next seek, so that a partial read cannot be
+/// mistaken for the whole.
 #[derive(Debug, Clone)]
 pub(crate) struct RecordCursor<B> {
     blocks: B,
@@ -33,7 +34,7 @@ pub(crate) struct RecordCursor<B> {
 enum Position {
     /// Before the record after the one read last.
     Between,
-    /// Before the record read last: a seek read it to find it.
+    /// Before the record read last, which a seek has found.
     Before,
     /// At the record read last.
     At,
@@ -42,7 +43,7 @@ enum Position {
     Failed(Corruption),
 }
 
-/// Which block a cursor stands at the start of.
+/// The block at whose start a cursor is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BlockStart {
     OfLast,
@@ -99,7 +100,8 @@ impl<B: Blocks> RecordCursor<B> {
         Ok(())
     }
 
-    /// Whether it stands before the first record of a block: of the one read last, or else of the next.
+    /// Returns whether the cursor is at the start of the block read last or of the next one, or `None` if
+    /// neither.
     pub(crate) fn block_start(&self) -> Option<BlockStart> {
         match self.position {
             Position::Before if self.block.at() == 0 => Some(BlockStart::OfLast),
@@ -108,7 +110,8 @@ impl<B: Blocks> RecordCursor<B> {
         }
     }
 
-    /// Goes on at the next block, past all keys up to `separator`, and hands out the blocks to move them.
+    /// Leaves the current block and skips all keys up to `separator`. Returns the blocks, for the caller to
+    /// reposition.
     pub(crate) fn pass(&mut self, separator: &[u8]) -> &mut B {
         self.block.pass(separator);
         self.position = Position::Between;
@@ -119,7 +122,7 @@ impl<B: Blocks> RecordCursor<B> {
         &self.blocks
     }
 
-    /// Reads the next record, from the next block that has one if need be.
+    /// Reads the next record, moving to the next non-empty block if needed.
     #[inline]
     fn advance(&mut self) -> Result<Position, Corruption> {
         while !self.block.advance()? {

@@ -6,15 +6,16 @@ use sha2::{Digest, Sha256};
 
 use crate::identhash;
 
-/// Hashes records, in key order, to the id of the range or metarange that holds them: lakeFS's id, SHA-256 over lengths
-/// and bytes of keys and values and then the properties set before closing. It covers the records, not their layout in a file.
+/// Computes the id of a range or metarange from its records, in key order. As in lakeFS, the id is the
+/// SHA-256 of the lengths and bytes of keys and values, followed by the properties set before closing. It
+/// covers the records, not their layout in a file.
 #[derive(Debug, Clone, Default)]
 pub struct RecordHasher {
     hash: Sha256,
 }
 
 impl RecordHasher {
-    /// A hasher that has seen no records.
+    /// Creates an empty hasher.
     pub fn new() -> Self {
         Self::default()
     }
@@ -25,7 +26,8 @@ impl RecordHasher {
         self.part(value);
     }
 
-    /// The id of a range with these properties: lakeFS hashes only `type`, which is `ranges` or `metaranges`.
+    /// Returns the id of a range with these properties. lakeFS hashes only `type`, which is `ranges` or
+    /// `metaranges`.
     pub fn finish(mut self, hashed_properties: &BTreeMap<String, String>) -> [u8; 32] {
         identhash::map(&mut self.hash, hashed_properties);
         self.hash.finalize().into()

@@ -1,4 +1,4 @@
-//! The separators of a table's data blocks, one after the other in memory, without what all of them start with.
+//! The separators of a table's data blocks, stored contiguously without their common prefix.
 
 use std::cmp::Ordering;
 
@@ -7,14 +7,14 @@ use crate::key;
 /// Strictly ascending user keys, one for each data block.
 #[derive(Debug, Clone)]
 pub(crate) struct Separators {
-    /// What all but the last start with.
+    /// The common prefix of all separators but the last.
     prefix: Box<[u8]>,
-    /// The rest of each but the last.
+    /// The suffixes of all separators but the last.
     suffixes: Box<[u8]>,
-    /// Where each rest ends.
+    /// The end offset of each suffix.
     ends: Box<[u32]>,
-    /// The last one. It has no block after it to stay below, so writers cut it down to next to nothing, which it would be all
-    /// that the others have in common with it.
+    /// The last separator, stored apart. No block follows it, so writers shorten it to almost nothing, which
+    /// would shorten the common prefix as well.
     last: Option<Box<[u8]>>,
 }
 
@@ -23,7 +23,7 @@ impl Separators {
         self.ends.len() + usize::from(self.last.is_some())
     }
 
-    /// The first that is not below `user_key`.
+    /// Returns the index of the first separator at or above `user_key`.
     pub(crate) fn find(&self, user_key: &[u8]) -> Option<usize> {
         let index = match self.compare_prefix(user_key) {
             Ordering::Less => 0,
@@ -34,7 +34,7 @@ impl Separators {
         is_found.then_some(index)
     }
 
-    /// The order of the separator `index` and `user_key`.
+    /// Compares the separator at `index` with `user_key`.
     pub(crate) fn compare(&self, index: usize, user_key: &[u8]) -> Ordering {
         if let Some(last) = self.last(index) {
             return last.cmp(user_key);
@@ -45,7 +45,7 @@ impl Separators {
         }
     }
 
-    /// The separator `index`.
+    /// Returns the separator at `index`.
     pub(crate) fn get(&self, index: usize) -> Vec<u8> {
         match self.last(index) {
             Some(last) => last.to_vec(),
@@ -53,13 +53,13 @@ impl Separators {
         }
     }
 
-    /// What they take on the heap, in bytes.
+    /// Returns the heap size in bytes.
     pub(crate) fn heap_bytes(&self) -> usize {
         let last = self.last.as_deref().map_or(0, <[u8]>::len);
         self.prefix.len() + self.suffixes.len() + size_of_val(&*self.ends) + last
     }
 
-    /// The order of `user_key` and all separators but the last, if it does not start with what they start with.
+    /// Orders `user_key` against all separators but the last, if it does not start with their common prefix.
     fn compare_prefix(&self, user_key: &[u8]) -> Ordering {
         match user_key.get(..self.prefix.len()) {
             Some(start) => start.cmp(&self.prefix),
@@ -80,7 +80,7 @@ impl Separators {
         low
     }
 
-    /// The last separator, if `index` is its.
+    /// Returns the last separator, if `index` refers to it.
     fn last(&self, index: usize) -> Option<&[u8]> {
         self.last.as_deref().filter(|_| index == self.ends.len())
     }
@@ -91,7 +91,7 @@ impl Separators {
     }
 }
 
-/// Collects separators, each of which comes after the one before.
+/// Collects separators in ascending order.
 #[derive(Debug, Default)]
 pub(crate) struct SeparatorsBuilder {
     keys: Vec<u8>,
@@ -99,13 +99,13 @@ pub(crate) struct SeparatorsBuilder {
 }
 
 impl SeparatorsBuilder {
-    /// Adds a separator. All together are below 4 GiB.
+    /// Adds a separator. Their total size must be below 4 GiB.
     pub(crate) fn push(&mut self, user_key: &[u8]) {
         self.keys.extend_from_slice(user_key);
         self.ends.push(u32::try_from(self.keys.len()).expect("callers keep to a limit below 4 GiB"));
     }
 
-    /// The lengths of all that were added.
+    /// Returns the total length of the added separators.
     pub(crate) fn bytes(&self) -> usize {
         self.keys.len()
     }
@@ -133,7 +133,7 @@ fn end_of_last(ends: &[u32]) -> usize {
     ends.last().map_or(0, |end| *end as usize)
 }
 
-/// How many bytes all of the keys start with: as many as the first and the last, since they ascend.
+/// Returns the length of the keys' common prefix. As the keys ascend, it is that of the first and the last.
 fn shared_by_all(keys: &[u8], ends: &[u32]) -> usize {
     let Some(first) = ends.first() else { return 0 };
     let last = end_of_last(&ends[..ends.len() - 1]);

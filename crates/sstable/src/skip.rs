@@ -1,17 +1,17 @@
-//! Steps over blocks that two tables have in common, without decoding them.
+//! Skipping of blocks that two tables have in common, without decoding them.
 
 use crate::{Corruption, Cursor};
 
-/// Steps both cursors over the data blocks that come next and are stored the same in both tables, byte for byte, so that a walk
-/// over the differences need not read them. Does nothing unless each cursor stands before the first record of a block, as it does
-/// after the last record of the one before. Returns how many blocks were stepped over.
+/// Advances both cursors over the following data blocks that are byte-identical in both tables, so that a
+/// diff need not read them. Does nothing unless each cursor is at the start of a block, as it is after the
+/// last record of the previous block. Returns the number of blocks skipped.
 ///
-/// The tables have to hold records of the same order of keys up to here: blocks that are equal then hold equal records, which are
-/// no difference. Of each pair one checksum is compared, since damage may have made both what they are. The order of keys is checked
-/// from the separator of the last block on.
+/// The tables must have the same key order up to this point, so that equal blocks hold equal records and
+/// contain no difference. One checksum per pair is verified, because both blocks may have the same
+/// corruption. Key order is then checked from the separator of the last skipped block.
 ///
 /// # Errors
-/// [`Corruption`] of a block, before which both cursors then stand.
+/// [`Corruption`] of a block. Both cursors then stay before that block.
 pub fn skip_equal_blocks(one: &mut Cursor, other: &mut Cursor) -> Result<u64, Corruption> {
     let (Some(first), Some(other_first)) = (one.next_block(), other.next_block()) else {
         return Ok(0);
@@ -31,14 +31,14 @@ pub fn skip_equal_blocks(one: &mut Cursor, other: &mut Cursor) -> Result<u64, Co
     result
 }
 
-/// Whether there are such blocks, equal and whole.
+/// Returns whether both blocks exist and are equal and intact.
 fn are_equal(one: &Cursor, block: usize, other: &Cursor, other_block: usize) -> Result<bool, Corruption> {
     let (one, other) = (one.table(), other.table());
     if block >= one.index().blocks() || other_block >= other.index().blocks() {
         return Ok(false);
     }
     let (stored, other_stored) = (one.stored_data(block)?, other.stored_data(other_block)?);
-    // Most that differ do so in their length or their checksum, which is last.
+    // Blocks that differ usually differ in their length or their trailing checksum.
     let are_equal = stored.len() == other_stored.len()
         && stored.last_chunk::<4>() == other_stored.last_chunk()
         && stored == other_stored;

@@ -16,7 +16,7 @@ impl Encoder {
         Self(snap::raw::Encoder::new())
     }
 
-    /// Puts the compressed contents at the start of `room`, which grows to hold them, and returns their length.
+    /// Writes the compressed contents to the start of `room`, growing it if needed, and returns their length.
     pub(crate) fn compress(&mut self, contents: &[u8], room: &mut Vec<u8>) -> usize {
         let bound = snap::raw::max_compress_len(contents.len());
         room.resize(room.len().max(bound), 0);
@@ -26,7 +26,7 @@ impl Encoder {
     }
 }
 
-/// The contents of a compressed block. No more is allocated than the payload can hold.
+/// Decompresses a block. Allocates no more than the payload can expand to.
 pub(crate) fn uncompress(payload: &[u8]) -> Result<Bytes, Defect> {
     let refused = |error: snap::Error| Defect::Snappy { reason: error.to_string() };
     let claimed = snap::raw::decompress_len(payload).map_err(refused)?;

@@ -4,31 +4,32 @@ use bytes::Bytes;
 
 use crate::{BlockHandle, Corruption, Defect, checksum, snappy_codec, zstd_codec};
 
-/// Length of what follows each block's payload, in bytes: compression type and checksum.
+/// Length in bytes of the trailer after each block's payload: compression type and checksum.
 pub const TRAILER_LEN: usize = 5;
 
 const TYPE_NONE: u8 = 0;
 const TYPE_SNAPPY: u8 = 1;
 const TYPE_ZSTD: u8 = 7;
 
-/// How blocks are compressed, where that saves more than an eighth of the block. Readers take any, each block by itself.
+/// The compression of blocks. It is used only where it saves more than an eighth of the block. Readers accept
+/// any type for each block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     None,
     /// Snappy.
     #[default]
     Snappy,
     /// Zstandard.
     Zstd {
-        /// How hard to try: 1 to 19; numbers outside are taken as the nearest.
+        /// The compression level, clamped to 1 to 19.
         level: i32,
     },
 }
 
-/// The uncompressed contents of a block. `stored` is its payload and trailer, which stand at `offset` in the file; it is
-/// shared, not copied, if the block is not compressed. No more is allocated than the payload can hold, and for Zstandard, which
-/// can make much of little, no more than 16 MiB.
+/// Returns the uncompressed contents of a block. `stored` is its payload and trailer, at `offset` in the
+/// file; it is shared, not copied, if the block is uncompressed. Allocates no more than the payload can
+/// expand to, and at most 16 MiB for Zstandard, whose ratio can be very high.
 pub fn decode_block(stored: &Bytes, offset: u64) -> Result<Bytes, Corruption> {
     let corrupted = |what| Corruption::new(offset, what);
     let payload_len = check(stored).map_err(corrupted)?;
@@ -41,7 +42,7 @@ pub fn decode_block(stored: &Bytes, offset: u64) -> Result<Bytes, Corruption> {
     }
 }
 
-/// Compares the checksum of a stored block and returns its payload's length.
+/// Verifies the checksum of a stored block and returns its payload's length.
 pub(crate) fn check(stored: &[u8]) -> Result<usize, Defect> {
     let Some((payload, &[compression_type, ref checksum @ ..])) = stored.split_last_chunk::<TRAILER_LEN>()
     else {
@@ -59,7 +60,7 @@ pub(crate) fn check(stored: &[u8]) -> Result<usize, Defect> {
 #[derive(Debug)]
 pub(crate) struct BlockSealer {
     encoder: Encoder,
-    /// Room for a compressed block.
+    /// Buffer for a compressed block.
     scratch: Vec<u8>,
 }
 
@@ -80,7 +81,7 @@ impl BlockSealer {
         Self { encoder, scratch: Vec::new() }
     }
 
-    /// Appends a block, compressed if that is asked for and pays.
+    /// Appends a block, compressed if that is enabled and saves enough.
     pub(crate) fn append(&mut self, contents: &[u8], file: &mut Vec<u8>) -> BlockHandle {
         match self.compress(contents) {
             Some((compression_type, len)) if len < contents.len() - contents.len() / 8 => {
@@ -90,8 +91,8 @@ impl BlockSealer {
         }
     }
 
-    /// Puts the compressed contents at the start of `scratch` and returns their type and length; `None` if they are not to be
-    /// compressed.
+    /// Writes the compressed contents to the start of `scratch` and returns their type and length, or `None`
+    /// if they should stay uncompressed.
     fn compress(&mut self, contents: &[u8]) -> Option<(u8, usize)> {
         match &mut self.encoder {
             Encoder::None => None,
@@ -101,7 +102,7 @@ impl BlockSealer {
     }
 }
 
-/// Appends a block as it is stored elsewhere, payload and trailer.
+/// Appends an already encoded block, with payload and trailer.
 pub(crate) fn append_as_is(stored: &[u8], file: &mut Vec<u8>) -> BlockHandle {
     let handle = BlockHandle { offset: file.len() as u64, size: (stored.len() - TRAILER_LEN) as u64 };
     file.extend_from_slice(stored);

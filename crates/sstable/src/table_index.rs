@@ -14,8 +14,8 @@ use crate::properties::Properties;
 use crate::separators::Separators;
 use crate::{BlockHandle, Corruption, DataBlock, Defect, TRAILER_LEN, decode_block, open};
 
-/// What it takes to read any data block of a table alone: where the blocks stand and which keys each may have. An index of two
-/// levels is made one of one.
+/// The position and key range of each data block, enough to read any block on its own. A two-level index is
+/// flattened to one level.
 #[derive(Debug, Clone)]
 pub struct TableIndex {
     file_len: u64,
@@ -25,14 +25,14 @@ pub struct TableIndex {
     places: Places,
 }
 
-/// What the last bytes of a file give.
+/// The result of parsing the tail of a file.
 #[derive(Debug, Clone)]
 pub enum Tail {
-    /// All it takes to read the table's blocks.
+    /// The complete index.
     Opened(TableIndex),
-    /// The index or the properties start further ahead.
+    /// The index or the properties start before the tail.
     Short {
-        /// A read of so many last bytes of the file, or more, is needed; one more such answer may follow.
+        /// The minimum tail length to read next. That read may turn out to be short once more.
         needed: u64,
     },
 }
@@ -40,12 +40,13 @@ pub enum Tail {
 impl TableIndex {
     /// Reads the index and the properties from the last bytes of a file, or from all of it.
     ///
-    /// If the file's length is not given, it follows from the footer, and checksums tell whether it is right. Give it if a read
-    /// brought fewer bytes than it asked for, which are then all of the file: a damaged footer could ask for more forever.
-    /// Offsets of corruptions are from the start of the tail if neither tells the length.
+    /// If the file's length is not given, it is derived from the footer and confirmed by checksums. Pass it
+    /// if a read returned fewer bytes than requested, and so the whole file; otherwise a corrupt footer could
+    /// ask for more forever. If the length is neither given nor derivable, offsets in errors are relative to
+    /// the tail.
     ///
     /// # Errors
-    /// [`Corruption`], as [`Table::open`](crate::Table::open), and that of any partition of the index.
+    /// [`Corruption`], as for [`Table::open`](crate::Table::open), or in any partition of the index.
     pub fn from_tail(tail: Bytes, file_len: Option<u64>) -> Result<Tail, Corruption> {
         match FileTail::new(tail, file_len).and_then(|tail| open::open(&tail)) {
             Ok(opened) => Ok(Tail::Opened(opened.index)),
@@ -64,32 +65,33 @@ impl TableIndex {
         Self { file_len, count, properties, separators, places }
     }
 
-    /// The file's length in bytes.
+    /// Returns the file's length in bytes.
     pub fn file_len(&self) -> u64 {
         self.file_len
     }
 
-    /// How many records the table says it has.
+    /// Returns the record count that the table declares.
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// The properties that are not the format's own, raw: those that a writer was given.
+    /// Returns the raw user properties, as passed to the writer.
     pub fn properties(&self) -> &BTreeMap<String, Vec<u8>> {
         &self.properties
     }
 
-    /// How many data blocks there are.
+    /// Returns the number of data blocks.
     pub fn blocks(&self) -> usize {
         self.separators.len()
     }
 
-    /// Where a data block stands. The blocks are numbered from zero, in key order, which is also the file's.
+    /// Returns the handle of a data block. Blocks are numbered from zero in key order, which is also file
+    /// order.
     pub fn handle(&self, block: usize) -> BlockHandle {
         self.places.get(block)
     }
 
-    /// The bytes of the file in which these blocks stand, trailers included.
+    /// Returns the byte range of these blocks in the file, including trailers.
     pub fn span(&self, blocks: Range<usize>) -> Range<u64> {
         if blocks.is_empty() {
             return 0..0;
@@ -98,8 +100,8 @@ impl TableIndex {
         self.handle(blocks.start).offset..last.offset + last.size + TRAILER_LEN as u64
     }
 
-    /// A block as it is stored, out of bytes of the file that start at the offset `at`: a tail, say, or a [`span`](Self::span).
-    /// `None` if they do not have all of it.
+    /// Extracts a stored block from `bytes`, which start at file offset `at`, such as a tail or a
+    /// [`span`](Self::span). Returns `None` if they do not contain all of it.
     pub fn stored(&self, block: usize, bytes: &Bytes, at: u64) -> Option<Bytes> {
         let span = self.span(block..block + 1);
         let start = span.start.checked_sub(at)?;
@@ -107,14 +109,15 @@ impl TableIndex {
         (end <= bytes.len() as u64).then(|| bytes.slice(start as usize..end as usize))
     }
 
-    /// The only block that may hold `key`, if any does. The first record at or after `key` is in this block, or else starts the
-    /// next. `None` if all keys are below.
+    /// Returns the only block that may hold `key`. The first record at or after `key` is in this block or
+    /// starts the next. Returns `None` if all keys are smaller.
     pub fn find(&self, key: &[u8]) -> Option<usize> {
         self.separators.find(key)
     }
 
-    /// Decodes a block from its stored bytes, trailer included. Its checksum is compared, and its first and last key with the
-    /// separators around it, so that a block is not taken for another. Not more is allocated than the payload can hold.
+    /// Decodes a block from its stored bytes, including the trailer. Verifies its checksum, and checks its
+    /// first and last key against the surrounding separators so that it cannot be mistaken for another block.
+    /// Allocates no more than the payload can expand to.
     ///
     /// # Errors
     /// [`Corruption`].
@@ -130,7 +133,7 @@ impl TableIndex {
         Ok(DataBlock::new(decoded))
     }
 
-    /// How much memory the index takes, in bytes.
+    /// Returns the index's memory use in bytes.
     pub fn memory_bytes(&self) -> usize {
         size_of::<Self>()
             + self.separators.heap_bytes()
@@ -138,17 +141,18 @@ impl TableIndex {
             + map_bytes(&self.properties)
     }
 
-    /// The separator of a block.
+    /// Returns the separator of a block.
     pub(crate) fn separator(&self, block: usize) -> Vec<u8> {
         self.separators.get(block)
     }
 
-    /// Whether the table says that it has no records. Only then it has a block without, and no other.
+    /// Returns whether the table declares no records. Only such a table has an empty block, which is then its
+    /// only block.
     pub(crate) fn has_no_records(&self) -> bool {
         self.blocks() == 1 && self.count == 0
     }
 
-    /// Checks that a block's keys come after the separator before it, and not after its own.
+    /// Checks that a block's keys are above the previous separator and not above its own.
     fn check_bounds(&self, block: usize, decoded: &Block) -> Result<(), Corruption> {
         let mut records = BlockCursor::new(decoded.clone(), KeyForm::Record);
         let has_records = records.advance()?;
@@ -164,7 +168,7 @@ impl TableIndex {
     }
 }
 
-/// What a map takes on the heap, in bytes, roughly: nodes of a B-tree are between half full and full.
+/// Estimates a map's heap size in bytes. B-tree nodes are between half full and full.
 fn map_bytes(map: &Properties) -> usize {
     const ENTRIES_A_NODE: usize = 11;
     let node = ENTRIES_A_NODE * size_of::<(String, Vec<u8>)>() + 2 * size_of::<usize>();

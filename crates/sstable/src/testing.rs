@@ -1,7 +1,8 @@
-//! What must hold whatever bytes are read: for fuzzing, and for the tests that replay what it came upon.
+//! Invariants that hold for any input, for fuzzing and for the tests that replay its corpus.
 //!
-//! Each function takes any bytes and panics if reading them breaks a promise: nothing panics, reading block by block gives what
-//! reading the whole file gives, records ascend, and damage is an error or harmless.
+//! Each function takes arbitrary bytes and panics if reading them violates an invariant: nothing panics,
+//! reading by block matches reading the whole file, records ascend, and corruption is either an error or
+//! harmless.
 
 mod any_block;
 mod any_file;

@@ -1,4 +1,4 @@
-//! Tables as a whole: what is written is read, and what is damaged is refused.
+//! Tests of whole tables: round trips and rejection of corruption.
 
 mod craft;
 mod support;

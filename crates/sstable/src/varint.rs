@@ -1,5 +1,5 @@
-//! LEB128 varints, unsigned, least significant group first. Only the shortest form of a number is read: a flipped bit must
-//! not go unnoticed because it makes a longer form of the same number.
+//! Unsigned LEB128 varints, least significant group first. Only the shortest encoding is accepted, so that a
+//! flipped bit cannot go unnoticed by producing a longer encoding of the same number.
 
 /// Appends `value`.
 pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
@@ -10,8 +10,8 @@ pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
-/// Reads a varint at the start of `bytes`: its value and length, or `None` if it is cut short, exceeds 64 bits or
-/// is not the shortest form.
+/// Reads a varint at the start of `bytes`. Returns its value and length, or `None` if it is truncated,
+/// exceeds 64 bits or is not the shortest encoding.
 pub(crate) fn take(bytes: &[u8]) -> Option<(u64, usize)> {
     let mut value = 0u64;
     for (index, &byte) in bytes.iter().enumerate().take(10) {

@@ -6,9 +6,9 @@ use crate::index::handle_at;
 use crate::properties::{self, NUM_DATA_BLOCKS, NUM_ENTRIES, RAW_KEY_SIZE, RAW_VALUE_SIZE, Totals};
 use crate::{BlockHandle, Corruption, Defect, Table, key};
 
-/// Reads all of a table and checks what reading a part of it cannot: that the keys of each block are between the separators
-/// in the index, that restart points lead to entries, and that the properties count what is there. Checksums and the order
-/// of keys are checked by all reading, so also by this.
+/// Reads a whole table and checks what a partial read cannot: that each block's keys lie between the index's
+/// separators, that restart points point to entries, and that the counts in the properties are right. Like
+/// every read, it also checks checksums and key order.
 ///
 /// # Errors
 /// The first corruption that [`verify_all`] finds.
@@ -24,9 +24,9 @@ pub fn verify(table: &Table) -> Result<(), Corruption> {
     first.map_or(Ok(()), Err)
 }
 
-/// Does what [`verify`] does, hands each record to `record` (where its block stands, its key, its value), and each
-/// corruption to `corrupted`. A damaged block does not hide what is wrong with others: it is left where it is found damaged,
-/// and records before that have been handed over.
+/// Like [`verify`], but passes each record to `record` (block position, key, value) and each corruption to
+/// `corrupted`. A corrupt block does not hide defects in others: it is abandoned at the defect, after its
+/// earlier records have been passed on.
 pub fn verify_all(
     table: &Table,
     mut record: impl FnMut(u64, &[u8], &[u8]),
@@ -60,7 +60,7 @@ pub fn verify_all(
     }
 }
 
-/// Reads one block and hands on its records: internal key, user key, value.
+/// Reads one block and passes on its records: internal key, user key, value.
 fn check_block(
     table: &Table,
     handle: BlockHandle,
@@ -71,8 +71,8 @@ fn check_block(
     if block.entries_end() == 0 && !table.index().has_no_records() {
         return Err(Corruption::new(handle.offset, Defect::SeparatorBounds));
     }
-    // Its own cursor, so that its keys are not held against those of a block that stands in another's place; separators keep
-    // the order from one block to the next.
+    // Use a new cursor, so that the keys are not compared with those of a misplaced block. The separators
+    // enforce the order across blocks.
     let mut records = BlockCursor::new(block, KeyForm::Record);
     while records.advance()? {
         record(records.key(), records.user_key(), records.value())
@@ -81,15 +81,15 @@ fn check_block(
     Ok(())
 }
 
-/// The separator of the block before: every key must come after it, and not after the separator of its own block.
+/// The previous block's separator. Every key must be above it, and not above its own block's separator.
 #[derive(Default)]
 struct Bounds {
     previous: Option<Vec<u8>>,
 }
 
 impl Bounds {
-    /// Checks an internal key of the block that has this separator. Trailers do not help a key to come after the separator
-    /// before: a lookup of its user key goes to the block before.
+    /// Checks an internal key of the block that has this separator. Trailers are ignored when comparing with
+    /// the previous separator, because a lookup of an equal user key goes to the previous block.
     fn check(&self, key: &[u8], separator: &[u8]) -> Result<(), Defect> {
         let after_previous =
             self.previous.as_ref().is_none_or(|previous| key::user_key(previous) < key::user_key(key));
@@ -99,7 +99,7 @@ impl Bounds {
         Err(Defect::SeparatorBounds)
     }
 
-    /// Goes on to the block after the one that has this separator.
+    /// Moves on to the block after the one that has this separator.
     fn end(&mut self, separator: &[u8]) {
         self.previous = Some(separator.to_vec());
     }
@@ -126,8 +126,8 @@ fn check_index(table: &Table) -> Result<(), Corruption> {
     Ok(())
 }
 
-/// Checks that each restart point leads to an entry that the walk from the block's start meets, and that stores its key
-/// whole: otherwise a seek would read something else than a walk.
+/// Checks that each restart point points to an entry that a scan of the block reaches and that stores its
+/// full key. Otherwise a seek and a scan would disagree.
 fn check_restart_points(block: &Block, form: KeyForm) -> Result<(), Corruption> {
     let mut cursor = BlockCursor::new(block.clone(), form);
     let mut met = 0;

@@ -10,24 +10,24 @@ use crate::properties::{self, Properties, Totals};
 use crate::stored_block::{BlockSealer, append_as_is, append_plain};
 use crate::{BlockEnds, BlockHandle, Compression, Corruption, Footer, TRAILER_LEN, Table, WriteError};
 
-/// Longest key that is written, in bytes.
+/// Maximum key length, in bytes.
 pub const MAX_KEY_BYTES: usize = 64 * 1024;
-/// Longest value that is written, in bytes: two parts as long as lakeFS reads them (40 MiB), and their lengths.
+/// Maximum value length, in bytes: two parts of lakeFS's maximum size (40 MiB), and their lengths.
 pub const MAX_VALUE_BYTES: usize = 2 * (40 * 1024 * 1024 + 4);
-/// The most that the names and values of a table's own properties take together, in bytes.
+/// Maximum total size of the names and values of user properties, in bytes.
 pub const MAX_PROPERTIES_BYTES: usize = 1024 * 1024;
 
-/// How much of a refused key is quoted, in bytes.
+/// Number of bytes of a rejected key that are quoted in the error.
 const QUOTED_KEY_BYTES: usize = 64;
 
-/// The shape of a table. The default has lakeFS's numbers.
+/// The layout of a table. The defaults match lakeFS.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WriterOptions {
-    /// Where data blocks end.
+    /// The rule for ending data blocks.
     pub blocks: BlockEnds,
-    /// Of how many keys in a row the first is stored whole. Zero is taken as 1.
+    /// Number of keys per restart point, where a key is stored in full. Zero is treated as 1.
     pub restart_interval: usize,
-    /// How data and index blocks are compressed.
+    /// The compression of data and index blocks.
     pub compression: Compression,
 }
 
@@ -37,21 +37,21 @@ impl Default for WriterOptions {
     }
 }
 
-/// Where a data block ended in a table that is being written: what it takes to go on from there.
+/// The writer's state at the end of a data block, from which writing can resume.
 #[derive(Debug, Clone)]
 pub struct Checkpoint {
     totals: Totals,
-    /// The internal key before it.
+    /// The last internal key before the checkpoint.
     last_key: Vec<u8>,
 }
 
 impl Checkpoint {
-    /// How many data blocks come before it.
+    /// Returns the number of data blocks before the checkpoint.
     pub fn blocks(&self) -> usize {
         usize::try_from(self.totals.data_blocks).expect("blocks were in memory")
     }
 
-    /// The lengths of all keys and values before it, in bytes, before compression.
+    /// Returns the total uncompressed length of all keys and values before the checkpoint, in bytes.
     pub fn raw_bytes(&self) -> u64 {
         self.totals.raw_bytes()
     }
@@ -68,14 +68,14 @@ pub struct Writer {
     totals: Totals,
     /// The data block that is stored but not in the index: its separator depends on the key that comes next.
     unindexed: Option<BlockHandle>,
-    /// Where the last block ended that was stored.
+    /// The checkpoint after the last stored block.
     end: Option<Checkpoint>,
-    /// Room for the internal key of a record or separator.
+    /// Buffer for the internal key of a record or separator.
     scratch: Vec<u8>,
 }
 
 impl Writer {
-    /// A table without records.
+    /// Creates a writer for an empty table.
     pub fn new(options: WriterOptions) -> Self {
         let options = WriterOptions {
             blocks: options.blocks.clamped(),
@@ -95,8 +95,8 @@ impl Writer {
         }
     }
 
-    /// Goes on at a checkpoint, with the blocks before it as `table` has them, a table of the same records. `None` if that does not
-    /// have them in such blocks.
+    /// Resumes at a checkpoint, copying the preceding blocks from `table`, which must hold the same records.
+    /// Returns `None` if its blocks do not match the checkpoint.
     ///
     /// # Errors
     /// [`Corruption`] of one of those blocks.
@@ -109,7 +109,8 @@ impl Writer {
         if blocks == 0 || blocks > index.blocks() || index.span(0..blocks) != (0..at.totals.data_size) {
             return Ok(None);
         }
-        // The same records up to the same key are the same records.
+        // The table has the same records, so if the last key matches, these blocks hold exactly those before
+        // the checkpoint.
         let mut records = BlockCursor::new(table.read_data(blocks - 1)?, KeyForm::Record);
         records.seek_to_last()?;
         if records.key() != at.last_key {
@@ -132,12 +133,12 @@ impl Writer {
         Ok(Some(writer))
     }
 
-    /// Where the last block ended that was stored.
+    /// Returns the checkpoint after the last stored block.
     pub fn checkpoint(&self) -> Option<&Checkpoint> {
         self.end.as_ref()
     }
 
-    /// How many data blocks were stored.
+    /// Returns the number of stored data blocks.
     pub fn blocks(&self) -> u64 {
         self.totals.data_blocks
     }
@@ -158,9 +159,9 @@ impl Writer {
         Ok(())
     }
 
-    /// Adds the records of another table's data block as it is stored there, without building it again, and says whether it did.
-    /// That it does where it makes no difference: if a block begins here, and ends where that one does. `takes` is called with each
-    /// of the records, and may refuse; then nothing is added.
+    /// Copies a stored data block from another table without rebuilding it, and returns whether it did. It
+    /// does so only if the output stays the same: a block starts here and would end where that one ends.
+    /// `takes` is called with each record and may reject it; then nothing is added.
     ///
     /// # Errors
     /// [`Corruption`] of that block. Nothing is added.
@@ -206,20 +207,20 @@ impl Writer {
         Ok(true)
     }
 
-    /// How many records were added.
+    /// Returns the number of records added.
     pub fn count(&self) -> u64 {
         self.totals.entries
     }
 
-    /// The lengths of all keys and values added, in bytes, before compression.
+    /// Returns the total uncompressed length of all keys and values added, in bytes.
     pub fn raw_bytes(&self) -> u64 {
         self.totals.raw_bytes()
     }
 
-    /// The finished file, which carries these properties beside the format's own.
+    /// Finishes the file, with these user properties in addition to the format's own.
     pub fn finish(mut self, user_properties: &BTreeMap<String, Vec<u8>>) -> Result<Vec<u8>, WriteError> {
         check_properties(user_properties)?;
-        // lakeFS gives a table without records one block without entries.
+        // lakeFS writes one empty block for an empty table.
         if self.data.count() > 0 || (self.index.count() == 0 && self.unindexed.is_none()) {
             self.store_block();
         }
@@ -245,7 +246,7 @@ impl Writer {
         }
     }
 
-    /// The user key added last; `None` if no record was added.
+    /// Returns the last user key added, or `None` if there is none.
     pub fn last_key(&self) -> Option<&[u8]> {
         self.data.last_key().split_last_chunk::<KEY_TRAILER_LEN>().map(|(user_key, _)| user_key)
     }
@@ -263,8 +264,8 @@ impl Writer {
         self.end = Some(Checkpoint { totals: self.totals, last_key: self.data.last_key().to_vec() });
     }
 
-    /// Gives the data block that was stored last its index entry, if it has none yet. `next` is the key that comes after it, if one
-    /// does.
+    /// Adds the index entry for the last stored data block, if it has none yet. `next` is the following key,
+    /// if any.
     #[inline]
     fn index_block(&mut self, next: Option<&[u8]>) {
         if let Some(handle) = self.unindexed.take() {
@@ -309,7 +310,7 @@ fn check_properties(properties: &Properties) -> Result<(), WriteError> {
 }
 
 fn append_properties(properties: &Properties, file: &mut Vec<u8>) -> BlockHandle {
-    // RocksDB wants a single restart point here.
+    // RocksDB requires a single restart point here.
     let mut block = BlockBuilder::new(usize::MAX);
     for (name, value) in properties {
         block.add(name.as_bytes(), value);

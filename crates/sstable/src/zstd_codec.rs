@@ -10,15 +10,17 @@ use zstd::zstd_safe;
 
 use crate::{Defect, varint};
 
-/// The longest contents that are stored, and read, as a frame, in bytes. A few bytes of a frame can become any number, so
-/// that what they claim is only worth as much as this limit. Blocks of entries stay far below; a longer one is stored plainly.
+/// Maximum uncompressed size of a frame, in bytes, for both writing and reading. A tiny frame can expand to
+/// any size, so its claimed length is trusted only up to this limit. Blocks of entries stay far below it; a
+/// longer block is stored uncompressed.
 pub(crate) const MAX_CONTENTS_BYTES: usize = 16 * 1024 * 1024;
 
-/// The levels that are used. Those above want memory out of all proportion to a block, those below save nothing over snappy.
+/// The supported levels. Higher ones need far too much memory for a block, and lower ones save nothing over
+/// snappy.
 const LEVELS: std::ops::RangeInclusive<i32> = 1..=19;
 
 thread_local! {
-    /// A context is some hundred kilobytes, which to make takes longer than to decode a block.
+    /// A context takes a few hundred kilobytes, and creating one takes longer than decoding a block.
     static DECODER: RefCell<Decompressor<'static>> =
         RefCell::new(Decompressor::new().expect("only a dictionary can be refused, and there is none"));
 }
@@ -31,15 +33,15 @@ pub(crate) struct Encoder {
 }
 
 impl Encoder {
-    /// An encoder of this level; numbers outside of 1 to 19 are taken as the nearest.
+    /// Creates an encoder. The level is clamped to 1 to 19.
     pub(crate) fn new(level: i32) -> Self {
         let level = level.clamp(*LEVELS.start(), *LEVELS.end());
         let compressor = Compressor::new(level).expect("the level is in the range of levels");
         Self { compressor, length: Vec::new() }
     }
 
-    /// Puts the compressed contents at the start of `room`, which grows to hold them, and returns their length. `None` if the
-    /// contents are longer than is stored as a frame.
+    /// Writes the compressed contents to the start of `room`, growing it if needed, and returns their length.
+    /// Returns `None` if the contents are too long for a frame.
     pub(crate) fn compress(&mut self, contents: &[u8], room: &mut Vec<u8>) -> Option<usize> {
         if contents.len() > MAX_CONTENTS_BYTES {
             return None;
@@ -64,7 +66,7 @@ impl fmt::Debug for Encoder {
     }
 }
 
-/// The contents of a compressed block. No more is allocated than they are claimed to take, which is limited.
+/// Decompresses a block. Allocates no more than the claimed length, which is limited.
 pub(crate) fn uncompress(payload: &[u8]) -> Result<Bytes, Defect> {
     let (claimed, frame) = claimed_len(payload)?;
     let mut contents = Vec::with_capacity(claimed);
@@ -76,7 +78,7 @@ pub(crate) fn uncompress(payload: &[u8]) -> Result<Bytes, Defect> {
     }
 }
 
-/// The length that a block's contents are claimed to have, by the block and by its frame, and the frame.
+/// Returns the uncompressed length that the block and its frame claim, and the frame.
 fn claimed_len(payload: &[u8]) -> Result<(usize, &[u8]), Defect> {
     let Some((claimed, len)) = varint::take_u32(payload) else {
         return Err(Defect::Zstd { reason: "the length of the contents cannot be read".to_owned() });
@@ -111,7 +113,7 @@ mod tests {
             prop_assert_eq!(uncompress(&compress(&contents, level)).unwrap(), contents);
         }
 
-        /// Blocks of equal contents are equal whatever was compressed before them.
+        /// Equal contents compress to equal blocks, regardless of what was compressed before.
         #[test]
         fn an_encoder_that_was_used_writes_what_a_fresh_one_does(blocks in vec(vec(0..4u8, 0..900), 2..6), level in 1..5) {
             let mut used = Encoder::new(level);

@@ -1,4 +1,4 @@
-//! Parts of ranges: what lookups and cursors read.
+//! Tests of partial range reads, as done by lookups and cursors.
 
 use std::sync::Arc;
 use std::task::Poll;
@@ -14,7 +14,7 @@ use futures::future::join_all;
 use super::support::*;
 use crate::{CacheOptions, RangeMemory};
 
-/// A record whose data does not compress.
+/// Returns a record with incompressible data.
 fn record(number: u64) -> Record {
     let mut state = number;
     let data: Vec<u8> = (0..120)
@@ -31,7 +31,7 @@ fn key_of(number: u64) -> Bytes {
     format!("path/{number:08}").into()
 }
 
-/// A tree of one range, far larger than its end which is read for the index.
+/// Creates a tree with one range, far larger than the tail that is read for the index.
 async fn large(format: TreeFormat, count: u64) -> Room {
     let format = TreeFormat { min_bytes: 1 << 40, max_bytes: 1 << 41, ..format };
     let room = Room::of(&format, (0..count).map(record).collect()).await;

@@ -1,4 +1,4 @@
-//! A fast copy in front of the object store: whatever becomes of it, what is read is right.
+//! Tests of the fast copy: reads are correct whatever state it is in.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::support::{Room, key, memory, records, scan, small_format, write};
 use crate::{CopyState, FastCopy, RangeCache};
 
-/// A tree whose files are in a copy, too, or not.
+/// A tree whose files may also be in a fast copy.
 struct Copied {
     room: Room,
     copy: Arc<Faulty>,
@@ -33,7 +33,7 @@ impl Copied {
         copied
     }
 
-    /// A cache that has seen nothing yet.
+    /// Returns a cold cache.
     fn cache(&self) -> RangeCache {
         let copy = FastCopy::new("s3://bucket/lake", self.copy.clone(), Arc::clone(&self.state));
         self.room.cache_over(&memory()).with_fast_copy(copy)
@@ -44,7 +44,7 @@ impl Copied {
         ranges.chain([self.room.metarange_id().into()]).collect()
     }
 
-    /// Waits until the copy is whole.
+    /// Waits until the copy is complete.
     async fn wait_for_all(&self) {
         for file in self.files().await {
             let whole = self.room.file(file).await;
@@ -68,7 +68,7 @@ async fn an_empty_copy_is_filled_by_reading() {
     let copied = Copied::new(false).await;
     assert_eq!(scan(&copied.cache(), copied.room.tree).await.unwrap(), records());
     copied.wait_for_all().await;
-    // A part that is read brings the whole file.
+    // Reading a part copies the whole file.
     let range = copied.room.ranges().await[0];
     copied.copy.delete(&key(range)).await.unwrap();
     copied.cache().index(&range).await.unwrap();

@@ -1,4 +1,4 @@
-//! Whole files: metaranges, and ranges as folds, merges and scans read them.
+//! Tests of whole-file reads: metaranges, and ranges as read by folds, merges and scans.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What a worker keeps: files in memory and on a disk.
+//! Tests of a worker's file cache, in memory and on disk.
 
 use std::fs;
 use std::path::Path;
@@ -123,7 +123,7 @@ async fn a_scan_does_not_push_out_what_is_read_often() {
     assert!(pushed_out * 10 <= compared, "{pushed_out} of {compared}");
 }
 
-/// A tree of one range with blocks that hardly compress.
+/// Creates a tree with one range of nearly incompressible blocks.
 async fn large_range() -> (Room, RangeId, Bytes) {
     let random: &dyn Random = &SeededRandom::new(1);
     let record = |number| {
@@ -168,7 +168,7 @@ async fn any_part_of_a_range_is_that_of_its_file() {
     }
 }
 
-/// While there is room, one read of a file answers all that is asked of it.
+/// While there is space, one read of a file serves all requests for it.
 #[tokio::test]
 async fn a_cache_without_room_reads_what_is_asked_for_only() {
     let (room, range, file) = large_range().await;

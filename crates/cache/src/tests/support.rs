@@ -13,7 +13,7 @@ use futures::stream;
 
 use crate::{CacheOptions, RangeCache, RangeMemory};
 
-/// A tree in an object store, behind caches that have not seen it yet.
+/// A tree in an object store, behind cold caches.
 pub(super) struct Room {
     pub(super) objects: Arc<dyn ObjectStore>,
     pub(super) faults: Arc<Faulty>,
@@ -22,7 +22,7 @@ pub(super) struct Room {
 }
 
 impl Room {
-    /// A tree of many small ranges.
+    /// Creates a tree with many small ranges.
     pub(super) async fn new() -> Self {
         Self::of(&small_format(), records()).await
     }
@@ -60,7 +60,7 @@ impl Room {
         self.requests.counts().gets
     }
 
-    /// What was asked of the object store since `before`.
+    /// Returns the object store's request counts since `before`.
     pub(super) fn since(&self, before: &Counts) -> Counts {
         self.requests.counts().since(before)
     }

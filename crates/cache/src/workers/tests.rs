@@ -4,7 +4,7 @@ use parking_lot::Mutex;
 use super::*;
 use crate::hot_files::HOT_READS;
 
-/// Notes who was asked; `b` fails.
+/// A worker that records its requests. Worker `b` fails.
 #[derive(Debug)]
 struct Asked(String, Arc<Mutex<Vec<String>>>);
 
@@ -46,7 +46,8 @@ impl Ground {
         Self { workers, asked: Arc::default(), connected: Mutex::default() }
     }
 
-    /// Changes to workers that are written as `name@zone`; those of zone `kv` have the key-value store.
+    /// Replaces the workers, each given as `name@zone`. Those in zone `kv` have access to the key-value
+    /// store.
     fn change(&self, epoch: u64, places: &[&str]) -> bool {
         let place = |text: &&str| {
             let (name, zone) = text.split_once('@').unwrap();
@@ -62,7 +63,7 @@ impl Ground {
         self.workers.places().into_iter().map(|place| place.name).collect()
     }
 
-    /// Who is asked for some files.
+    /// Reads some files and returns the workers that were called.
     async fn asked(&self) -> Vec<String> {
         for number in 0..20 {
             let file =

@@ -1,4 +1,4 @@
-//! Who may do what: whoever has signed, in buckets that are there.
+//! Access control: any signed request to an existing bucket is allowed.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use s3s::{S3Result, s3_error};
 
 use crate::registry::Registry;
 
-/// Refuses requests without a signature, and those for buckets that are not there.
+/// Rejects unsigned requests and requests for unknown buckets.
 pub(crate) struct BucketsOnly(pub(crate) Arc<Registry>);
 
 #[async_trait::async_trait]

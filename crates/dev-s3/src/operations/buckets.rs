@@ -1,4 +1,4 @@
-//! Buckets: they are made and removed by requests, as on AWS.
+//! Bucket operations. Buckets are created and deleted by requests, as on AWS.
 
 use s3s::dto::{
     Bucket, CreateBucketInput, CreateBucketOutput, DeleteBucketInput, DeleteBucketOutput,

@@ -14,7 +14,7 @@ use crate::bucket::BucketKind;
 use crate::checks::CLASS;
 use crate::listing::Length;
 
-/// A line of a listing, with names as the answer writes them.
+/// An entry of a listing, with names encoded as in the response.
 #[derive(Debug, Clone)]
 pub(super) enum Line {
     Object(Box<Object>),
@@ -77,7 +77,7 @@ impl Operations {
         }
     }
 
-    /// The directories of uploads under way, though no object may be in them.
+    /// Returns the directories of uploads in progress, which may contain no objects yet.
     async fn prefixes_of_uploads(
         &self,
         input: &ListObjectsV2Input,
@@ -103,7 +103,7 @@ fn listed(object: Object) -> Line {
     Line::Object(Box::new(Object { storage_class, ..object }))
 }
 
-/// Refuses what a directory bucket cannot list by.
+/// Rejects list parameters that a directory bucket does not support.
 fn check(input: &ListObjectsV2Input) -> S3Result<()> {
     check_prefix(input.prefix.as_deref())?;
     if input.delimiter.as_deref().is_some_and(|delimiter| delimiter != "/") {
@@ -115,7 +115,7 @@ fn check(input: &ListObjectsV2Input) -> S3Result<()> {
     Ok(())
 }
 
-/// Refuses a prefix that is no directory.
+/// Rejects a prefix that is not a directory.
 pub(super) fn check_prefix(prefix: Option<&str>) -> S3Result<()> {
     match prefix {
         Some(prefix) if !prefix.is_empty() && !prefix.ends_with('/') => Err(s3_error!(

@@ -1,4 +1,4 @@
-//! The operations of S3, carried out on the store: what it does itself is passed on, and the rest is added here.
+//! The S3 operations. Those that the store implements are delegated to it, and the rest are added here.
 
 mod access;
 mod buckets;
@@ -24,7 +24,7 @@ use crate::listing::Listings;
 use crate::registry::Registry;
 use crate::settings::Settings;
 
-/// What requests are carried out on.
+/// Shared state of the operations.
 pub(crate) struct Operations {
     inner: Arc<dyn S3>,
     buckets: Arc<Registry>,
@@ -52,7 +52,8 @@ impl Operations {
     }
 }
 
-/// Makes [`Operations`] the protocol library's `S3`. Operations without a line are answered `NotImplemented`.
+/// Implements the protocol library's `S3` for [`Operations`]. Operations that are not listed return
+/// `NotImplemented`.
 macro_rules! operations {
     (
         passed_on { $($passed:ident($passed_input:ident) -> $passed_output:ident;)* }
@@ -110,7 +111,7 @@ operations! {
     }
 }
 
-/// A request of our own.
+/// Builds an internal request.
 fn ask<T>(input: T) -> S3Request<T> {
     S3Request {
         input,
@@ -125,7 +126,7 @@ fn ask<T>(input: T) -> S3Request<T> {
     }
 }
 
-/// Refuses what directory buckets do not have.
+/// Rejects a feature that directory buckets lack.
 fn only_ordinary(bucket: &str, what: &str) -> S3Result<()> {
     match BucketKind::of(bucket) {
         BucketKind::Ordinary => Ok(()),

@@ -1,4 +1,4 @@
-//! Objects: what the store does not know of checksums, classes and writes that race.
+//! Object operations: checksums, storage classes and racing writes, beyond what the store handles.
 
 use http::HeaderMap;
 use s3s::dto::{
@@ -20,7 +20,7 @@ impl Operations {
         request: S3Request<GetObjectInput>,
     ) -> S3Result<S3Response<GetObjectOutput>> {
         let GetObjectInput { bucket, checksum_mode, range, part_number, .. } = &request.input;
-        // Presigned URLs have it as a parameter.
+        // Presigned URLs pass it as a query parameter.
         let asks =
             checksum_mode.is_some() || request.uri.query().is_some_and(|query| query.contains(CHECKSUM_MODE));
         let wants_checksums = asks && range.is_none() && part_number.is_none();
@@ -101,7 +101,8 @@ fn class(bucket: &str) -> Option<StorageClass> {
     (BucketKind::of(bucket) == BucketKind::Directory).then(|| StorageClass::from_static(CLASS))
 }
 
-/// An object's checksums are answered to those who ask, and for the whole of it.
+/// Removes the checksum headers unless `wanted`. They are returned only on request, and only for the whole
+/// object.
 fn keep_checksums_if(wanted: bool, headers: &mut HeaderMap) {
     if !wanted {
         let names = headers.keys().filter(|name| name.as_str().starts_with("x-amz-checksum-"));

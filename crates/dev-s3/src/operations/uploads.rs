@@ -1,4 +1,4 @@
-//! Uploads in parts.
+//! Multipart uploads.
 
 use braid_objects::protocol::{Names, page_limit, uploads_output};
 use s3s::dto::{
@@ -12,7 +12,7 @@ use super::{Operations, ask};
 use crate::bucket::BucketKind;
 use crate::listing::Length;
 
-/// The least length of a part that is not the last.
+/// Minimum size of every part but the last.
 const LEAST_PART: i64 = 5 << 20;
 
 impl Operations {
@@ -97,7 +97,7 @@ impl Operations {
         Ok(S3Response::new(output))
     }
 
-    /// The uploads under a prefix, with keys as the answer writes them.
+    /// Returns the uploads under a prefix, with keys encoded as in the response.
     pub(super) async fn all_uploads(
         &self,
         input: &ListMultipartUploadsInput,

@@ -8,7 +8,7 @@ use crate::date::compact;
 use crate::signature::{mac, sign, signing_key};
 use crate::target::Target;
 
-/// A chunk, and the signature that the next one continues.
+/// Returns a signed chunk and its signature, to which the next chunk is chained.
 fn chunk(key: &[u8], context: &str, previous: &str, content: &str) -> (String, String) {
     let [nothing, digest] = ["", content].map(|text| hex::encode(Sha256::digest(text)));
     let text = format!("AWS4-HMAC-SHA256-PAYLOAD\n{context}\n{previous}\n{nothing}\n{digest}");

@@ -1,4 +1,4 @@
-//! Credentials that end, as roles have them.
+//! Temporary credentials, as used by roles.
 
 use std::error::Error;
 
@@ -15,7 +15,7 @@ async fn start_for_roles() -> Running {
     start(Settings { credentials_seconds: 60, ..Settings::instant() }).await
 }
 
-/// New credentials, which the client does not renew.
+/// Returns new credentials, which the client does not renew.
 async fn credentials(running: &Running) -> Credentials {
     let url = format!("{}/_dev/credentials", running.server.url());
     let text = http(&running.server, "localhost").get(url).send().await.unwrap().text().await.unwrap();

@@ -1,4 +1,4 @@
-//! Faults, counters and settings, as clients meet them.
+//! Faults, counters and settings, as seen by clients.
 
 use aws_sdk_s3::primitives::AggregatedBytes;
 use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart};

@@ -12,7 +12,7 @@ async fn with_objects(keys: impl IntoIterator<Item = String>) -> Running {
     running
 }
 
-/// The keys in the order of the pages, and how many keys each page had.
+/// Returns the keys in page order, and the number of keys on each page.
 async fn list(running: &Running, prefix: &str) -> (Vec<String>, Vec<usize>) {
     let list = running.client.list_objects_v2().bucket(RANGES).prefix(prefix).max_keys(10);
     let mut pages = list.into_paginator().send();

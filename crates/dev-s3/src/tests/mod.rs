@@ -56,7 +56,7 @@ async fn start(settings: Settings) -> Running {
     Running { server, clock, client }
 }
 
-/// How the SDK reaches a server, trying everything once.
+/// Returns the SDK configuration for a server, without retries.
 fn config(url: &str, clock: &Arc<ManualClock>) -> Builder {
     aws_sdk_s3::Config::builder()
         .behavior_version(BehaviorVersion::latest())
@@ -73,7 +73,7 @@ impl Running {
         config(&self.server.url(), &self.clock)
     }
 
-    /// A client that signs everything with the access key itself.
+    /// Returns a client that signs every request with the access key itself.
     fn by_iam(&self) -> Client {
         Client::from_conf(self.config().disable_s3_express_session_auth(true).build())
     }
@@ -88,7 +88,7 @@ impl Running {
         String::from_utf8(got.body.collect().await.unwrap().to_vec()).unwrap()
     }
 
-    /// How often an operation on the directory bucket was asked for.
+    /// Returns the number of requests for an operation on the directory bucket.
     fn asked(&self, operation: Operation) -> u64 {
         self.server.counts().requests(BucketKind::Directory, operation)
     }
@@ -98,7 +98,7 @@ fn content(text: &str) -> ByteStream {
     ByteStream::from(text.as_bytes().to_vec())
 }
 
-/// Status and code of a refusal.
+/// Returns the status and code of an error response.
 #[track_caller]
 fn refusal<T: Debug, E: ProvideErrorMetadata + Debug>(
     answer: Result<T, SdkError<E, aws_sdk_s3::config::http::HttpResponse>>,
@@ -108,12 +108,12 @@ fn refusal<T: Debug, E: ProvideErrorMetadata + Debug>(
     (status, error.code().unwrap_or_default().to_owned())
 }
 
-/// The same with the code as it is compared.
+/// Builds a status and code to compare with the result of `refusal`.
 fn said(status: u16, code: &str) -> (u16, String) {
     (status, code.to_owned())
 }
 
-/// A plain HTTP client that takes any host's name for this machine.
+/// Returns a plain HTTP client that resolves `host` to this machine.
 fn http(server: &DevS3, host: &str) -> reqwest::Client {
     // Another test may have installed it.
     let _ = rustls::crypto::ring::default_provider().install_default();

@@ -1,4 +1,4 @@
-//! Uploads in parts.
+//! Multipart uploads.
 
 use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart};
 
@@ -6,7 +6,7 @@ use super::*;
 
 const PART: usize = 5 << 20;
 
-/// Uploads parts of these sizes under these numbers, and completes them.
+/// Uploads parts with these numbers and sizes, and completes the upload.
 async fn upload(running: &Running, bucket: &str, parts: &[(i32, usize)]) -> Result<String, (u16, String)> {
     let client = &running.client;
     let upload =

@@ -1,4 +1,4 @@
-//! What a directory bucket does not have.
+//! Features that directory buckets lack.
 
 use aws_sdk_s3::types::{ObjectCannedAcl, RequestPayer};
 

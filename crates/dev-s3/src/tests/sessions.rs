@@ -1,4 +1,4 @@
-//! Who may do what in a directory bucket.
+//! Access control in directory buckets.
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Credentials;
@@ -7,7 +7,7 @@ use braid_types::Time;
 
 use super::*;
 
-/// A client with a session of its own, which it does not renew.
+/// Returns a client with its own session, which it does not renew.
 async fn by_session(running: &Running, mode: SessionMode) -> Client {
     let session = running.client.create_session().bucket(RANGES).session_mode(mode).send().await.unwrap();
     let session = session.credentials.unwrap();
@@ -100,7 +100,7 @@ async fn made_up_sessions_and_keys_are_refused() {
     }
 }
 
-/// The status of a request without a signature.
+/// Returns the status of an unsigned request.
 async fn unsigned(running: &Running, path: &str) -> u16 {
     let url = format!("{}{path}", running.server.url());
     http(&running.server, "localhost").get(url).send().await.unwrap().status().as_u16()
@@ -142,7 +142,7 @@ async fn copies_are_signed_by_the_access_key_only() {
     let copy = running.client.copy_object().copy_source(&source).bucket(RANGES).key("b");
     copy.send().await.unwrap();
     assert_eq!(running.get(RANGES, "b").await, "1");
-    // The SDK signs a copy with the right credentials by itself, but not what it takes for another operation.
+    // The SDK picks the right credentials for a copy, unless it takes the request for another operation.
     let put = running.client.put_object().bucket(RANGES).key("c").customize();
     let copy = put.mutate_request(move |request| {
         request.headers_mut().insert("x-amz-copy-source", source.clone());

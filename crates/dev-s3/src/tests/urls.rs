@@ -1,4 +1,4 @@
-//! Presigned URLs, and the two places where a URL names its bucket.
+//! Presigned URLs, in path style and virtual-hosted style.
 
 use aws_sdk_s3::presigning::PresigningConfig;
 use reqwest::StatusCode;
@@ -9,7 +9,7 @@ fn hour() -> PresigningConfig {
     PresigningConfig::builder().expires_in(60 * MINUTE).build().unwrap()
 }
 
-/// As `hour`, from the time of the shared clock.
+/// Like `hour`, but starts at the time of the shared clock.
 fn hour_from(running: &Running) -> PresigningConfig {
     let now = Shared(Arc::clone(&running.clock)).now();
     PresigningConfig::builder().start_time(now).expires_in(60 * MINUTE).build().unwrap()

@@ -1,4 +1,4 @@
-//! Who may do what: whoever has the key, in buckets of the local store.
+//! Access control: the key grants access to the buckets of the local store.
 
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::path::S3Path;
@@ -6,7 +6,7 @@ use s3s::{S3Result, s3_error};
 
 use super::rules::{BucketRules, LocalRules};
 
-/// Refuses requests without a signature, and other buckets than the local store's.
+/// Rejects unsigned requests and requests for buckets that are not local.
 pub(super) struct LocalBucketsOnly;
 
 #[async_trait::async_trait]

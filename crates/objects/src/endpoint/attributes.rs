@@ -1,4 +1,4 @@
-//! What is kept of a write's headers, and answered with a read.
+//! Headers that are stored by a write and returned by a read.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,7 +8,7 @@ use s3s::dto::Checksum;
 use crate::local::Attributes;
 use crate::protocol::{checksum_headers, description};
 
-/// What a write with these headers says of the object.
+/// Returns the object attributes that a write's headers declare.
 pub(super) fn attributes(
     headers: &HeaderMap,
     content_type: Option<String>,
@@ -19,20 +19,20 @@ pub(super) fn attributes(
     Attributes { content_type, headers: kept.collect(), metadata }
 }
 
-/// Checksums of an object as they are kept.
+/// Returns an object's checksums in their stored form.
 pub(super) fn checksums(found: &Checksum) -> impl Iterator<Item = (String, String)> {
     checksum_headers(found).map(|(name, value)| (name.to_owned(), value.to_owned()))
 }
 
-/// What is said of a copy, with the checksums that are kept of its source.
+/// Returns the attributes of a copy, with the stored checksums of its source.
 pub(super) fn with_checksums_of(mut copy: Attributes, source: &Attributes) -> Attributes {
     let checksums = source.headers.iter().filter(|(name, _)| name.starts_with("x-amz-checksum-"));
     copy.headers.extend(checksums.map(|(name, value)| (name.clone(), value.clone())));
     copy
 }
 
-/// The headers that a read of the object answers, beside those the protocol library knows of. What the `query` asks
-/// to be answered instead, the library puts in.
+/// Returns the response headers of a read, other than those that the protocol library handles. The library
+/// applies the overrides in `query`.
 pub(super) fn kept_headers(attributes: &Attributes, query: Option<&str>) -> HeaderMap {
     let replaced = |name: &str| query.unwrap_or_default().contains(&format!("response-{name}="));
     let parse = |(name, value): (&String, &String)| {
@@ -45,7 +45,7 @@ pub(super) fn kept_headers(attributes: &Attributes, query: Option<&str>) -> Head
     attributes.headers.iter().filter_map(parse).collect()
 }
 
-/// The user metadata that a read of the object answers.
+/// Returns the user metadata for the response to a read.
 pub(super) fn metadata(attributes: &Attributes) -> Option<HashMap<String, String>> {
     let metadata = &attributes.metadata;
     (!metadata.is_empty())

@@ -1,4 +1,4 @@
-//! Buckets: each is there as soon as it is named.
+//! Bucket operations. Buckets exist implicitly.
 
 use std::collections::BTreeSet;
 
@@ -59,6 +59,6 @@ impl LocalS3 {
 }
 
 fn listed(name: String) -> Bucket {
-    // Nobody made it, so it was always there.
+    // The bucket was never created, so report the epoch.
     Bucket { name: Some(name), creation_date: Some(timestamp(0)), ..Bucket::default() }
 }

@@ -1,4 +1,4 @@
-//! From the store's errors to S3's.
+//! Conversion of store errors to S3 errors.
 
 use http::StatusCode;
 use s3s::{S3Error, S3ErrorCode};
@@ -6,7 +6,7 @@ use s3s::{S3Error, S3ErrorCode};
 use crate::ObjectError;
 use crate::local::LocalError;
 
-/// The S3 error that says what `error` says.
+/// Converts `error` to the equivalent S3 error.
 pub(super) fn s3_error(error: impl Into<LocalError>) -> S3Error {
     let error = error.into();
     let mut said = S3Error::with_message(code(&error), error.to_string());

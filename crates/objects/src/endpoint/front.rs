@@ -12,7 +12,7 @@ use tower::Service;
 use crate::is_local_bucket;
 use crate::protocol::Front;
 
-/// The S3 endpoint of a local store. It answers every request, if only with an error in S3's form.
+/// The S3 endpoint of a local store. It responds to every request, and reports errors in S3's format.
 #[derive(Debug, Clone)]
 pub struct S3Endpoint {
     inner: Front,
@@ -48,7 +48,7 @@ fn is_in_local_bucket(path: &str) -> bool {
     path.trim_start_matches('/').split('/').next().is_some_and(is_local_bucket)
 }
 
-/// Lets a browser send what it asks to send: the signature decides, and no cookie is involved.
+/// Allows every CORS preflight request: access depends on the signature, and no cookies are involved.
 fn preflight(asked: &HeaderMap) -> Response<Body> {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::NO_CONTENT;
@@ -62,7 +62,7 @@ fn preflight(asked: &HeaderMap) -> Response<Body> {
     response
 }
 
-/// Lets a page from anywhere read the answer.
+/// Allows pages of any origin to read the response.
 fn with_cors(mut response: Response<Body>) -> Response<Body> {
     const CORS: [(HeaderName, &str); 2] = [
         (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),

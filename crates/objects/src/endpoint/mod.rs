@@ -1,7 +1,8 @@
 //! The S3 protocol over the local store, so that presigned URLs and S3 tools work without S3.
 //!
-//! A request passes the [`front`](front::S3Endpoint), which refuses what the protocol library would misunderstand
-//! and lets browsers in; the library checks its signature and parses it; [`LocalS3`] carries it out.
+//! A request first passes the [`front`](front::S3Endpoint), which rejects what the protocol library would
+//! misinterpret and handles CORS. The library verifies its signature and parses it, and [`LocalS3`] executes
+//! it.
 
 mod access;
 mod attributes;
@@ -30,7 +31,7 @@ use rules::LocalRules;
 use crate::protocol::{Encryption, Front};
 use crate::{InternalKey, LocalStore};
 
-/// What requests are carried out on.
+/// The S3 operations on a local store.
 #[derive(Debug, Clone)]
 struct LocalS3 {
     store: Arc<LocalStore>,
@@ -41,9 +42,9 @@ struct LocalS3 {
 
 crate::s3_operations!(LocalS3);
 
-/// The S3 endpoint of `store`: a service to be mounted, for instance as the fallback of an axum router. Requests
-/// must be signed with `key`, in a header or in a presigned URL, by Signature Version 4; the machine's clock decides
-/// whether a signature is still valid. Every bucket whose name [is local](crate::is_local_bucket) is there, and
+/// Returns the S3 endpoint of `store`, a service to mount, for example, as the fallback of an axum router.
+/// Requests must be signed with `key` using Signature Version 4, in a header or a presigned URL. Expiry is
+/// checked against the system clock. Every bucket whose name [is local](crate::is_local_bucket) exists, and
 /// `buckets` are listed even while they are empty.
 pub fn s3_endpoint(
     store: Arc<LocalStore>,
@@ -58,7 +59,8 @@ pub fn s3_endpoint(
     S3Endpoint::new(Front::new(builder.build(), keys(), Encryption::None, Arc::new(SystemRandom)))
 }
 
-/// The operations of S3 over `store`, for an endpoint whose buckets have `rules` of their own. Who calls has been let in.
+/// Returns the S3 operations on `store`, for an endpoint with its own bucket `rules`. Requests must already
+/// be authorized.
 pub fn local_s3(store: Arc<LocalStore>, rules: Arc<dyn BucketRules>) -> impl s3s::S3 {
     LocalS3 { store, buckets: Vec::new(), rules }
 }

@@ -133,7 +133,8 @@ impl LocalS3 {
     }
 }
 
-/// Where a listing of uploads goes on; a key alone stands for all uploads to it.
+/// Returns the position after which a listing of uploads continues. A key without an upload id stands for all
+/// uploads to that key.
 fn upload_marker(key: Option<&str>, upload: Option<&str>) -> Option<(String, String)> {
     let key = key.filter(|key| !key.is_empty())?;
     Some(match upload {

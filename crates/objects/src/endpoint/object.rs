@@ -86,7 +86,7 @@ fn range_of(
     within.map(Some).ok_or_else(|| s3_error(ObjectError::InvalidRange { key: key.to_owned() }))
 }
 
-/// A length as the protocol library has it.
+/// Converts a length to the protocol library's type.
 pub(super) fn signed(length: u64) -> i64 {
     i64::try_from(length).expect("no disk holds so much")
 }

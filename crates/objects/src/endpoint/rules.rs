@@ -1,4 +1,4 @@
-//! What the buckets of an endpoint are like.
+//! Bucket behaviour of an endpoint.
 
 use std::fmt::Debug;
 
@@ -6,22 +6,23 @@ use s3s::{S3Result, s3_error};
 
 use crate::is_local_bucket;
 
-/// How the buckets of one endpoint differ from those of another.
+/// Bucket behaviour that differs between endpoints.
 pub trait BucketRules: Debug + Send + Sync + 'static {
-    /// Refuses a bucket that is not there.
+    /// Rejects a bucket that does not exist.
     ///
     /// # Errors
     /// `NoSuchBucket`.
     fn check(&self, bucket: &str) -> S3Result<()>;
 
-    /// The entity tag of what is written next to a bucket; `None` if it is made of the content's MD5.
+    /// Returns the entity tag for the next write to a bucket, or `None` to derive it from the content's MD5.
     fn tag(&self, bucket: &str) -> Option<String>;
 
-    /// Whether the checksum of an object is kept and answered with it: the one that came with it, or else CRC64NVME.
+    /// Returns whether an object's checksum is stored and returned with it: the one sent with the object, or
+    /// else CRC64NVME.
     fn keeps_checksums(&self) -> bool;
 }
 
-/// Buckets of the local store: each is there as soon as it is named.
+/// The rules of the local store, whose buckets exist implicitly.
 #[derive(Debug)]
 pub(super) struct LocalRules;
 

@@ -17,7 +17,7 @@ use crate::protocol::{
     Expected, ReadConditions, copied_output, header_condition, put_output, write_condition,
 };
 
-/// Content as it comes in, and what is declared of it.
+/// An incoming body and its declared properties.
 pub(super) struct Incoming {
     pub(super) body: Option<StreamingBlob>,
     pub(super) length: Option<i64>,
@@ -70,7 +70,7 @@ impl LocalS3 {
         Ok(S3Response::new(copied_output(&tag, self.store.now())))
     }
 
-    /// Opens what is to be copied.
+    /// Opens the source of a copy.
     pub(super) async fn source(&self, source: &CopySource, conditions: &ReadConditions) -> S3Result<Content> {
         let CopySource::Bucket { bucket, key, version_id: None } = source else {
             return Err(refuse!(NotImplemented, "only the objects of buckets can be copied"));
@@ -78,7 +78,7 @@ impl LocalS3 {
         self.rules.check(bucket)?;
         let content = self.store.content(bucket, key).map_err(s3_error)?;
         match conditions.check(&content.object().etag, content.object().modified) {
-            // What is known already cannot be left out of a copy.
+            // A copy cannot respond with "not modified".
             Err(_) => Err(refuse!(PreconditionFailed, "the source is another than the one asked for")),
             Ok(()) => Ok(content),
         }
@@ -118,7 +118,7 @@ impl LocalS3 {
         }))
     }
 
-    /// Writes content that is for a bucket to the disk, and holds it against what is declared of it.
+    /// Writes incoming content for a bucket to the disk, and verifies it against its declared properties.
     pub(super) async fn receive(
         &self,
         bucket: &str,

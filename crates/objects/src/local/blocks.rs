@@ -1,5 +1,5 @@
-//! The form of a content file: blocks of 64 KiB (the last one shorter), each followed by its CRC-32C, little
-//! endian. A reader checks every block it touches, so damage is found in ranges too.
+//! The format of a content file: blocks of 64 KiB (the last may be shorter), each followed by its CRC-32C,
+//! little endian. A reader verifies every block it touches, so range reads detect corruption too.
 
 use std::io;
 use std::ops::Range;
@@ -9,16 +9,16 @@ use super::files::{ReadFile, WriteFile};
 const BLOCK: u64 = 64 << 10;
 const SUM: u64 = 4;
 
-/// A block is not what was written.
+/// Error for a corrupt block.
 #[derive(Debug, thiserror::Error)]
 #[error("checksum of block {number} differs")]
 pub(super) struct DamagedBlock {
-    /// Counted from the start of the content.
+    /// The block number, counted from the start of the content.
     number: u64,
 }
 
 impl DamagedBlock {
-    /// Where in the content the block begins, in bytes.
+    /// Returns the block's byte offset in the content.
     pub(super) fn offset(&self) -> u64 {
         self.number * BLOCK
     }
@@ -52,7 +52,7 @@ impl BlockWriter {
         Ok(())
     }
 
-    /// Writes what is left and makes all of it durable; answers the content's length.
+    /// Writes the remaining bytes and syncs the file. Returns the content length.
     pub(super) fn finish(&mut self) -> io::Result<u64> {
         if !self.block.is_empty() {
             self.write_block()?;
@@ -73,7 +73,7 @@ impl BlockWriter {
 /// Appends `range` of a content file that holds `size` bytes of content to `out`.
 ///
 /// # Errors
-/// [`io::ErrorKind::InvalidData`] with a [`DamagedBlock`] if a block is not what was written.
+/// [`io::ErrorKind::InvalidData`] with a [`DamagedBlock`] if a block is corrupt.
 pub(super) fn read(file: &dyn ReadFile, size: u64, range: Range<u64>, out: &mut Vec<u8>) -> io::Result<()> {
     assert!(range.start < range.end && range.end <= size, "a range within the content");
     let blocks = range.start / BLOCK..(range.end - 1) / BLOCK + 1;

@@ -17,7 +17,7 @@ use crate::{
     PresignPutOptions, Presigned, PutOptions, PutResult,
 };
 
-/// The buckets of the local store. A bucket is there as soon as it is named.
+/// The buckets of the local store. They exist implicitly.
 #[derive(Debug)]
 pub struct LocalBuckets {
     store: Arc<LocalStore>,

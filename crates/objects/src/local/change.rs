@@ -1,4 +1,4 @@
-//! What a write does to the index, decided inside the transaction that does it.
+//! Changes to the index, each checked in the transaction that applies it.
 
 use bytes::Bytes;
 use redb::ReadableTable;
@@ -18,21 +18,21 @@ pub(super) struct Place {
     pub(super) key: String,
 }
 
-/// What must be at a place for a write to be carried out.
+/// The precondition of a write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Condition {
-    /// Anything or nothing.
+    /// No precondition.
     #[default]
     None,
-    /// Nothing.
+    /// The object must not exist.
     Absent,
-    /// An object.
+    /// The object must exist.
     Present,
-    /// An object with this entity tag.
+    /// The object must have this entity tag.
     Matches(String),
 }
 
-/// A write. The content files it brings are removed unless it is carried out.
+/// A write. Its content files are removed unless it is applied.
 #[derive(Debug)]
 pub(super) enum Change {
     Put { place: Place, object: StoredObject, condition: Condition, content: Content },
@@ -46,15 +46,15 @@ pub(super) enum Change {
 /// The content of an object that is put.
 #[derive(Debug)]
 pub(super) enum Content {
-    /// There is none.
+    /// No content.
     Empty,
-    /// To be kept in the index.
+    /// Content to be stored in the index.
     Small(Bytes),
-    /// In a file.
+    /// Content in a file.
     File(FileGuard),
 }
 
-/// Makes an object of the parts of an upload.
+/// The completion of a multipart upload.
 #[derive(Debug)]
 pub(super) struct Completion {
     pub(super) place: Place,
@@ -62,13 +62,13 @@ pub(super) struct Completion {
     /// Part numbers and entity tags, in ascending order.
     pub(super) parts: Vec<(u16, String)>,
     pub(super) condition: Condition,
-    /// The object's entity tag, if it is not made of those of the parts.
+    /// The object's entity tag, unless it is derived from those of the parts.
     pub(super) tag: Option<String>,
     /// Seconds since 1970.
     pub(super) modified: i64,
 }
 
-/// What a change came to: the entity tag of what it wrote, if it wrote, or why it was refused.
+/// The result of a change: the entity tag of what it wrote, if anything, or the reason it was rejected.
 pub(super) type Answer = Result<Option<String>, LocalError>;
 
 impl Change {
@@ -83,7 +83,7 @@ impl Change {
         }
     }
 
-    /// Lets the content files stay: the index names them, or may.
+    /// Keeps the content files, because the index references them or may do so.
     pub(super) fn keep_content(self) {
         if let Self::Put { content: Content::File(file), .. } | Self::PutPart { content: Some(file), .. } =
             self
@@ -92,7 +92,7 @@ impl Change {
         }
     }
 
-    /// Carries the change out; files that nothing names any more are added to `dropped`.
+    /// Applies the change. Adds files that are no longer referenced to `dropped`.
     pub(super) fn apply(
         &self,
         tables: &mut Tables<'_>,
@@ -110,7 +110,7 @@ impl Change {
     }
 }
 
-/// One change being carried out.
+/// State of a change that is being applied.
 struct Work<'w, 't> {
     tables: &'w mut Tables<'t>,
     dropped: &'w mut Vec<FileId>,
@@ -250,7 +250,7 @@ impl Work<'_, '_> {
         Ok(())
     }
 
-    /// Drops the content of the object that was at a place.
+    /// Drops the content of the object that was at `place`.
     fn drop_content(&mut self, place: &Place, object: Option<StoredObject>) -> Result<(), redb::Error> {
         let Some(object) = object else {
             return Ok(());
@@ -277,7 +277,7 @@ impl Work<'_, '_> {
     }
 }
 
-/// Why a write to a place that holds `old` is refused.
+/// Returns the error if `old`, the object at `place`, does not meet the condition.
 fn refusal(place: &Place, old: Option<&StoredObject>, condition: &Condition) -> Option<LocalError> {
     let key = || place.key.clone();
     let error = match (condition, old) {
@@ -296,7 +296,7 @@ fn no_such_upload(place: &Place, upload: &str) -> LocalError {
     LocalError::NoSuchUpload { key: place.key.clone(), upload: upload.to_owned() }
 }
 
-/// The object made of the `asked` of the `uploaded` parts.
+/// Assembles an object from the `uploaded` parts that `asked` lists.
 fn assemble(
     place: &Place,
     asked: &[(u16, String)],

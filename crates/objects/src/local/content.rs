@@ -13,10 +13,11 @@ use super::record::{Segment, StoredObject};
 use super::upload::on_disk;
 use crate::{ByteRange, ObjectError};
 
-/// How much is read at a time.
+/// Number of bytes read at a time.
 const CHUNK: u64 = 1 << 20;
 
-/// One state of an object. Its content stays readable while this lives, whatever happens to the object.
+/// A snapshot of an object. Its content stays readable while this value lives, even if the object is replaced
+/// or deleted.
 #[derive(Debug)]
 pub(crate) struct Content {
     key: String,
@@ -34,7 +35,7 @@ struct Reader {
     open: Option<(Segment, Arc<dyn ReadFile>)>,
 }
 
-/// What to read from one file: the offsets within it.
+/// A file and the byte range to read from it.
 type Piece = (Segment, Range<u64>);
 
 impl Content {
@@ -53,7 +54,7 @@ impl Content {
         &self.object
     }
 
-    /// The offsets that `range` comes to in this object.
+    /// Resolves `range` to offsets in this object.
     pub(crate) fn resolve(&self, range: Option<ByteRange>) -> Result<Range<u64>, ObjectError> {
         match range {
             None => Ok(0..self.object.size),
@@ -63,7 +64,7 @@ impl Content {
         }
     }
 
-    /// Reads the offsets of `range` into memory.
+    /// Reads `range` into memory.
     pub(crate) async fn read(self, range: Range<u64>) -> Result<Bytes, ObjectError> {
         if let Some(small) = self.small {
             return Ok(small.slice(in_memory(range.start)..in_memory(range.end)));
@@ -81,7 +82,7 @@ impl Content {
         .await
     }
 
-    /// Reads the offsets of `range` in chunks, each when it is asked for.
+    /// Streams `range` in chunks, each read on demand.
     pub(crate) fn stream(
         self,
         range: Range<u64>,
@@ -120,7 +121,7 @@ fn in_memory(offset: u64) -> usize {
     usize::try_from(offset).expect("what is asked for fits in memory")
 }
 
-/// Cuts `range` of an object made of `content` where files, and chunks of a file, end.
+/// Splits `range` of an object made of `content` at file and chunk boundaries.
 fn pieces(content: &[Segment], range: Range<u64>) -> Vec<Piece> {
     let mut pieces = Vec::new();
     let mut start = 0;

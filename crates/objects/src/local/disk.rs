@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::files::{Files, ReadFile, WriteFile};
 
-/// How much of the index is kept in memory.
+/// Size of the index's in-memory cache.
 const INDEX_CACHE_BYTES: usize = 64 << 20;
 
 /// A folder on a disk.
@@ -17,7 +17,7 @@ pub(super) struct DiskFiles {
 }
 
 impl DiskFiles {
-    /// The folder `root`, made if it is not there.
+    /// Opens the folder `root`, creating it if needed.
     pub(super) fn open(root: &Path) -> io::Result<Self> {
         let missing: Vec<&Path> = root.ancestors().take_while(|dir| !dir.exists()).collect();
         fs::create_dir_all(root)?;

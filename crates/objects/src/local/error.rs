@@ -1,17 +1,18 @@
-//! What can go wrong on the disk and in the index.
+//! Errors of the disk and the index.
 
 use std::io;
 
 use super::blocks::DamagedBlock;
 use crate::ObjectError;
 
-/// Why a local store could not be opened.
+/// Error from opening a local store.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The disk failed.
     #[error("cannot open local storage: {0}")]
     Io(#[from] io::Error),
-    /// The index cannot be opened; [`redb::DatabaseError::DatabaseAlreadyOpen`] if another process has it.
+    /// The index cannot be opened; [`redb::DatabaseError::DatabaseAlreadyOpen`] if another process has it
+    /// open.
     #[error("cannot open the index of local storage: {0}")]
     Index(#[from] redb::DatabaseError),
     /// The index cannot be written.
@@ -19,7 +20,7 @@ pub enum OpenError {
     Write(Box<redb::Error>),
 }
 
-/// Why a request to the local store failed: what the port knows, and what only multipart uploads have.
+/// Error from a request to the local store: an error of the port, or one specific to multipart uploads.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LocalError {
     #[error(transparent)]
@@ -32,7 +33,7 @@ pub(crate) enum LocalError {
     PartOrder { key: String },
 }
 
-/// Says what a failure of the disk means for the object at `key`, of which nothing was changed.
+/// Converts a disk error that left the object at `key` unchanged.
 pub(super) fn disk_error(key: &str, error: &io::Error) -> ObjectError {
     let key = key.to_owned();
     let reason = error.to_string();

@@ -1,35 +1,35 @@
-//! What the store does to a disk, as a trait, so that tests can lose whatever was not synced.
+//! The store's file system operations, as a trait so that tests can discard unsynced data.
 
 use std::fmt::Debug;
 use std::io;
 
 /// A folder. Paths are relative to it, with `/` between their parts; the empty path is the folder itself.
 ///
-/// Writing to a file, and making, renaming or removing one, may be undone by a crash until the file, or the folder
-/// that holds its name, is synced.
+/// A crash may undo a write until the file is synced, and a creation, rename or removal until the parent
+/// folder is synced.
 pub(crate) trait Files: Send + Sync + Debug + 'static {
-    /// Makes a folder, unless it is there.
+    /// Creates a folder unless it exists.
     fn create_dir(&self, dir: &str) -> io::Result<()>;
 
-    /// Makes a file, which must not be there.
+    /// Creates a file, which must not exist.
     fn create(&self, path: &str) -> io::Result<Box<dyn WriteFile>>;
 
-    /// Opens a file to read.
+    /// Opens a file for reading.
     fn open(&self, path: &str) -> io::Result<Box<dyn ReadFile>>;
 
-    /// Gives a file another name, in place of the file that had it.
+    /// Renames a file, replacing any file at `to`.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
 
     /// Removes a file.
     fn remove(&self, path: &str) -> io::Result<()>;
 
-    /// The names in a folder, in no order.
+    /// Returns the names in a folder, in no particular order.
     fn list(&self, dir: &str) -> io::Result<Vec<String>>;
 
     /// Makes the names in a folder durable.
     fn sync_dir(&self, dir: &str) -> io::Result<()>;
 
-    /// Opens the index database, or makes it. It must not be open.
+    /// Opens or creates the index database. It must not be open already.
     fn open_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError>;
 }
 
@@ -38,7 +38,7 @@ pub(crate) trait WriteFile: Send + Debug {
     /// Appends all of `bytes`.
     fn write(&mut self, bytes: &[u8]) -> io::Result<()>;
 
-    /// Makes what was written durable.
+    /// Makes the written data durable.
     fn sync(&mut self) -> io::Result<()>;
 }
 

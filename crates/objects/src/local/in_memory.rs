@@ -1,4 +1,4 @@
-//! A disk that is gone with its process.
+//! An in-memory file system.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,7 +10,7 @@ use super::files::{Files, ReadFile, WriteFile};
 
 type Content = Arc<RwLock<Vec<u8>>>;
 
-/// Files in memory. Folders need not be made, and nothing is ever synced.
+/// Files in memory. Folders need not be created, and nothing is ever synced.
 #[derive(Debug, Default)]
 pub(super) struct InMemory {
     files: Mutex<BTreeMap<String, Content>>,

@@ -1,4 +1,4 @@
-//! The index: which objects there are and what they are made of. One redb database.
+//! The index of objects and their content, in one redb database.
 
 use std::sync::Arc;
 
@@ -19,25 +19,26 @@ const OBJECTS: TableDefinition<(&str, &str), &[u8]> = TableDefinition::new("obje
 const UPLOADS: TableDefinition<(&str, &str, &str), &[u8]> = TableDefinition::new("uploads");
 /// Upload id and part number → [`StoredPart`].
 const PARTS: TableDefinition<(&str, u16), &[u8]> = TableDefinition::new("parts");
-/// Every content file that an object or a part names.
+/// Every content file that an object or a part references.
 const FILES: TableDefinition<(u64, u64), ()> = TableDefinition::new("files");
 /// Bucket and key of a small object → its [content](super::small).
 const SMALL: TableDefinition<(&str, &str), &[u8]> = TableDefinition::new("small");
 /// Counters.
 const COUNTERS: TableDefinition<&str, u64> = TableDefinition::new("counters");
-/// How often the store was opened.
+/// Number of times the store was opened.
 const BOOT: &str = "boot";
-/// How many batches were committed.
+/// Number of committed batches.
 const BATCH: &str = "batch";
 
-/// The index, open. It is opened anew after a failed write, because redb then refuses everything.
+/// The open index. It is reopened after a failed write, because redb then rejects all operations.
 #[derive(Debug)]
 pub(super) struct Index {
     files: Arc<dyn Files>,
     open: RwLock<Option<Open>>,
 }
 
-/// The database, and its state as of the last commit: to open a snapshot takes longer than most reads of it.
+/// The database and a snapshot of its last commit. The snapshot is shared because opening one takes longer
+/// than most reads.
 #[derive(Debug)]
 struct Open {
     database: Database,
@@ -68,12 +69,12 @@ pub(super) struct Snapshot {
 #[derive(Debug)]
 pub(super) struct WriteError {
     pub(super) cause: Box<redb::Error>,
-    /// Whether it may have been carried out all the same.
+    /// Whether the write may have been applied anyway.
     pub(super) may_have_happened: bool,
 }
 
 impl Index {
-    /// Opens the index and answers how often that was done, this time included.
+    /// Opens the index. Also returns the number of times it has been opened, including this one.
     pub(super) fn open(files: Arc<dyn Files>) -> Result<(Self, u64), OpenError> {
         let database = files.open_index(PATH)?;
         let boot = count_opening(&database).map_err(|error| OpenError::Write(Box::new(error)))?;
@@ -91,7 +92,7 @@ impl Index {
         look(&open.as_ref().ok_or(redb::Error::DatabaseClosed)?.newest)
     }
 
-    /// Runs `change` and makes what it did durable, all or nothing. To be called by one thread only.
+    /// Runs `change` and commits it atomically and durably. Only one thread may call this.
     pub(super) fn write<T>(
         &self,
         change: impl FnOnce(&mut Tables<'_>) -> Result<T, redb::Error>,
@@ -103,8 +104,8 @@ impl Index {
         };
         let outcome = outcome.and_then(|answer| self.show_newest().map(|()| answer));
         outcome.map_err(|cause| {
-            // A commit that failed may still be seen in the page cache, and be on the disk or not: only what is
-            // not even seen did not happen.
+            // A failed commit may still be visible in the page cache, whether or not it reached the disk.
+            // Only a commit that is not visible is known not to have happened.
             *self.open.write() = None;
             let may_have_happened = self.batches().map_or(true, |after| after != before);
             WriteError { cause: Box::new(cause), may_have_happened }
@@ -115,7 +116,7 @@ impl Index {
         self.read(|snapshot| Ok(snapshot.counters.get(BATCH)?.map_or(0, |count| count.value())))
     }
 
-    /// Lets readers see the last commit.
+    /// Makes the last commit visible to readers.
     fn show_newest(&self) -> Result<(), redb::Error> {
         let mut open = self.open.write();
         let open = open.as_mut().ok_or(redb::Error::DatabaseClosed)?;
@@ -162,7 +163,7 @@ fn commit<T>(
     Ok(answer)
 }
 
-/// Makes all tables, so that a snapshot finds them, and counts this opening.
+/// Creates all tables, so that snapshots find them, and increments the open count.
 fn count_opening(database: &Database) -> Result<u64, redb::Error> {
     let mut transaction = database.begin_write()?;
     transaction.set_quick_repair(true);
@@ -181,14 +182,14 @@ fn count_opening(database: &Database) -> Result<u64, redb::Error> {
     Ok(boot)
 }
 
-/// Whether the disk had no room for a write of the index.
+/// Returns whether an index write failed because the disk is full.
 pub(super) fn is_full(error: &redb::Error) -> bool {
     use std::io::ErrorKind::{QuotaExceeded, StorageFull};
     matches!(error, redb::Error::Io(error) if matches!(error.kind(), StorageFull | QuotaExceeded))
 }
 
 impl Snapshot {
-    /// The state as of the last commit.
+    /// Takes a snapshot of the last commit.
     fn of(database: &Database) -> Result<Self, redb::Error> {
         let transaction = database.begin_read()?;
         Ok(Self {
@@ -205,7 +206,7 @@ impl Snapshot {
         self.objects.get((bucket, key))?.map(|bytes| decode(bytes.value())).transpose()
     }
 
-    /// The content of a small object.
+    /// Returns the content of a small object.
     pub(super) fn small(&self, bucket: &str, key: &str) -> Result<Bytes, redb::Error> {
         let stored = self.small.get((bucket, key))?;
         let content = stored.and_then(|stored| small::read(stored.value()));
@@ -221,7 +222,7 @@ impl Snapshot {
         self.uploads.get((bucket, key, upload))?.map(|bytes| decode(bytes.value())).transpose()
     }
 
-    /// The parts of an upload, numbers above `after`, in order.
+    /// Returns the parts of an upload with numbers above `after`, in order.
     pub(super) fn parts(
         &self,
         upload: &str,

@@ -1,26 +1,26 @@
-//! Listing, with what is below a delimiter folded into one line.
+//! Listing, with keys below a delimiter rolled up into common prefixes.
 
 use super::index::Snapshot;
 use super::record::{StoredObject, decode};
 
-/// What to list.
+/// Parameters of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ListingQuery {
-    /// What keys start with.
+    /// The key prefix.
     pub(crate) prefix: String,
-    /// Keys that have this after the prefix are folded into the part up to and including it.
+    /// Keys that contain this after the prefix are rolled up into a common prefix that ends with it.
     pub(crate) delimiter: Option<String>,
-    /// Begin after this key, or folded part.
+    /// Start after this key or common prefix.
     pub(crate) after: Option<String>,
-    /// The most lines.
+    /// Maximum number of entries.
     pub(crate) limit: usize,
 }
 
-/// A line of a listing.
+/// An entry of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Listed {
     Object(String, StoredObject),
-    /// All keys that start so.
+    /// A common prefix, which stands for all keys that start with it.
     Prefix(String),
 }
 
@@ -33,7 +33,7 @@ impl Listed {
 }
 
 impl ListingQuery {
-    /// What `key` is folded into; `None` if it is listed itself.
+    /// Returns the common prefix that `key` is rolled up into, or `None` if the key itself is listed.
     pub(super) fn folded<'k>(&self, key: &'k str) -> Option<&'k str> {
         let delimiter = self.delimiter.as_deref().filter(|delimiter| !delimiter.is_empty())?;
         let rest = key.strip_prefix(&*self.prefix)?;
@@ -41,7 +41,7 @@ impl ListingQuery {
         Some(&key[..self.prefix.len() + end])
     }
 
-    /// Where to begin, and whether a key that is exactly that is listed; `None` if nothing can follow.
+    /// Returns the start key and whether it is inclusive, or `None` if nothing can follow.
     pub(super) fn start(&self) -> Option<(String, bool)> {
         match self.after.as_deref() {
             Some(after) if after >= &*self.prefix => match self.folded(after) {
@@ -53,7 +53,7 @@ impl ListingQuery {
     }
 }
 
-/// The lines of a bucket, in the order of their bytes, and one more than asked for if there are more.
+/// Lists a bucket in byte order. Returns one entry beyond the limit if there are more.
 pub(super) fn list(
     snapshot: &Snapshot,
     bucket: &str,
@@ -82,7 +82,7 @@ pub(super) fn list(
     Ok(lines)
 }
 
-/// The names of all buckets that hold something.
+/// Returns the names of all non-empty buckets.
 pub(super) fn buckets(snapshot: &Snapshot) -> Result<Vec<String>, redb::Error> {
     let mut names: Vec<String> = Vec::new();
     loop {
@@ -93,7 +93,7 @@ pub(super) fn buckets(snapshot: &Snapshot) -> Result<Vec<String>, redb::Error> {
     }
 }
 
-/// The least text that is greater than all that start with `prefix`; `None` if there is none.
+/// Returns the smallest string greater than all strings that start with `prefix`, or `None` if there is none.
 pub(super) fn successor(prefix: &str) -> Option<String> {
     let mut text = prefix.to_owned();
     while let Some(last) = text.pop() {

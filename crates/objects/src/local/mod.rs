@@ -1,12 +1,13 @@
-//! Objects on a local disk: content in files of its own naming, everything else in an index.
+//! Objects on a local disk: content in files with generated names, and metadata in an index.
 //!
-//! Words: a *place* is a bucket and a key; a *content file* holds bytes and nothing else, is written once and
-//! named by a `FileId`; the *index* says which content files an object is made of. An object exists from the
-//! moment the index says so.
+//! Terms: a *place* is a bucket and a key. A *content file* holds only bytes, is written once and is named by
+//! a `FileId`. The *index* maps each object to its content files. An object exists as soon as it is in the
+//! index.
 //!
-//! A write goes: temporary file, sync, rename into its shard, sync of the shard, then the index, which one thread
-//! commits for all concurrent writers together. So whatever the index names is durable, and what a crash leaves
-//! behind is at most content that nobody names, which the next start removes.
+//! A write creates a temporary file, syncs it, renames it into its shard, syncs the shard, and then updates
+//! the index. One thread commits the index updates of all concurrent writers together. So everything that the
+//! index references is durable, and a crash leaves at most unreferenced content, which the next start
+//! removes.
 
 mod blocks;
 mod bucket;

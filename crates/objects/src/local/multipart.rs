@@ -1,4 +1,4 @@
-//! Multipart uploads: parts are durable as they come, and completing one names them as an object's content.
+//! Multipart uploads. Parts are durable on arrival, and completion makes them an object's content.
 
 use super::change::{Change, Completion, Condition};
 use super::error::LocalError;
@@ -25,7 +25,7 @@ pub(crate) struct UploadInfo {
 }
 
 impl LocalStore {
-    /// Begins an upload and answers its id.
+    /// Starts an upload and returns its id.
     pub(crate) async fn start_upload(
         &self,
         bucket: &str,
@@ -40,7 +40,8 @@ impl LocalStore {
         Ok(upload)
     }
 
-    /// Makes content a part of an upload, in place of the part that had its number; answers its entity tag.
+    /// Stores content as a part of an upload, replacing any part with the same number. Returns its entity
+    /// tag.
     pub(crate) async fn put_part(
         &self,
         bucket: &str,
@@ -62,8 +63,8 @@ impl LocalStore {
         Ok(etag)
     }
 
-    /// Makes an object of parts (number and entity tag), if `condition` holds at its place; answers its entity
-    /// tag, which is `tag` or made of those of the parts. Parts not named go.
+    /// Creates an object from parts (number and entity tag) if `condition` holds. Returns its entity tag,
+    /// which is `tag` or derived from those of the parts. Unlisted parts are deleted.
     pub(crate) async fn complete_upload(
         &self,
         bucket: &str,
@@ -85,7 +86,7 @@ impl LocalStore {
         Ok(())
     }
 
-    /// The parts of an upload with numbers above `after`, in order.
+    /// Returns the parts of an upload with numbers above `after`, in order.
     pub(crate) async fn parts(
         &self,
         bucket: &str,
@@ -106,7 +107,8 @@ impl LocalStore {
         Ok(parts.into_iter().map(|(number, part)| part_info(number, part)).collect())
     }
 
-    /// The uploads to keys of a bucket that start with `prefix`, after that key and upload, in order.
+    /// Returns a bucket's uploads whose keys start with `prefix`, in order, after the given key and upload
+    /// id.
     pub(crate) async fn uploads(
         &self,
         bucket: &str,

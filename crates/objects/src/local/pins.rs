@@ -1,4 +1,4 @@
-//! Content files go when nobody names them and nobody reads them; one thread removes them.
+//! Deferred removal of content files. One thread removes a file once it is unreferenced and no longer read.
 
 use std::collections::HashMap;
 use std::io;
@@ -12,18 +12,18 @@ use tokio::sync::oneshot;
 use super::files::Files;
 use super::record::FileId;
 
-/// Which content files are being read, and the thread that removes those that may go.
+/// Tracks the content files that are being read, and owns the removal thread.
 #[derive(Debug)]
 pub(super) struct Pins {
     read: Mutex<HashMap<FileId, Pin>>,
     remover: Mutex<Option<mpsc::Sender<Job>>>,
 }
 
-/// What the removing thread is asked to do, in order.
+/// A job for the removal thread. Jobs run in order.
 #[derive(Debug)]
 enum Job {
     Remove(FileId),
-    /// Say that all that was asked before is done.
+    /// Signal that all earlier jobs are done.
     Tell(oneshot::Sender<()>),
 }
 
@@ -40,7 +40,7 @@ pub(super) struct Pinned {
     files: Vec<FileId>,
 }
 
-/// A content file that no object names yet: removed when this is dropped, unless it is kept.
+/// Guard for a content file that no object references yet. Removes the file on drop, unless it is kept.
 #[derive(Debug)]
 pub(super) struct FileGuard {
     pins: Arc<Pins>,
@@ -60,7 +60,7 @@ impl Pins {
             for job in jobs {
                 match job {
                     Job::Remove(file) => remove(&*files, file),
-                    // Whoever asked may have gone away.
+                    // The receiver may be gone.
                     Job::Tell(done) => drop(done.send(())),
                 }
             }
@@ -68,7 +68,7 @@ impl Pins {
         Ok((Arc::new(Self { read: Mutex::default(), remover: Mutex::new(Some(sender)) }), thread))
     }
 
-    /// Looks into the index with `look`, and pins the files that it answers with, before any of them can go.
+    /// Runs `look` on the index and pins the files that it returns, before any of them can be removed.
     pub(super) fn pin<T, E>(
         self: &Arc<Self>,
         look: impl FnOnce() -> Result<(T, Vec<FileId>), E>,
@@ -82,7 +82,7 @@ impl Pins {
         Ok((found, Pinned { pins: Arc::clone(self), files }))
     }
 
-    /// Removes files as soon as nobody reads them. The index must no longer name them.
+    /// Removes files as soon as they have no readers. The index must no longer reference them.
     pub(super) fn doom(&self, files: impl IntoIterator<Item = FileId>) {
         let mut read = self.read.lock();
         for file in files {
@@ -93,22 +93,22 @@ impl Pins {
         }
     }
 
-    /// A guard for a file that is about to be made.
+    /// Returns a guard for a file that is about to be created.
     pub(super) fn guard(self: &Arc<Self>, file: FileId) -> FileGuard {
         FileGuard { pins: Arc::clone(self), file, keep: false }
     }
 
-    /// Waits until the sweep is over and all files are off the disk that may go by now.
+    /// Waits until the sweep has finished and all files that are removable by now have been removed.
     pub(super) async fn settled(&self) {
         let (done, told) = oneshot::channel();
         if let Some(remover) = &*self.remover.lock() {
             let _ = remover.send(Job::Tell(done));
         }
-        // An error says that the thread has ended, and so removes nothing any more.
+        // An error means that the thread has exited and removes no more files.
         let _ = told.await;
     }
 
-    /// Lets the thread end once it has removed what it was given.
+    /// Stops the thread once it has finished its queued jobs.
     pub(super) fn close(&self) {
         *self.remover.lock() = None;
     }
@@ -127,7 +127,7 @@ impl Pins {
 
     fn remove(&self, file: FileId) {
         if let Some(remover) = &*self.remover.lock() {
-            // What a stopped thread does not remove, the next start does.
+            // If the thread has stopped, the next start removes the file.
             let _ = remover.send(Job::Remove(file));
         }
     }
@@ -142,7 +142,7 @@ impl Drop for Pinned {
 }
 
 impl FileGuard {
-    /// Lets the file stay.
+    /// Keeps the file.
     pub(super) fn keep(mut self) {
         self.keep = true;
     }
@@ -156,7 +156,7 @@ impl Drop for FileGuard {
     }
 }
 
-/// Removes a file, whether or not it was written to its end.
+/// Removes a file, whether or not it was fully written.
 fn remove(files: &dyn Files, file: FileId) {
     for path in [file.path(), file.temporary_path()] {
         match files.remove(&path) {

@@ -1,16 +1,16 @@
-//! What the index stores: its own types, as JSON, so that later versions can add fields.
+//! The records of the index, stored as JSON so that later versions can add fields.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-/// A content file's name: which opening of the store made it, and a number within that.
+/// A content file's name: the opening of the store that created it, and a sequence number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) struct FileId {
     /// Counts the openings of the store, so that no name is used twice.
     pub(super) boot: u64,
-    /// Counts the files made since.
+    /// Counts the files created since that opening.
     pub(super) number: u64,
 }
 
@@ -21,41 +21,41 @@ impl fmt::Display for FileId {
 }
 
 impl FileId {
-    /// The id that this text is the form of.
+    /// Parses an id from its text form.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let (boot, number) = text.split_once('-')?;
         let parse = |text| u64::from_str_radix(text, 16).ok();
         Some(Self { boot: parse(boot)?, number: parse(number)? })
     }
 
-    /// Where the file is while it is written.
+    /// Returns the file's path while it is being written.
     pub(super) fn temporary_path(self) -> String {
         format!("tmp/{self}")
     }
 
-    /// The folder in which the file is found.
+    /// Returns the folder that holds the file.
     pub(super) fn shard(self) -> String {
         format!("content/{:02x}", self.number % 256)
     }
 
-    /// Where the file is found.
+    /// Returns the file's final path.
     pub(super) fn path(self) -> String {
         format!("{}/{self}", self.shard())
     }
 }
 
-/// A content file of an object, and how much content it has.
+/// A content file of an object, and its content length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Segment {
     pub(super) file: FileId,
     pub(super) size: u64,
 }
 
-/// What a writer says of an object beside its content.
+/// Metadata that a writer supplies with an object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Attributes {
     pub(crate) content_type: Option<String>,
-    /// Other headers that are answered as they were given, such as `cache-control`.
+    /// Other headers that are returned unchanged, such as `cache-control`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) headers: BTreeMap<String, String>,
     /// User metadata, without `x-amz-meta-`.
@@ -73,7 +73,7 @@ pub(crate) struct StoredObject {
     pub(crate) modified: i64,
     #[serde(flatten)]
     pub(crate) attributes: Attributes,
-    /// The files whose contents, one after another, are the object's.
+    /// The files whose concatenation is the object's content.
     pub(super) content: Vec<Segment>,
     /// Whether its content is in the index instead.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -101,12 +101,12 @@ pub(super) struct StoredPart {
     pub(super) file: Option<FileId>,
 }
 
-/// The stored form of a record.
+/// Serializes a record.
 pub(super) fn encode(record: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(record).expect("records have string keys and no failing parts")
 }
 
-/// The record that these bytes are the form of.
+/// Deserializes a record.
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, redb::Error> {
     let corrupted = |error| redb::Error::Corrupted(format!("record of the index: {error}"));
     serde_json::from_slice(bytes).map_err(corrupted)

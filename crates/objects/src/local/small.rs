@@ -1,18 +1,18 @@
-//! Small contents, which are kept in the index: one durable write for all that come together, where a file of its own would take
-//! two for each.
+//! Small content, stored in the index. A batch of writes then takes one durable write, instead of two per
+//! file.
 //!
 //! The stored form is the content, followed by its CRC-32C, little endian.
 
 use bytes::Bytes;
 
-/// Content up to this size, in bytes, is kept in the index.
+/// Content up to this size, in bytes, is stored in the index.
 pub(super) const MOST_BYTES: usize = 4 << 10;
 
 pub(super) fn stored(content: &[u8]) -> Vec<u8> {
     [content, &crc32c::crc32c(content).to_le_bytes()].concat()
 }
 
-/// The content with this stored form; `None` if that is damaged.
+/// Decodes stored content. Returns `None` if it is corrupt.
 pub(super) fn read(stored: &[u8]) -> Option<Bytes> {
     let (content, sum) = stored.split_last_chunk()?;
     (crc32c::crc32c(content) == u32::from_le_bytes(*sum)).then(|| Bytes::copy_from_slice(content))

@@ -25,7 +25,7 @@ use super::upload::{Upload, Written};
 use super::writer::Writer;
 use crate::{MAX_PAGE, ObjectError, Page, check_key};
 
-/// Objects on a local disk. What it acknowledges outlives a crash of the process and of the machine.
+/// Objects on a local disk. Acknowledged writes survive a crash of the process or the machine.
 #[derive(Debug)]
 pub struct LocalStore {
     files: Arc<dyn Files>,
@@ -42,8 +42,8 @@ pub struct LocalStore {
 }
 
 impl LocalStore {
-    /// Opens the store in the folder `root`, or makes it. One process at a time can have it open. Blocks for as
-    /// long as that takes; what an earlier process left behind is removed in the background.
+    /// Opens or creates the store in the folder `root`. Only one process can have it open at a time. Blocks
+    /// until it is open; leftovers of an earlier process are removed in the background.
     ///
     /// # Errors
     /// [`OpenError`] if the disk fails, or another process has the store open.
@@ -51,7 +51,7 @@ impl LocalStore {
         Self::open_in(Arc::new(DiskFiles::open(root)?), clock, small::MOST_BYTES)
     }
 
-    /// A store that is gone with its process.
+    /// Creates a store in memory.
     ///
     /// # Errors
     /// [`OpenError`] if no thread can be started.
@@ -59,7 +59,7 @@ impl LocalStore {
         Self::open_in(Arc::new(InMemory::default()), clock, small::MOST_BYTES)
     }
 
-    /// Opens the store on `files`. The content of objects of at most `small` bytes is kept in the index.
+    /// Opens the store on `files`. The content of objects of at most `small` bytes is stored in the index.
     pub(crate) fn open_in(
         files: Arc<dyn Files>,
         clock: Arc<dyn Clock>,
@@ -89,18 +89,18 @@ impl LocalStore {
         }))
     }
 
-    /// Waits until everything is off the disk that nobody names or reads: what earlier processes left, and what
-    /// was replaced or removed so far.
+    /// Waits until all unreferenced files without readers are removed: leftovers of earlier processes, and
+    /// content replaced or deleted so far.
     pub async fn settled(&self) {
         self.pins.settled().await;
     }
 
-    /// Begins to write content for an object at `key`.
+    /// Starts writing content for an object at `key`.
     pub(crate) fn upload(&self, key: &str) -> Result<Upload, ObjectError> {
         self.begin_upload(key, self.small)
     }
 
-    /// Begins to write content for a part of an object at `key`.
+    /// Starts writing content for a part of an object at `key`.
     pub(crate) fn upload_part(&self, key: &str) -> Result<Upload, ObjectError> {
         self.begin_upload(key, 0)
     }
@@ -111,7 +111,7 @@ impl LocalStore {
         Ok(Upload::begin(key, Arc::clone(&self.files), file, self.pins.guard(file), small))
     }
 
-    /// Makes content the object at a place, if `condition` holds there; answers its entity tag.
+    /// Stores content as an object if `condition` holds. Returns its entity tag.
     pub(crate) async fn put(
         &self,
         bucket: &str,
@@ -140,8 +140,8 @@ impl LocalStore {
         Ok(etag)
     }
 
-    /// Describes an object. It takes one look into the index, which is in memory as a rule: for less than it takes to hand it to
-    /// another thread.
+    /// Returns an object's metadata. This is one index lookup, usually in memory, and so cheaper than handing
+    /// off to another thread.
     pub(crate) fn object(&self, bucket: &str, key: &str) -> Result<StoredObject, ObjectError> {
         check_key(key)?;
         let found = self.index.read(|snapshot| snapshot.object(bucket, key));
@@ -149,7 +149,7 @@ impl LocalStore {
         found.ok_or_else(|| ObjectError::NotFound { key: key.to_owned() })
     }
 
-    /// Opens an object to read it, with one look into the index.
+    /// Opens an object for reading, with one index lookup.
     pub(crate) fn content(&self, bucket: &str, key: &str) -> Result<Content, ObjectError> {
         check_key(key)?;
         let at = place(bucket, key);
@@ -159,7 +159,7 @@ impl LocalStore {
         Ok(Content::new(key, object, small, Arc::clone(&self.files), pinned))
     }
 
-    /// Removes what is at a place, if `condition` holds there.
+    /// Deletes an object if `condition` holds.
     pub(crate) async fn delete(
         &self,
         bucket: &str,
@@ -183,12 +183,12 @@ impl LocalStore {
         Ok(Page::of(lines.into_iter(), limit, Listed::name))
     }
 
-    /// The names of all buckets that hold something.
+    /// Returns the names of all non-empty buckets.
     pub(crate) async fn buckets(&self) -> Result<Vec<String>, ObjectError> {
         self.look("", listing::buckets).await
     }
 
-    /// The time now, in seconds since 1970.
+    /// Returns the current time, in seconds since 1970.
     pub(crate) fn now(&self) -> i64 {
         self.clock.now().seconds
     }
@@ -203,7 +203,7 @@ impl LocalStore {
         sweep::sweep(&*self.files, &self.index, self.boot, &AtomicBool::new(false));
     }
 
-    /// A text that no other upload of this store has or had.
+    /// Returns an upload id that is unique over the life of this store.
     pub(super) fn upload_id(&self) -> String {
         FileId { boot: self.boot, number: self.number() }.to_string()
     }
@@ -213,7 +213,7 @@ impl LocalStore {
         writer.change(change).await
     }
 
-    /// Looks into a snapshot of the index, on behalf of a request about `key`.
+    /// Reads a snapshot of the index for a request about `key`.
     pub(super) async fn look<T: Send + 'static>(
         &self,
         key: &str,
@@ -229,13 +229,13 @@ impl LocalStore {
 }
 
 impl Drop for LocalStore {
-    /// Waits for the threads, so that the store can be opened again at once.
+    /// Joins the threads, so that the store can be reopened immediately.
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         self.writer = None;
         self.pins.close();
         for thread in self.threads.lock().drain(..) {
-            // A thread that panicked has said so.
+            // A panic in the thread has already been reported.
             let _ = thread.join();
         }
     }
@@ -257,7 +257,7 @@ pub(super) fn place(bucket: &str, key: &str) -> Place {
 
 type Found = Option<(StoredObject, Option<Bytes>)>;
 
-/// What is at a place, its content if that is small, and the files in which it is if not.
+/// Looks up an object, with its content if it is small, or else its content files.
 fn with_content(snapshot: &Snapshot, at: &Place) -> Result<(Found, Vec<FileId>), redb::Error> {
     let Some(object) = snapshot.object(&at.bucket, &at.key)? else {
         return Ok((None, Vec::new()));

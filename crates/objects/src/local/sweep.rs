@@ -1,4 +1,4 @@
-//! What an earlier process left behind: temporary files, and content that nobody names.
+//! Removal of leftovers of earlier processes: temporary files and unreferenced content.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,7 +7,7 @@ use super::files::Files;
 use super::index::Index;
 use super::record::FileId;
 
-/// Removes what processes before the opening `boot` left. Ends early when `stop` is set.
+/// Removes the leftovers of all openings before `boot`. Returns early when `stop` is set.
 pub(super) fn sweep(files: &dyn Files, index: &Index, boot: u64, stop: &AtomicBool) {
     let mut removed = 0;
     let dirs = std::iter::once(("tmp".to_owned(), true)).chain(shards().map(|shard| (shard, false)));
@@ -22,7 +22,7 @@ pub(super) fn sweep(files: &dyn Files, index: &Index, boot: u64, stop: &AtomicBo
     }
 }
 
-/// The folders that hold content files.
+/// Returns the folders that hold content files.
 pub(super) fn shards() -> impl Iterator<Item = String> {
     (0..256).map(|number| FileId { boot: 0, number }.shard())
 }

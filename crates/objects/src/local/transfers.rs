@@ -1,4 +1,4 @@
-//! Large objects of a bucket of the local store.
+//! Streaming and multipart transfers for the local store.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::{
 };
 
 impl LocalBucket {
-    /// Writes content of a source to the disk; what fails or is dropped leaves nothing.
+    /// Writes a source's content to the disk. Leaves nothing behind on failure or cancellation.
     async fn receive(&self, upload: Upload, key: &str, source: Source) -> Result<Written, ObjectError> {
         let broken =
             |error: std::io::Error| ObjectError::BrokenOff { key: key.to_owned(), reason: error.to_string() };
@@ -136,7 +136,7 @@ impl Transfers for LocalBucket {
     }
 
     async fn list_uploads(&self, prefix: &str, after: Option<&str>) -> Result<Page<UploadMeta>, ObjectError> {
-        // Behind all uploads to the key: no upload's id is at or above a NUL behind the key.
+        // Appending NUL to the key skips all uploads to it.
         let after = after.map(|key| (format!("{key}\0"), String::new()));
         let found = self.store.uploads(&self.bucket, prefix, after, MAX_PAGE + 1).await?;
         Ok(Page::of(found.into_iter().map(upload_meta), MAX_PAGE, |upload| &upload.key))

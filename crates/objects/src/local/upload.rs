@@ -1,4 +1,4 @@
-//! Content on its way to the disk, in bounded memory.
+//! Writing of content to the disk in bounded memory.
 
 use std::io;
 use std::sync::Arc;
@@ -13,26 +13,26 @@ use super::pins::FileGuard;
 use super::record::{FileId, Segment};
 use crate::ObjectError;
 
-/// How much is gathered before a thread is asked to write it.
+/// Number of bytes buffered before they are handed to a thread for writing.
 const GATHER_BYTES: usize = 1 << 20;
 
-/// Content being written to a file of its own. If this is dropped, the file goes.
+/// Content being written to its own file. Dropping this removes the file.
 #[derive(Debug)]
 pub(crate) struct Upload {
     key: String,
     gathered: Vec<Bytes>,
     bytes: usize,
-    /// Up to how many bytes it is left to the index.
+    /// Size limit in bytes for storing the content in the index.
     small: usize,
     /// Whether anything was handed to the sink.
     has_begun: bool,
     sink: Option<Box<Sink>>,
 }
 
-/// Content that is not named yet; durable, unless it is small.
+/// Content that is not referenced yet. It is durable unless it is small.
 #[derive(Debug)]
 pub(crate) struct Written {
-    /// What is to be kept in the index.
+    /// Content to be stored in the index.
     pub(super) small: Option<Bytes>,
     pub(super) segment: Option<Segment>,
     pub(crate) md5: [u8; 16],
@@ -51,8 +51,8 @@ struct Sink {
 }
 
 impl Upload {
-    /// Begins to write content for the object at `key` into the new file that `guard` is for; none is made if it comes to `small`
-    /// bytes at most.
+    /// Starts writing content for the object at `key` to the new file of `guard`. No file is created for
+    /// content of at most `small` bytes.
     pub(super) fn begin(
         key: &str,
         files: Arc<dyn Files>,
@@ -68,7 +68,7 @@ impl Upload {
     /// Appends content.
     ///
     /// # Errors
-    /// [`ObjectError::NoSpace`] and what else a disk may say; nothing can be appended then.
+    /// [`ObjectError::NoSpace`] or another disk error; nothing more can be appended then.
     pub(crate) async fn write(&mut self, bytes: Bytes) -> Result<(), ObjectError> {
         self.bytes += bytes.len();
         self.gathered.push(bytes);
@@ -94,12 +94,12 @@ impl Upload {
         .await
     }
 
-    /// Makes the content durable; that of an object, if it is `small`, is left to the index to be so.
+    /// Makes the content durable. Small object content becomes durable later, with the index.
     pub(crate) async fn finish(mut self) -> Result<Written, ObjectError> {
         if self.has_begun || self.bytes == 0 || self.bytes > self.small {
             return self.finish_file().await;
         }
-        // No file was made.
+        // No file was created.
         self.take_sink()?.guard.keep();
         let content: Bytes = match &mut self.gathered[..] {
             [only] => std::mem::take(only),
@@ -126,7 +126,7 @@ impl Sink {
         Ok(())
     }
 
-    /// The writer of the file, which is made for the first byte: empty content has no file.
+    /// Returns the file's writer. The file is created on the first byte, so empty content has none.
     fn writer(&mut self) -> io::Result<&mut BlockWriter> {
         if self.writer.is_none() {
             let file = self.files.create(&self.file.temporary_path())?;
@@ -160,7 +160,8 @@ impl Written {
     }
 }
 
-/// The entity tag of an object made of parts, as S3 forms it: the MD5 of the parts' MD5s, and their number.
+/// Returns the entity tag of a multipart object, as S3 computes it: the MD5 of the parts' MD5s, and the part
+/// count.
 pub(super) fn etag_of_parts<'a>(etags: impl ExactSizeIterator<Item = &'a str>) -> String {
     let count = etags.len();
     let mut md5 = Md5::new();

@@ -1,4 +1,4 @@
-//! The thread that writes the index: all changes that wait go into one durable commit.
+//! The index writer thread, which groups all pending changes into one durable commit.
 
 use std::io;
 use std::sync::Arc;
@@ -11,10 +11,10 @@ use super::index::{Index, WriteError, is_full};
 use super::pins::Pins;
 use crate::ObjectError;
 
-/// The most changes in one commit.
+/// Maximum number of changes in one commit.
 const BATCH: usize = 512;
 
-/// Where changes are handed in.
+/// Handle for submitting changes.
 #[derive(Debug, Clone)]
 pub(super) struct Writer {
     sender: mpsc::Sender<Request>,
@@ -27,7 +27,7 @@ struct Request {
 }
 
 impl Writer {
-    /// Starts the thread; it ends when the last `Writer` is gone.
+    /// Starts the thread. It exits when the last `Writer` is dropped.
     pub(super) fn start(index: Arc<Index>, pins: Arc<Pins>) -> io::Result<(Self, JoinHandle<()>)> {
         let (sender, mut requests) = mpsc::channel(2 * BATCH);
         let thread = std::thread::Builder::new().name("objects-index".to_owned()).spawn(move || {
@@ -39,7 +39,7 @@ impl Writer {
         Ok((Self { sender }, thread))
     }
 
-    /// Carries a change out, durably. If the caller goes away meanwhile, it is carried out or not.
+    /// Applies a change durably. If the call is cancelled, the change may or may not be applied.
     pub(super) async fn change(&self, change: Change) -> Answer {
         let key = change.key().to_owned();
         let (reply, answer) = oneshot::channel();
@@ -67,7 +67,8 @@ fn commit(index: &Index, pins: &Pins, batch: Vec<Request>) {
     }
 }
 
-/// The content of a refused change is given up before the caller is told, so that it then waits to be removed.
+/// Replies to a request. The content of a rejected change is dropped first, so it is already queued for
+/// removal when the caller resumes.
 fn settle(Request { change, reply }: Request, answer: Answer) {
     match answer {
         Ok(_) => change.keep_content(),

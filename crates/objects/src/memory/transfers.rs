@@ -1,4 +1,4 @@
-//! Large objects in memory: as large as that allows.
+//! Streaming and multipart transfers for the in-memory store.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::{
     PutOptions, PutResult, Reading, Source, Transfers, UploadMeta, check_key,
 };
 
-/// Uploads under way, by key and id.
+/// Uploads in progress, by key and id.
 #[derive(Debug, Default)]
 pub(super) struct Uploads {
     open: BTreeMap<(String, String), Upload>,
@@ -36,7 +36,7 @@ impl Uploads {
 }
 
 impl Upload {
-    /// The content of `asked` parts, and the entity tag that S3 would give it.
+    /// Concatenates the `asked` parts. Returns the content and the entity tag that S3 would assign.
     fn assemble(&self, key: &str, asked: &[(u16, String)]) -> Result<(Bytes, String), ObjectError> {
         let refuse = |rule: String| ObjectError::InvalidPart { key: key.to_owned(), rule };
         if !asked.is_sorted_by(|(one, _), (next, _)| one < next) {

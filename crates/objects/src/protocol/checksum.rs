@@ -1,4 +1,4 @@
-//! Checksums that come with content, in front of it or behind it.
+//! Content checksums, in headers or trailers.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -8,24 +8,24 @@ use s3s::crypto::{Checksum as _, Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
 use s3s::dto::Checksum;
 use s3s::{S3Result, TrailingHeaders, s3_error};
 
-/// The headers that carry checksums; in front of content, or announced by `x-amz-trailer`.
+/// The checksum headers. They precede the content, or are announced by `x-amz-trailer`.
 const CRC32: &str = "x-amz-checksum-crc32";
 const CRC32C: &str = "x-amz-checksum-crc32c";
 const CRC64: &str = "x-amz-checksum-crc64nvme";
 const SHA1: &str = "x-amz-checksum-sha1";
 const SHA256: &str = "x-amz-checksum-sha256";
 
-/// What content must come to.
+/// The checksums that content must match.
 pub struct Expected {
     headers: HeaderMap,
     trailers: Option<TrailingHeaders>,
     hasher: ChecksumHasher,
-    /// Whether nothing is declared, and a checksum is wanted all the same.
+    /// Whether a checksum is computed although none was declared.
     is_our_own: bool,
 }
 
 impl Expected {
-    /// The checksums that a request declares.
+    /// Parses the checksums that a request declares.
     pub fn of(headers: &HeaderMap, trailers: Option<TrailingHeaders>) -> Self {
         let announced =
             headers.get("x-amz-trailer").and_then(|value| value.to_str().ok()).unwrap_or_default();
@@ -42,7 +42,7 @@ impl Expected {
         Self { headers: headers.clone(), trailers, hasher, is_our_own: false }
     }
 
-    /// The same, with a CRC64NVME to be answered if no checksum is declared, as S3 does.
+    /// Computes a CRC64NVME if no checksum is declared, as S3 does.
     #[must_use]
     pub fn or_crc64(mut self) -> Self {
         let ChecksumHasher { crc32, crc32c, sha1, sha256, crc64nvme } = &self.hasher;
@@ -54,15 +54,16 @@ impl Expected {
         self
     }
 
-    /// Takes the next bytes of content.
+    /// Hashes the next bytes of content.
     pub fn update(&mut self, bytes: &[u8]) {
         self.hasher.update(bytes);
     }
 
-    /// Compares the content, whose MD5 is `md5`, with what was declared; answers the checksums found.
+    /// Verifies the content, whose MD5 is `md5`, against the declared checksums. Returns the computed
+    /// checksums.
     ///
     /// # Errors
-    /// `BadDigest`, or what says that a checksum cannot be one.
+    /// `BadDigest`, or the matching S3 error for a malformed checksum.
     pub fn check(self, md5: &[u8; 16]) -> S3Result<Checksum> {
         if let Some(declared) = self.headers.get("content-md5") {
             let declared = STANDARD.decode(declared.as_bytes()).ok().filter(|digest| digest.len() == 16);
@@ -87,7 +88,7 @@ impl Expected {
     }
 }
 
-/// The headers that say these checksums.
+/// Returns the headers for these checksums.
 pub fn checksum_headers(found: &Checksum) -> impl Iterator<Item = (&'static str, &str)> {
     let values = [
         (CRC32, &found.checksum_crc32),

@@ -1,4 +1,4 @@
-//! Conditional requests (RFC 9110, section 13) as S3 has them.
+//! Conditional requests (RFC 9110, section 13), as implemented by S3.
 
 use http::{HeaderMap, HeaderValue, header};
 use s3s::dto::{
@@ -23,8 +23,8 @@ pub struct ReadConditions {
 }
 
 impl ReadConditions {
-    /// Refuses the read of an object with this entity tag, written at this second since 1970, for which a condition does
-    /// not hold. Tags go before dates.
+    /// Checks the conditions against an object's entity tag and modification time (seconds since 1970). Tags
+    /// take precedence over dates.
     ///
     /// # Errors
     /// `PreconditionFailed`, or `NotModified`.
@@ -45,7 +45,7 @@ impl ReadConditions {
     }
 }
 
-/// An answer without a body, whose headers say which state of the object the caller knows.
+/// Builds a `NotModified` response: no body, and headers that identify the version that the caller has.
 fn not_modified(tag: &str, modified: i64) -> S3Error {
     let mut said = s3_error!(NotModified);
     let mut date = Vec::new();
@@ -81,7 +81,7 @@ impl From<&HeadObjectInput> for ReadConditions {
     }
 }
 
-/// Of the source.
+/// The conditions on the copy source.
 impl From<&CopyObjectInput> for ReadConditions {
     fn from(input: &CopyObjectInput) -> Self {
         Self {
@@ -93,7 +93,7 @@ impl From<&CopyObjectInput> for ReadConditions {
     }
 }
 
-/// Of the source.
+/// The conditions on the copy source.
 impl From<&UploadPartCopyInput> for ReadConditions {
     fn from(input: &UploadPartCopyInput) -> Self {
         Self {
@@ -112,10 +112,10 @@ fn matches(condition: &ETagCondition, etag: &str) -> bool {
     }
 }
 
-/// The condition of a write.
+/// Parses the condition of a write.
 ///
 /// # Errors
-/// `NotImplemented` for one that S3 does not have.
+/// `NotImplemented` for a condition that S3 does not support.
 pub fn write_condition(
     if_match: Option<ETagCondition>,
     if_none_match: Option<ETagCondition>,
@@ -129,7 +129,7 @@ pub fn write_condition(
     }
 }
 
-/// A condition that a header gives, for operations whose input lacks it.
+/// Parses a condition from a header, for operations whose input type lacks it.
 ///
 /// # Errors
 /// `InvalidArgument`.
@@ -139,12 +139,12 @@ pub fn header_condition(headers: &HeaderMap, name: &str) -> S3Result<Option<ETag
     parsed.map_err(|error| s3_error!(InvalidArgument, "{name}: {error}"))
 }
 
-/// The entity tag of an object.
+/// Converts an entity tag to the protocol library's type.
 pub fn etag(value: &str) -> ETag {
     ETag::Strong(value.to_owned())
 }
 
-/// A time as the protocol library has it.
+/// Converts a time to the protocol library's type.
 pub fn timestamp(seconds: i64) -> Timestamp {
     let seconds = std::time::Duration::from_secs(seconds.unsigned_abs());
     (std::time::UNIX_EPOCH + seconds).into()

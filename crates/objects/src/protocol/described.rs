@@ -1,8 +1,8 @@
-//! Headers that describe an object, and are answered as they were given with it.
+//! Headers that describe an object and are returned unchanged with it.
 
 use http::HeaderMap;
 
-/// Their names in a request, and as they are written.
+/// The header names, in lower case and in canonical spelling.
 const KEPT: [(&str, &str); 5] = [
     ("cache-control", "Cache-Control"),
     ("content-disposition", "Content-Disposition"),
@@ -11,10 +11,10 @@ const KEPT: [(&str, &str); 5] = [
     ("expires", "Expires"),
 ];
 
-/// How chunked uploads are sent, which is no property of the object.
+/// The encoding of chunked uploads, which is not a property of the object.
 const TRANSFER_CODING: &str = "aws-chunked";
 
-/// What a write with these headers says of the object: names as they are written, and values.
+/// Returns the descriptive headers of a write, as canonical names and values.
 pub fn description(headers: &HeaderMap) -> impl Iterator<Item = (&'static str, String)> {
     KEPT.into_iter().filter_map(move |(name, written)| {
         let value = without_transfer_coding(headers.get(name)?.to_str().ok()?);

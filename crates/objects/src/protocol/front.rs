@@ -1,4 +1,4 @@
-//! What is in front of the protocol library.
+//! The layer in front of the protocol library.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use super::refusal::{refusal, refused};
 use super::request_id::RequestId;
 use super::version_2;
 
-/// An endpoint: the protocol library's service, and what it cannot be trusted with.
+/// An endpoint: the protocol library's service, plus the checks that the library lacks.
 #[derive(Clone)]
 pub struct Front {
     service: S3Service,
@@ -27,7 +27,7 @@ pub struct Front {
 }
 
 impl Front {
-    /// The front of `service`, whose callers have `keys`. Ids of requests are made of `random`.
+    /// Wraps `service`, whose callers authenticate with `keys`. Request ids are generated from `random`.
     pub fn new(
         service: S3Service,
         keys: impl S3Auth,
@@ -37,14 +37,14 @@ impl Front {
         Self { service, keys: Arc::new(keys), encryption, has_tags: false, random }
     }
 
-    /// The same for a service that keeps tags of objects.
+    /// Allows object tags, for a service that stores them.
     #[must_use]
     pub fn with_tags(self) -> Self {
         Self { has_tags: true, ..self }
     }
 
-    /// Answers a request, unless the library would misunderstand it. `bucket` is the one that the request's host names, if it
-    /// names one. There is always an answer.
+    /// Handles a request, rejecting it if the library would misinterpret it. `bucket` is the bucket in the
+    /// request's host name, if any. Always returns a response.
     pub async fn answer(&self, bucket: Option<&str>, request: Request<Body>) -> Response<Body> {
         let (id, path) = (RequestId::new(&*self.random), request.uri().path().to_owned());
         id.record();

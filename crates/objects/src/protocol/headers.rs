@@ -1,8 +1,8 @@
-//! Headers of a write that ask for access lists, storage classes, encryption and the like.
+//! Write headers that request access lists, storage classes, encryption and the like.
 //!
-//! The protocol library passes over them. An object that was to be public, or encrypted with the user's own key, would be
-//! stored as any other, and the answer would be 200. So a value that asks for what is the case anyway is accepted, and any
-//! other is refused.
+//! The protocol library ignores them. An object meant to be public, or encrypted with the user's own key,
+//! would be stored like any other, with a 200 response. So a value is accepted only if it requests what the
+//! store does anyway.
 
 use http::HeaderMap;
 
@@ -13,11 +13,11 @@ use super::refusal::Refusal;
 pub enum Encryption {
     /// It does.
     Always,
-    /// It does not, or nobody knows.
+    /// It does not, or this is unknown.
     None,
 }
 
-/// A header, and which of its values are accepted.
+/// A header and its accepted values.
 pub(super) struct Rule {
     header: &'static str,
     accepted: &'static [&'static str],
@@ -66,7 +66,7 @@ const RULES: [Rule; 21] = [
     never("x-amz-rename-source"),
 ];
 
-/// Why a request is refused for one of its headers, if it is.
+/// Returns the reason to reject a request for one of its headers, if any.
 pub(super) fn refused_header(headers: &HeaderMap, encryption: Encryption) -> Option<Refusal> {
     RULES.iter().find_map(|rule| rule.refuse(headers)).or_else(|| refused_encryption(headers, encryption))
 }
@@ -75,7 +75,7 @@ impl Rule {
     pub(super) fn refuse(&self, headers: &HeaderMap) -> Option<Refusal> {
         let asked = headers.get_all(self.header).iter().map(text);
         let refused = asked.filter(|value| !value.is_empty()).find(|value| !self.accepts(value))?;
-        // Some values are secrets; those of which some are accepted are not.
+        // Values may be secrets, so they are quoted only for headers that have accepted values.
         let value = if self.accepted.is_empty() { String::new() } else { format!(": {refused}") };
         let message = format!("header \"{}{value}\" {}", self.header, self.reason);
         Some(Refusal { code: self.code, message })
@@ -86,7 +86,7 @@ impl Rule {
     }
 }
 
-/// Where the store encrypts everything, `AES256` is the case; any other encryption is not.
+/// Rejects every encryption request, except `AES256` if the store encrypts everything.
 fn refused_encryption(headers: &HeaderMap, encryption: Encryption) -> Option<Refusal> {
     const HEADER: &str = "x-amz-server-side-encryption";
     let asked = text(headers.get(HEADER)?);

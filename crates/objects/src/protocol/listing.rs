@@ -1,4 +1,4 @@
-//! Answers to listings of objects, in both versions of the protocol.
+//! Responses to object listings, in both versions of the protocol.
 
 use s3s::dto::{
     CommonPrefix, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output, Object,
@@ -7,18 +7,18 @@ use s3s::dto::{
 
 use super::{Names, etag, max_keys, timestamp, token};
 
-/// A page of a listing, sorted into what the protocol keeps apart, with names as the answer writes them.
+/// A page of a listing, split into objects and common prefixes, with names encoded for the response.
 #[derive(Debug, Default)]
 pub struct Lines {
     /// Objects, in order.
     pub contents: Vec<Object>,
-    /// What others are folded into, in order.
+    /// Common prefixes, in order.
     pub prefixes: Vec<CommonPrefix>,
-    /// The last name as it is, if there are more behind it.
+    /// The last name, unencoded, if more follow.
     pub next: Option<String>,
 }
 
-/// An object as a listing has it.
+/// Builds the listing entry of an object.
 #[must_use]
 pub fn listed_object(key: String, size: i64, tag: &str, modified: i64) -> Object {
     Object {
@@ -32,12 +32,12 @@ pub fn listed_object(key: String, size: i64, tag: &str, modified: i64) -> Object
 }
 
 impl Lines {
-    /// Adds names that others are folded into.
+    /// Adds a common prefix.
     pub fn push_prefix(&mut self, prefix: String) {
         self.prefixes.push(CommonPrefix { prefix: Some(prefix) });
     }
 
-    /// The answer in the first version. It says where to go on, also where S3 leaves that to the client.
+    /// Builds a version 1 response. A truncated one always has a next marker, even where S3 omits it.
     #[must_use]
     pub fn into_v1(self, input: ListObjectsInput, names: Names) -> ListObjectsOutput {
         ListObjectsOutput {
@@ -55,7 +55,7 @@ impl Lines {
         }
     }
 
-    /// The answer in the second version.
+    /// Builds a version 2 response.
     #[must_use]
     pub fn into_v2(self, input: ListObjectsV2Input, names: Names) -> ListObjectsV2Output {
         let count = self.contents.len() + self.prefixes.len();

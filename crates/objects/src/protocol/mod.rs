@@ -1,4 +1,4 @@
-//! What endpoints that speak S3 share: the local store's own, and the gateway's.
+//! Code shared by the S3 endpoints of the local store and the gateway.
 
 mod checksum;
 mod conditions;

@@ -5,17 +5,17 @@ use s3s::{S3Result, s3_error as refuse};
 
 use crate::s3::encode_name;
 
-/// How names are written in an answer.
+/// The encoding of names in a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Names {
-    /// As they are.
+    /// Unencoded.
     Plain,
     /// Percent-encoded: XML cannot hold every character that a key can.
     Encoded,
 }
 
 impl Names {
-    /// As the `encoding-type` of a request asks.
+    /// Returns the encoding that a request's `encoding-type` selects.
     ///
     /// # Errors
     /// `InvalidArgument`.
@@ -27,7 +27,7 @@ impl Names {
         }
     }
 
-    /// The name as it is to be written.
+    /// Encodes a name.
     #[must_use]
     pub fn write(self, name: String) -> String {
         match self {

@@ -1,7 +1,7 @@
-//! The operations that endpoints do, by their names in the protocol; the library answers NotImplemented to others.
+//! The supported operations, by their protocol names. The library returns NotImplemented for all others.
 
-/// Makes a type the protocol library's `S3`: each operation is done by a method of the type. What has no line here is not
-/// done by any endpoint.
+/// Implements the protocol library's `S3` for a type by delegating each operation to a method. No endpoint
+/// supports an operation that is not listed here.
 #[macro_export]
 macro_rules! s3_operations {
     ($service:ty $(: $($more:tt)*)?) => {
@@ -47,7 +47,7 @@ macro_rules! s3_operations {
     };
 }
 
-/// Names the request's span by the operation, which is known by its input's type.
+/// Names the request's span after the operation, which is derived from its input type.
 pub fn name_span(input: &'static str) {
     braid_trace_context::rename(input.trim_end_matches("Input"));
 }

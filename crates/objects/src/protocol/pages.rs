@@ -1,4 +1,4 @@
-//! Pages of listings, and numbers of parts.
+//! Pagination of listings, and part numbers.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -6,20 +6,20 @@ use s3s::{S3Result, s3_error as refuse};
 
 use crate::{MAX_PAGE, MAX_PART_NUMBER};
 
-/// The `max-keys` that an answer says for the one asked.
+/// Returns the `max-keys` to report for the requested value.
 #[must_use]
 pub(super) fn max_keys(asked: Option<i32>) -> i32 {
     let most = i32::try_from(MAX_PAGE).expect("a page is small");
     asked.unwrap_or(most).min(most)
 }
 
-/// A continuation token that goes on after `next`.
+/// Encodes a continuation token that resumes after `next`.
 #[must_use]
 pub fn token(next: &str) -> String {
     URL_SAFE_NO_PAD.encode(next)
 }
 
-/// Where a continuation token goes on.
+/// Decodes the position in a continuation token.
 ///
 /// # Errors
 /// `InvalidArgument`.
@@ -29,7 +29,7 @@ pub fn from_token(token: &str) -> S3Result<String> {
     text.ok_or_else(|| refuse!(InvalidArgument, "the continuation token is not one of ours"))
 }
 
-/// The number of a part.
+/// Validates a part number.
 ///
 /// # Errors
 /// `InvalidArgument`.
@@ -38,7 +38,7 @@ pub fn part_number(number: i32) -> S3Result<u16> {
     valid.ok_or_else(|| refuse!(InvalidArgument, "a part's number is 1 to {MAX_PART_NUMBER}, not {number}"))
 }
 
-/// How many items a page has at most when so many are asked for.
+/// Returns the page size limit for the requested value.
 ///
 /// # Errors
 /// `InvalidArgument`.

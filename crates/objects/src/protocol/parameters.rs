@@ -1,17 +1,17 @@
-//! What a request is about, by its path and the parameters of its query.
+//! Classification of requests by path and query parameters.
 
 use http::{Method, Uri};
 
-/// Where a request names its bucket.
+/// The addressing style of a request's bucket.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Addressing {
-    /// As the first part of its path.
+    /// The bucket is the first segment of the path.
     Path,
-    /// In its host's name.
+    /// The bucket is in the host name.
     Host,
 }
 
-/// What a request is about, by its path.
+/// The kind of resource that a request's path names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Target {
     Root,
@@ -19,7 +19,7 @@ pub(super) enum Target {
     Object,
 }
 
-/// What a path names.
+/// Returns the kind of resource that a path names.
 pub(super) fn target(path: &str, addressing: Addressing) -> Target {
     let path = path.strip_prefix('/').unwrap_or(path);
     match (addressing, path.split_once('/')) {
@@ -31,16 +31,16 @@ pub(super) fn target(path: &str, addressing: Addressing) -> Target {
     }
 }
 
-/// The parameters of a query, as they are written.
+/// Returns the raw query parameters.
 pub(super) fn parameters(uri: &Uri) -> impl Iterator<Item = (&str, &str)> {
     let parameters = uri.query().unwrap_or_default().split('&').filter(|parameter| !parameter.is_empty());
     parameters.map(|parameter| parameter.split_once('=').unwrap_or((parameter, "")))
 }
 
-/// What S3 has beside an object, and a read would ask for instead of it.
+/// Subresources of an object. A request for one would be mistaken for a read of the object.
 const OF_OBJECTS: [&str; 6] = ["acl", "attributes", "legal-hold", "restore", "retention", "torrent"];
 
-/// What S3 has beside the objects of a bucket, and a listing would be mistaken for.
+/// Subresources of a bucket. A request for one would be mistaken for a listing.
 const OF_BUCKETS: [&str; 25] = [
     "abac",
     "accelerate",
@@ -69,8 +69,8 @@ const OF_BUCKETS: [&str; 25] = [
     "website",
 ];
 
-/// Whether a parameter is understood, or can be passed over. As in S3, that is so for unknown ones of a read. One of a write might
-/// name what is to be written.
+/// Returns whether a parameter is supported or can be ignored. As in S3, unknown parameters of a read are
+/// ignored. Those of a write are not, as they might select what is written.
 pub(super) fn is_known(method: &Method, target: Target, (name, value): (&str, &str)) -> bool {
     // `x-id` names the operation, `x-amz-` begins the signature, and others are the caller's own, for logs.
     if name.to_ascii_lowercase().starts_with("x-") || (name, value) == ("versionId", "null") {
@@ -87,7 +87,7 @@ pub(super) fn is_known(method: &Method, target: Target, (name, value): (&str, &s
     }
 }
 
-/// Whether a parameter says what a POST is for.
+/// Returns whether a parameter selects the operation of a POST.
 pub(super) fn names_a_post(target: Target, name: &str) -> bool {
     match target {
         Target::Root => false,

@@ -1,4 +1,4 @@
-//! Uploads in parts: what is asked of them, and the answers.
+//! Requests and responses of multipart uploads.
 
 use s3s::dto::{
     Checksum, CompletedMultipartUpload, CopyObjectOutput, CopyObjectResult, CopyPartResult,
@@ -9,7 +9,7 @@ use s3s::{S3Result, s3_error as refuse};
 
 use super::{Names, etag, page_limit, part_number, timestamp};
 
-/// The parts, by number and entity tag, that an object is to be made of: one at least.
+/// Returns the parts (number and entity tag) listed in a completion request. There must be at least one.
 ///
 /// # Errors
 /// `MalformedXML`, `InvalidArgument`.
@@ -27,7 +27,8 @@ pub fn asked_parts(asked: Option<CompletedMultipartUpload>) -> S3Result<Vec<(u16
     asked.into_iter().map(part).collect()
 }
 
-/// An answer to a write. A macro, because the answers for objects and for parts have these fields in common and no trait.
+/// Builds the response to a write. A macro, because the responses for objects and parts share these fields
+/// but no trait.
 macro_rules! written {
     ($output:ident, $tag:expr, $checksum:expr) => {{
         let checksum: Checksum = $checksum;
@@ -43,19 +44,19 @@ macro_rules! written {
     }};
 }
 
-/// The answer to the write of an object with this entity tag, by which these checksums were declared.
+/// Builds the response to `PutObject` from the entity tag and the declared checksums.
 #[must_use]
 pub fn put_output(tag: &str, checksum: Checksum) -> PutObjectOutput {
     written!(PutObjectOutput, tag, checksum)
 }
 
-/// The same for a part.
+/// Builds the response to `UploadPart`.
 #[must_use]
 pub fn part_output(tag: &str, checksum: Checksum) -> UploadPartOutput {
     written!(UploadPartOutput, tag, checksum)
 }
 
-/// The answer to a copy that got this entity tag now, in seconds since 1970.
+/// Builds the response to `CopyObject`. `now` is in seconds since 1970.
 #[must_use]
 pub fn copied_output(tag: &str, now: i64) -> CopyObjectOutput {
     let result = CopyObjectResult {
@@ -66,7 +67,7 @@ pub fn copied_output(tag: &str, now: i64) -> CopyObjectOutput {
     CopyObjectOutput { copy_object_result: Some(result), ..CopyObjectOutput::default() }
 }
 
-/// The same for a part.
+/// Builds the response to `UploadPartCopy`.
 #[must_use]
 pub fn copied_part_output(tag: &str, now: i64) -> UploadPartCopyOutput {
     let result = CopyPartResult {
@@ -77,7 +78,7 @@ pub fn copied_part_output(tag: &str, now: i64) -> UploadPartCopyOutput {
     UploadPartCopyOutput { copy_part_result: Some(result), ..UploadPartCopyOutput::default() }
 }
 
-/// A part as a listing has it.
+/// Builds the listing entry of a part.
 #[must_use]
 pub fn listed_part(number: i32, size: i64, tag: &str, modified: i64) -> Part {
     Part {
@@ -89,7 +90,7 @@ pub fn listed_part(number: i32, size: i64, tag: &str, modified: i64) -> Part {
     }
 }
 
-/// An upload as a listing has it; the key is as the answer writes it.
+/// Builds the listing entry of an upload. `key` is already encoded for the response.
 #[must_use]
 pub fn listed_upload(key: String, upload: String, started: i64) -> MultipartUpload {
     MultipartUpload {
@@ -100,7 +101,7 @@ pub fn listed_upload(key: String, upload: String, started: i64) -> MultipartUplo
     }
 }
 
-/// The part after which a listing goes on.
+/// Returns the part number after which a listing continues.
 ///
 /// # Errors
 /// `InvalidArgument`.
@@ -109,7 +110,7 @@ pub fn part_marker(input: &ListPartsInput) -> S3Result<u16> {
     u16::try_from(marker).map_err(|_| refuse!(InvalidArgument, "part-number-marker is a number of a part"))
 }
 
-/// The answer to a listing of parts, of which there may be more.
+/// Builds the response to `ListParts`. `more` is whether further parts follow.
 ///
 /// # Errors
 /// `InvalidArgument`.
@@ -127,7 +128,8 @@ pub fn parts_output(input: ListPartsInput, parts: Vec<Part>, more: bool) -> S3Re
     })
 }
 
-/// The answer to a listing of uploads; `last` is the key, as it is, and the id after which it goes on.
+/// Builds the response to a listing of uploads. `last` is the unencoded key and the upload id after which it
+/// continues.
 ///
 /// # Errors
 /// `InvalidArgument`.

@@ -1,4 +1,4 @@
-//! Ranges of objects, as requests ask for them and answers name them.
+//! Byte ranges in requests and responses.
 
 use http::StatusCode;
 use s3s::dto::Range as Asked;
@@ -7,11 +7,12 @@ use s3s::{S3Error, S3ErrorCode, S3Result, s3_error as refuse};
 use super::part_number;
 use crate::ByteRange;
 
-/// The range of an object of `size` bytes that a read asks for: by a header, or as the part of a number. Parts are not remembered:
-/// the first one is the whole object, and S3 answers it as a range.
+/// Returns the range that a read requests, by header or part number, of an object of `size` bytes. Part
+/// boundaries are not stored: part 1 is the whole object, which S3 returns as a range.
 ///
 /// # Errors
-/// `InvalidRequest` for both at once, `InvalidArgument` for no number of a part, `InvalidPartNumber` for one that the object has not.
+/// `InvalidRequest` if both are given, `InvalidArgument` for an invalid part number, `InvalidPartNumber` for
+/// a part that the object does not have.
 pub fn asked_range(range: Option<Asked>, part: Option<i32>, size: u64) -> S3Result<Option<ByteRange>> {
     match (range, part.map(part_number).transpose()?) {
         (range, None) => Ok(range.map(byte_range)),
@@ -28,7 +29,7 @@ pub fn asked_range(range: Option<Asked>, part: Option<i32>, size: u64) -> S3Resu
     }
 }
 
-/// The port's form of the range of a read.
+/// Converts the range of a read to the port's type.
 fn byte_range(range: Asked) -> ByteRange {
     match range {
         Asked::Int { first, last: Some(last) } => ByteRange::Span(first, last.saturating_add(1)),
@@ -37,17 +38,18 @@ fn byte_range(range: Asked) -> ByteRange {
     }
 }
 
-/// What an answer says of the `range` that it holds of an object of `size` bytes. The range holds a byte.
+/// Formats the `Content-Range` for a non-empty `range` of an object of `size` bytes.
 #[must_use]
 pub fn content_range(range: &std::ops::Range<u64>, size: u64) -> String {
     format!("bytes {}-{}/{size}", range.start, range.end - 1)
 }
 
-/// The bytes of an object of `size` bytes that `x-amz-copy-source-range` names; `None` if it is not there. Other than the
-/// range of a read it has both its ends, and is not clipped.
+/// Parses `x-amz-copy-source-range` for an object of `size` bytes. Returns `None` if the header is absent.
+/// Unlike the range of a read, it must have both ends and is not clipped.
 ///
 /// # Errors
-/// `InvalidArgument` if it has not the form `bytes=first-last`; `InvalidRange` if it reaches beyond the object.
+/// `InvalidArgument` if it is not of the form `bytes=first-last`; `InvalidRange` if it extends beyond the
+/// object.
 pub fn copied_range(asked: Option<&str>, size: u64) -> S3Result<Option<std::ops::Range<u64>>> {
     let Some(asked) = asked else { return Ok(None) };
     let malformed =

@@ -1,5 +1,5 @@
-//! What is refused before the protocol library sees it. The library ignores parameters and headers that it does not
-//! know: `PUT key?tagging` would replace the object by an empty one.
+//! Rejection of requests before the protocol library sees them. The library ignores unknown parameters and
+//! headers, so `PUT key?tagging` would replace the object with an empty one.
 
 use axum::body::Body;
 use http::request::Parts;
@@ -11,7 +11,7 @@ use super::parameters::{Addressing, Target, is_known, names_a_post, parameters, 
 use super::version_2;
 use crate::MAX_PRESIGN_TTL;
 
-/// Why a request is refused: the S3 code, and a message.
+/// The reason for rejecting a request: an S3 code and a message.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Refusal {
     pub(super) code: &'static str,
@@ -25,7 +25,7 @@ impl From<Refusal> for S3Error {
     }
 }
 
-/// The answer to a refused request.
+/// Builds the response to a rejected request.
 #[must_use]
 pub(super) fn refused(error: S3Error) -> Response<Body> {
     match error.to_http_response() {
@@ -38,7 +38,7 @@ pub(super) fn refused(error: S3Error) -> Response<Body> {
     }
 }
 
-/// Why the request is refused, if it is.
+/// Returns the reason to reject the request, if any.
 #[must_use]
 pub(super) fn refusal(
     request: &Parts,
@@ -87,7 +87,7 @@ fn not_implemented(what: &str) -> Refusal {
     Refusal { code: "NotImplemented", message: format!("{what} is not implemented here") }
 }
 
-/// Signature Version 2 is taken in URLs by which objects are read, for nothing else.
+/// Rejects Signature Version 2, except in presigned URLs that read an object.
 fn refused_version_2(method: &Method, uri: &Uri, headers: &HeaderMap, target: Target) -> Option<Refusal> {
     let authorization = headers.get(header::AUTHORIZATION);
     let by_header = authorization.is_some_and(|value| value.as_bytes().starts_with(b"AWS "));
@@ -100,7 +100,7 @@ fn refused_version_2(method: &Method, uri: &Uri, headers: &HeaderMap, target: Ta
     })
 }
 
-/// Whether a URL was presigned for longer than S3 allows, which the library lets pass.
+/// Returns whether a URL was presigned for longer than S3 allows. The library does not check this.
 fn lives_too_long(uri: &Uri) -> bool {
     let asked = parameters(uri).find(|(name, _)| *name == "X-Amz-Expires");
     let seconds = asked.and_then(|(_, value)| value.parse::<u64>().ok());

@@ -1,4 +1,4 @@
-//! Ids of requests, by which a user's report is found in the log.
+//! Request ids, which link a user's report to the log.
 
 use axum::body::Body;
 use base64::Engine;
@@ -11,7 +11,7 @@ use http_body_util::BodyExt;
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-amz-request-id");
 const HOST_ID: HeaderName = HeaderName::from_static("x-amz-id-2");
 
-/// The two ids that S3 gives each request.
+/// The two ids that S3 assigns to each request.
 #[derive(Debug)]
 pub(super) struct RequestId {
     id: String,
@@ -24,12 +24,12 @@ impl RequestId {
         Self { id: hex::encode_upper(id), host: STANDARD.encode(host) }
     }
 
-    /// Names the request in the span that it is answered in.
+    /// Records the id in the request's span.
     pub(super) fn record(&self) {
         tracing::Span::current().record("http_request_id", &self.id);
     }
 
-    /// The answer with these ids: in its headers, and in its text if it is an error. `path` is that of the request.
+    /// Adds the ids to a response's headers and, for an error, to its body. `path` is the request's path.
     pub(super) async fn put_into(self, path: &str, response: Response<Body>) -> Response<Body> {
         let mut response =
             if response.status().is_success() { response } else { self.told(path, response).await };
@@ -47,7 +47,7 @@ impl RequestId {
             return response;
         }
         let (mut parts, body) = response.into_parts();
-        // The library writes errors whole.
+        // The library does not stream error bodies.
         let Ok(body) = body.collect().await else { return Response::from_parts(parts, Body::empty()) };
         let text = String::from_utf8_lossy(&body.to_bytes()).into_owned();
         let path = path.replace('&', "&amp;").replace('<', "&lt;");

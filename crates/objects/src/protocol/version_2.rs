@@ -1,8 +1,8 @@
 //! Signature Version 2 in presigned URLs.
 //!
-//! boto3 still signs URLs so for `us-east-1` and other old regions, unless it is configured otherwise. Such a URL may read an
-//! object, and no more. The protocol library checks it as well, the time of its end included, but compares signatures byte by
-//! byte; so they are compared here first, in constant time.
+//! By default, boto3 still signs URLs this way for `us-east-1` and other old regions. Such a URL may only
+//! read an object. The protocol library checks it too, including its expiry, but compares signatures byte by
+//! byte, so they are first compared here in constant time.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -15,7 +15,7 @@ use sha1::Sha1;
 use super::parameters::parameters;
 use crate::s3::decode_name;
 
-/// The parameters that a signature covers, in order. The rest of a query can be changed by whoever has the URL.
+/// The parameters that a signature covers, in order. Anyone with the URL can change the rest of the query.
 const SIGNED: [&str; 9] = [
     "partNumber",
     "response-cache-control",
@@ -28,16 +28,18 @@ const SIGNED: [&str; 9] = [
     "versionId",
 ];
 
-/// Whether a request has a signature of this version in its URL, however the parameters' names are written: the library decodes them.
+/// Returns whether a URL has a Version 2 signature. Encoded parameter names count too, because the library
+/// decodes them.
 pub(super) fn is_in_url(uri: &Uri) -> bool {
     let mut names = parameters(uri).filter_map(|(name, _)| decode_name(name));
     names.any(|name| ["AWSAccessKeyId", "Signature"].contains(&name.as_str()))
 }
 
-/// Checks the signature in the URL of a request; the bucket is that of its host, if it names one.
+/// Verifies the signature in a request's URL. `bucket` is the bucket in its host name, if any.
 ///
 /// # Errors
-/// `AccessDenied` if a parameter is missing, `SignatureDoesNotMatch`, and what `keys` says of an unknown key.
+/// `AccessDenied` if a parameter is missing, `SignatureDoesNotMatch`, or the error from `keys` for an unknown
+/// key.
 pub(super) async fn check(request: &Parts, bucket: Option<&str>, keys: &dyn S3Auth) -> S3Result<()> {
     let value = |wanted: &str| {
         let found = parameters(&request.uri).find(|(name, _)| *name == wanted);
@@ -56,7 +58,7 @@ pub(super) async fn check(request: &Parts, bucket: Option<&str>, keys: &dyn S3Au
 
 fn verify(secret: &SecretKey, text: &str, signature: &[u8]) -> S3Result<()> {
     let mac = Hmac::<Sha1>::new_from_slice(secret.expose().as_bytes()).expect("a key may have any length");
-    // This comparison takes equally long wherever the first difference is.
+    // This comparison takes constant time.
     mac.chain_update(text).verify_slice(signature).map_err(|_| mismatch())
 }
 
@@ -70,7 +72,7 @@ fn text_to_sign(method: &Method, headers: &HeaderMap, expires: &str, resource: &
     format!("{method}\n{md5}\n{content_type}\n{expires}\n{}{resource}", amazon_headers(headers))
 }
 
-/// The `x-amz-` headers, a line each, in order.
+/// Returns the `x-amz-` headers in order, one per line.
 fn amazon_headers(headers: &HeaderMap) -> String {
     let mut names: Vec<&str> = headers.keys().map(http::HeaderName::as_str).collect();
     names.retain(|name| name.starts_with("x-amz-"));
@@ -114,7 +116,7 @@ mod tests {
         refused.map(|error| error.code().as_str().to_owned())
     }
 
-    /// The example of S3's documentation.
+    /// The example from S3's documentation.
     const SIGNED: &str =
         "AWSAccessKeyId=AKIAIOSFODNN7EXAMPLE&Signature=1No4mq5ETf02z8aet9voy6gui6E%3D&Expires=1175139620";
 

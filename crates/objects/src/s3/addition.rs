@@ -1,4 +1,4 @@
-//! What requests say beyond their operations.
+//! Extra headers and query parameters for requests.
 
 use aws_sdk_s3::config::interceptors::BeforeTransmitInterceptorContextMut;
 use aws_sdk_s3::config::{ConfigBag, Intercept, RuntimeComponents};
@@ -11,16 +11,16 @@ const PAYER: (&str, &str) = ("x-amz-request-payer", "requester");
 pub(crate) enum Addition {
     /// As a header.
     Header((&'static str, &'static str)),
-    /// In the URL, so that whoever sends the request has no header to add.
+    /// As a query parameter, so that the sender need not add a header.
     Parameter((&'static str, &'static str)),
 }
 
 impl Addition {
-    /// The sender pays, as the readers of many public data sets do. Other buckets ignore that.
+    /// Requester pays, which many public data sets require. Other buckets ignore it.
     pub(crate) const REQUESTER_PAYS: Self = Self::Header(PAYER);
     /// The same in a URL.
     pub(crate) const URL_REQUESTER_PAYS: Self = Self::Parameter(PAYER);
-    /// The object's checksum is to be answered with it.
+    /// Requests the object's checksum in the response.
     pub(crate) const URL_WITH_CHECKSUM: Self = Self::Parameter(("x-amz-checksum-mode", "ENABLED"));
 }
 

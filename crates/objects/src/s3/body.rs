@@ -1,4 +1,4 @@
-//! Bodies of requests whose content does not fit in memory.
+//! Request bodies for content that does not fit in memory.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -18,10 +18,10 @@ use parking_lot::Mutex;
 use super::config::S3Timeouts;
 use crate::{ObjectError, Source};
 
-/// How long S3 may take to copy 5 GiB, or to put 10,000 parts together.
+/// Time allowed for S3 to copy 5 GiB or to assemble 10,000 parts.
 const LONGEST_WORK: Duration = Duration::from_secs(10 * 60);
 
-/// How a source failed, if it did: the SDK only tells that its request did.
+/// The source's error, if any. The SDK only reports that its request failed.
 #[derive(Debug, Clone)]
 pub(super) struct Broken {
     key: String,
@@ -29,7 +29,8 @@ pub(super) struct Broken {
 }
 
 impl Broken {
-    /// The source's failure, if that is behind `error`: S3 makes no object of content that broke off.
+    /// Returns the source's error if it caused `error`, and `error` otherwise. S3 creates no object from
+    /// truncated content.
     pub(super) fn or(&self, error: ObjectError) -> ObjectError {
         match self.reason.lock().take() {
             Some(reason) => ObjectError::BrokenOff { key: self.key.clone(), reason },
@@ -38,7 +39,7 @@ impl Broken {
     }
 }
 
-/// A body of a known length: without it the SDK could not add a checksum.
+/// A body of known length, which the SDK needs to add a checksum.
 struct Sized<B> {
     body: B,
     left: u64,
@@ -65,7 +66,7 @@ impl<B: Body<Data = Bytes> + Unpin> Body for Sized<B> {
     }
 }
 
-/// The source as a body of `length` bytes, which can be sent once.
+/// Converts the source to a body of `length` bytes, which can be sent only once.
 pub(super) fn streamed(key: &str, source: Source, length: u64) -> (SdkStream, Broken) {
     let broken = Broken { key: key.to_owned(), reason: Arc::default() };
     let told = Arc::clone(&broken.reason);
@@ -76,19 +77,20 @@ pub(super) fn streamed(key: &str, source: Source, length: u64) -> (SdkStream, Br
     (SdkStream::new(SdkBody::from_body_1_x(body)), broken)
 }
 
-/// Settings of a request that takes as long as the content it carries; the SDK notices by itself when nothing moves. The
-/// content can be read once, so the request is sent once.
+/// Returns the settings for a request whose duration depends on its content. The SDK detects a stalled
+/// transfer itself. The content can be read only once, so there are no retries.
 pub(super) fn carrying(timeouts: &S3Timeouts) -> Builder {
     patient(timeouts, None).retry_config(RetryConfig::disabled())
 }
 
-/// Settings of a request that carries a part. S3 takes the newer checksums of parts only if the upload began with them, and
-/// then of all parts, also of those that others send by URL.
+/// Returns the settings for uploading a part. S3 accepts the newer checksums on parts only if the upload was
+/// created with them, and then requires them on all parts, including those sent by presigned URL.
 pub(super) fn part(settings: Builder) -> Builder {
     settings.request_checksum_calculation(RequestChecksumCalculation::WhenRequired)
 }
 
-/// Settings of a request that has S3 work on content it holds already. S3 is silent for most of that time.
+/// Returns the settings for a request that makes S3 process content that it already holds. S3 sends nothing
+/// for most of that time.
 pub(super) fn working(timeouts: &S3Timeouts) -> Builder {
     patient(timeouts, Some(LONGEST_WORK)).stalled_stream_protection(StalledStreamProtectionConfig::disabled())
 }

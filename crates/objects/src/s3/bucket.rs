@@ -30,7 +30,7 @@ use crate::{
     PresignPutOptions, Presigned, PutOptions, PutResult, check_key, is_directory_bucket,
 };
 
-/// The buckets of one S3 account, reached through one pool of connections.
+/// The buckets of one S3 account, which share one connection pool.
 #[derive(Debug)]
 pub struct S3Buckets {
     regions: Arc<Regions>,
@@ -41,7 +41,7 @@ pub struct S3Buckets {
 }
 
 impl S3Buckets {
-    /// Reaches S3 as `config` says. Makes no request.
+    /// Creates the clients from `config`. Sends no request.
     #[must_use]
     pub fn new(config: &S3Config, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         Self::in_regions(config, clock, random, config.endpoint_url.is_none())
@@ -66,7 +66,7 @@ impl S3Buckets {
             regions: Arc::clone(&self.regions),
             way: Arc::new(way.unwrap_or_default()),
             conditions: Arc::default(),
-            // A directory bucket encrypts all that is in it alike.
+            // A directory bucket encrypts all its objects the same way.
             encryption: self.encryption.clone().filter(|_| !is_directory),
             checksums: self.checksums,
             random: Arc::clone(&self.random),
@@ -108,7 +108,8 @@ impl S3Bucket {
         &self.way().await.traffic
     }
 
-    /// Requests that come before the region is known ask for it side by side: none waits for another's answer.
+    /// Returns the route to the bucket. Until the region is known, each request looks it up concurrently
+    /// instead of waiting for another's lookup.
     async fn way(&self) -> &Way {
         if let Some(way) = self.way.get() {
             return way;
@@ -139,7 +140,7 @@ impl S3Bucket {
         request.set_content_type(content_type)
     }
 
-    /// What requests that make an object say of its encryption.
+    /// Returns the encryption parameters for requests that create an object.
     pub(super) fn encryption(&self) -> (Option<ServerSideEncryption>, Option<String>) {
         let encryption = self.encryption.as_ref();
         (encryption.map(S3Encryption::algorithm), encryption.and_then(S3Encryption::key))
@@ -175,7 +176,7 @@ impl S3Bucket {
         Ok(body.into_bytes())
     }
 
-    /// Writes a fresh object twice; the second time must be refused.
+    /// Writes a new object twice; the second write must be rejected.
     async fn try_conditions(&self, prefix: &str) -> Result<(), ObjectError> {
         let key = format!("{prefix}{}", hex::encode(self.random.bytes::<16>()));
         self.put(&key, Bytes::new(), PutOptions::if_absent()).await?;
@@ -206,7 +207,7 @@ struct ConditionalWrite<'w> {
 
 #[async_trait]
 impl Creation for ConditionalWrite<'_> {
-    /// The SDK must not try again by itself: it would take its own success for another's.
+    /// SDK retries must be off: a retry would mistake its own earlier success for another writer's object.
     async fn attempt(&self) -> Attempt {
         let request =
             self.bucket.put_request(self.key, self.body.clone().into(), self.content_type.clone()).await;
@@ -299,7 +300,7 @@ impl ObjectStore for S3Bucket {
                 let next = items.last().filter(|_| more).map(|last| last.key.clone());
                 return Ok(Page { items, next });
             }
-            // S3 promises no object on a page, only that it says whether it is the last.
+            // A page may be empty. S3 only guarantees that it says whether it is the last.
             token = page.next_continuation_token;
             if token.is_none() {
                 let reason = "a listing has more, but does not say where".to_owned();
@@ -310,7 +311,8 @@ impl ObjectStore for S3Bucket {
 
     async fn reach(&self) -> Result<(), ObjectError> {
         if self.is_directory() {
-            // HeadBucket would need other credentials than all else, and an answer to HEAD does not say what is missing.
+            // HeadBucket would need different credentials from all other requests, and a HEAD response does
+            // not say what is missing.
             return match self.get(ABSENT_KEY, None).await {
                 Ok(_) | Err(ObjectError::NotFound { .. }) => Ok(()),
                 Err(ObjectError::InvalidRequest { key, rule }) if rule.starts_with("NoSuchBucket") => {
@@ -357,7 +359,7 @@ impl ObjectStore for S3Bucket {
     }
 }
 
-/// The objects of a page. Some stores ignore that names are to be encoded.
+/// Returns the objects of a page. Some stores ignore the request to encode names.
 pub(super) fn listed(page: &ListObjectsV2Output) -> Result<Vec<ObjectMeta>, ObjectError> {
     let is_encoded = page.encoding_type() == Some(&EncodingType::Url);
     page.contents().iter().map(|object| described(object, is_encoded)).collect()

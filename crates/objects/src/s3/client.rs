@@ -1,4 +1,4 @@
-//! The SDK's client, with everything set that would otherwise be a default of its own.
+//! The SDK client, configured explicitly instead of with the SDK's defaults.
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::retry::RetryConfig;
@@ -12,7 +12,7 @@ use aws_smithy_http_client::tls::{Provider, rustls_provider::CryptoMode};
 
 use super::config::{S3Config, S3Timeouts};
 
-/// A client that talks, or only presigns, as `config` says, to `endpoint_url` if there is one.
+/// Creates a client for sending or presigning requests from `config`, using `endpoint_url` if given.
 pub(crate) fn client(config: &S3Config, endpoint_url: Option<&str>) -> Client {
     let timeouts = &config.timeouts;
     let mut builder = Config::builder()
@@ -40,12 +40,12 @@ pub(crate) fn client(config: &S3Config, endpoint_url: Option<&str>) -> Client {
     Client::from_conf(builder.build())
 }
 
-/// The same client for another region.
+/// Returns a copy of the client for another region.
 pub(crate) fn in_region(client: &Client, region: &str) -> Client {
     Client::from_conf(client.config().to_builder().region(Region::new(region.to_owned())).build())
 }
 
-/// What carries requests to AWS, and to whatever gives credentials for it.
+/// Returns the HTTP client for requests to AWS and to credential providers.
 pub(super) fn http_client() -> SharedHttpClient {
     Builder::new().tls_provider(Provider::Rustls(CryptoMode::Ring)).build_https()
 }

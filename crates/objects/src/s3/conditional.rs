@@ -1,4 +1,4 @@
-//! A conditional write that is tried again must know its own success when it meets it.
+//! Retries of conditional writes. A retry must recognize an object that its own earlier attempt created.
 
 use std::time::Duration;
 
@@ -6,30 +6,31 @@ use async_trait::async_trait;
 
 use crate::ObjectError;
 
-/// The metadata entry that says which request wrote an object.
+/// The metadata entry that identifies the request that wrote an object.
 pub(super) const WRITER: &str = "braid-writer";
 
-/// How one attempt to create an object ended.
+/// The result of one attempt to create an object.
 pub(super) type Attempt = Result<String, ObjectError>;
 
-/// What there is at the key: its entity tag, and which request wrote it.
+/// The object found at the key: its entity tag and the request that wrote it.
 pub(super) type Found = Result<(String, Option<String>), ObjectError>;
 
-/// The requests that creating an object takes.
+/// The requests needed to create an object.
 #[async_trait]
 pub(super) trait Creation: Sync {
     /// Sends the write, once.
     async fn attempt(&self) -> Attempt;
 
-    /// Sees what is there.
+    /// Looks up the existing object.
     async fn look(&self) -> Found;
 
-    /// Whether one more attempt is allowed.
+    /// Returns whether another attempt is allowed.
     fn may_retry(&self) -> bool;
 }
 
-/// Tries to create an object up to `attempts` times, pausing `first_pause` and then twice as long each time. Looks
-/// only if an attempt that may have happened was followed by one that met an object. Answers the entity tag.
+/// Creates an object in at most `attempts` attempts, with a backoff that starts at `first_pause` and doubles.
+/// Looks up the object only if an attempt with an unknown outcome is followed by one that finds the key
+/// taken. Returns the entity tag.
 pub(super) async fn create(
     key: &str,
     writer: &str,
@@ -59,7 +60,8 @@ pub(super) async fn create(
     unreachable!("the last attempt returns")
 }
 
-/// Half the pause to one and a half of it, by the writer's random name: nodes that failed together return one by one.
+/// Scales the pause by 0.5 to 1.5, based on the writer's random name, so that nodes that failed together do
+/// not retry together.
 fn spread(pause: Duration, writer: &str) -> Duration {
     let part = writer.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
     pause / 2 + pause * u32::from(part) / 255
@@ -91,7 +93,7 @@ mod tests {
         ObjectError::Unavailable { key: "k".into(), reason: "slow down".into() }
     }
 
-    /// What the attempts will answer, first one last, and what a look will.
+    /// Scripted results of the attempts, in reverse order, and of the lookup.
     struct Script(Mutex<Vec<Attempt>>, Mutex<Option<Found>>);
 
     #[async_trait]
@@ -109,7 +111,7 @@ mod tests {
         }
     }
 
-    /// Runs the script; answers also how many attempts were left.
+    /// Runs the script. Also returns the number of unused attempts.
     async fn run(attempts: Vec<Attempt>, found: Option<Found>) -> (Attempt, usize) {
         let script = Script(Mutex::new(attempts), Mutex::new(found));
         let answer = create("k", "me", 3, Duration::ZERO, &script).await;

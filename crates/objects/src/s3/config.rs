@@ -1,4 +1,4 @@
-//! How to reach S3.
+//! S3 connection settings.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,38 +10,38 @@ use aws_sdk_s3::types::ServerSideEncryption;
 /// Enough for 8,000 requests a second at 30 ms each.
 const DEFAULT_CONCURRENCY: usize = 256;
 
-/// Where S3 is, and as whom to talk to it.
+/// The endpoint, credentials and other settings for S3.
 #[derive(Debug, Clone)]
 pub struct S3Config {
     /// The region, also for signing.
     pub region: String,
-    /// Another endpoint than AWS's, such as `http://127.0.0.1:9000`; buckets are then part of the path.
+    /// A custom endpoint, such as `http://127.0.0.1:9000`. Buckets are then part of the path.
     pub endpoint_url: Option<String>,
     /// The endpoint that presigned URLs name, if clients reach it by another address.
     pub public_url: Option<String>,
-    /// Whether AWS's hosts for FIPS 140 are used.
+    /// Whether AWS's FIPS 140 endpoints are used.
     pub fips: bool,
-    /// Whether AWS's hosts with IPv6 addresses are used.
+    /// Whether AWS's dual-stack (IPv6) endpoints are used.
     pub dual_stack: bool,
-    /// Whether buckets are part of the path, not of the host name. `None`: only with an endpoint of its own.
+    /// Whether buckets are part of the path, not of the host name. If `None`, only with a custom endpoint.
     pub path_style: Option<bool>,
-    /// Whether all content is sent with a checksum, not only where S3 demands one. `None`: only to AWS, as other stores may
-    /// refuse them.
+    /// Whether all content is sent with a checksum, even where S3 requires none. If `None`, only to AWS, as
+    /// other stores may reject checksums.
     pub checksums: Option<bool>,
-    /// How objects are to be encrypted, if not by the bucket's default.
+    /// The encryption of objects, if not the bucket's default.
     pub encryption: Option<S3Encryption>,
-    /// Whether to pay for requests to buckets of others that demand it.
+    /// Whether to pay for requests to requester-pays buckets.
     pub requester_pays: bool,
-    /// Where the key to sign with comes from, and a new one before it ends.
+    /// The provider of signing credentials, which is called again before they expire.
     pub credentials: SharedCredentialsProvider,
-    /// The most requests under way at once, for each region and each directory bucket. Others wait.
+    /// Maximum number of requests in flight, per region and per directory bucket. Further requests wait.
     pub concurrency: usize,
-    /// How long to wait, and how often to try.
+    /// Timeouts and retry settings.
     pub timeouts: S3Timeouts,
 }
 
 impl S3Config {
-    /// AWS in this region.
+    /// Returns the configuration for AWS in this region.
     #[must_use]
     pub fn aws(region: impl Into<String>, credentials: impl ProvideCredentials + 'static) -> Self {
         Self {
@@ -67,12 +67,12 @@ impl S3Config {
     }
 }
 
-/// How S3 encrypts an object.
+/// Server-side encryption of an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum S3Encryption {
-    /// With keys of S3's own (SSE-S3).
+    /// With keys managed by S3 (SSE-S3).
     Aes256,
-    /// With a key of the key management service (SSE-KMS): this one, or the account's key for S3.
+    /// With a KMS key (SSE-KMS): the given one, or the account's default key for S3.
     Kms {
         /// Its id or ARN.
         key: Option<String>,
@@ -95,20 +95,21 @@ impl S3Encryption {
     }
 }
 
-/// An access key that stays the same.
+/// A static access key.
 #[derive(Clone, PartialEq, Eq)]
 pub struct S3Credentials {
     /// The public half.
     pub access_key_id: String,
     /// The secret half; never shown.
     pub secret_access_key: String,
-    /// What goes with a temporary key.
+    /// The session token of a temporary key.
     pub session_token: Option<String>,
 }
 
 impl S3Credentials {
-    /// Takes the key from the standard variables `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and
-    /// `AWS_SESSION_TOKEN`, looked up with `variable`; `None` if one of the first two is missing or empty.
+    /// Reads the key from the standard variables `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and
+    /// `AWS_SESSION_TOKEN`, looked up with `variable`. Returns `None` if one of the first two is missing or
+    /// empty.
     #[must_use]
     pub fn from_variables(variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let set = |name| variable(name).filter(|value| !value.is_empty());
@@ -119,7 +120,7 @@ impl S3Credentials {
         })
     }
 
-    /// Takes the key from this process's environment.
+    /// Reads the key from this process's environment.
     #[must_use]
     pub fn from_env() -> Option<Self> {
         Self::from_variables(|name| std::env::var(name).ok())
@@ -148,16 +149,16 @@ impl fmt::Debug for S3Credentials {
     }
 }
 
-/// How long to wait, and how often to try.
+/// Timeouts and retry settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct S3Timeouts {
-    /// For a connection.
+    /// Timeout for connecting.
     pub connect: Duration,
-    /// For one attempt, up to the head of the answer.
+    /// Timeout for one attempt, up to the response headers.
     pub attempt: Duration,
-    /// For a whole request, with all attempts and the body of the answer.
+    /// Timeout for a whole request, including all attempts and the response body.
     pub request: Duration,
-    /// The most attempts, at least 1.
+    /// Maximum number of attempts, at least 1.
     pub attempts: u32,
     /// The pause before the second attempt; each later one is twice as long.
     pub first_pause: Duration,

@@ -1,4 +1,4 @@
-//! Copies of objects that S3 does not copy by one request.
+//! Multipart copies of objects too large for a single copy request.
 
 use futures::{StreamExt, TryStreamExt};
 
@@ -7,13 +7,13 @@ use super::transfers::about_source;
 use super::upload::Upload;
 use crate::{ByteRange, MAX_PART_NUMBER, ObjectError, ObjectMeta, ObjectStore, PutResult};
 
-/// How long a part of a copy is at least.
+/// Minimum part size of a copy.
 const PART_BYTES: u64 = 256 << 20;
 
-/// How many parts are copied at once.
+/// Number of parts copied concurrently.
 const AT_ONCE: usize = 8;
 
-/// Copies what is at `from` to `key`, in parts.
+/// Copies the object at `from` to `key` with a multipart upload.
 pub(super) async fn copy_in_parts(
     bucket: &S3Bucket,
     from: &str,
@@ -39,7 +39,7 @@ async fn copy_ranges(
     upload.complete_with(parts, source.size).await
 }
 
-/// The ranges of the parts of `size` bytes, at least `part` bytes each but for the last one.
+/// Splits `size` bytes into ranges of at least `part` bytes each, except for the last.
 fn ranges(size: u64, part: u64) -> Vec<ByteRange> {
     let part = size.div_ceil(MAX_PART_NUMBER.into()).max(part);
     let starts = (0..size.div_ceil(part)).map(|number| number * part);

@@ -1,5 +1,5 @@
-//! Listings of directory buckets, which come in no order and cannot begin in the middle: all of a directory is listed, sorted
-//! and kept as long as its pages are asked for.
+//! Listings of directory buckets, which are unordered and cannot start in the middle. The whole directory is
+//! listed, sorted and cached while its pages are being requested.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,26 +12,27 @@ use super::bucket::{S3Bucket, listed};
 use super::request_error;
 use crate::{ObjectError, ObjectMeta, Page};
 
-/// For how long a listing is kept after a page of it was asked for.
+/// Time for which a listing stays cached after a page of it was requested.
 const KEPT: Duration = Duration::from_secs(60);
 
-/// The most objects that are listed: each takes some 200 bytes of memory.
+/// Maximum number of objects listed. Each takes about 200 bytes of memory.
 const MOST: usize = 5_000_000;
 
-/// The listing of a bucket that was asked for last.
+/// The most recently requested listing of a bucket.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Kept(Arc<Mutex<Option<Listing>>>);
 
 #[derive(Debug)]
 struct Listing {
     prefix: String,
-    /// By their keys.
+    /// Sorted by key.
     objects: Vec<ObjectMeta>,
     used: Instant,
 }
 
 impl Kept {
-    /// A page of the objects whose keys begin with `prefix`. One from the beginning is listed anew.
+    /// Returns a page of the objects whose keys start with `prefix`. A request for the first page refreshes
+    /// the listing.
     pub(super) async fn page(
         &self,
         bucket: &S3Bucket,
@@ -66,7 +67,7 @@ impl Kept {
     }
 }
 
-/// All objects whose keys begin with `prefix`, by their keys.
+/// Returns all objects whose keys start with `prefix`, sorted by key.
 async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
     // A prefix must be a whole directory.
     let directory = prefix.rfind('/').map_or("", |end| &prefix[..=end]);

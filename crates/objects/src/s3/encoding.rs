@@ -1,6 +1,6 @@
 //! The `url` encoding of names in listings: XML cannot hold every character that a key can.
 
-/// Percent-encodes a name, but for what S3 leaves as it is.
+/// Percent-encodes a name, except for the characters that S3 leaves unencoded.
 pub(crate) fn encode_name(name: &str) -> String {
     let mut encoded = String::with_capacity(name.len());
     for byte in name.bytes() {
@@ -14,7 +14,7 @@ pub(crate) fn encode_name(name: &str) -> String {
     encoded
 }
 
-/// The name that this is the encoding of; `+` stands for a space. `None` if it is none.
+/// Decodes a name; `+` stands for a space. Returns `None` if the encoding is invalid.
 pub(crate) fn decode_name(encoded: &str) -> Option<String> {
     let mut name = Vec::with_capacity(encoded.len());
     let mut rest = encoded.as_bytes();

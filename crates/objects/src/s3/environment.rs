@@ -1,4 +1,4 @@
-//! What the environment of a process says about AWS, as AWS's own tools read it.
+//! AWS settings from the process environment, read as AWS's own tools read them.
 
 use aws_config::imds::region::ImdsRegionProvider;
 use aws_config::meta::region::RegionProviderChain;
@@ -13,25 +13,26 @@ use super::client::http_client;
 use super::error::root;
 use super::{S3Config, S3Credentials};
 
-/// The region of those who name none.
+/// The region used if none is configured.
 const DEFAULT_REGION: &str = "us-east-1";
 
-/// Nothing in the environment of this process gives credentials for S3.
+/// Error for an environment that provides no credentials for S3.
 #[derive(Debug, thiserror::Error)]
 #[error("no credentials found: {0}")]
 pub struct NoCredentials(String);
 
 impl S3Config {
-    /// Reaches S3 as the environment of this process says. Credentials come from the first of these that has any: the
-    /// variables `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`; the profile in AWS's files; a web
-    /// identity; the container; the instance. It is asked for new ones before they end.
+    /// Builds the configuration from the environment of this process. Credentials come from the first of
+    /// these sources that has any: the variables `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and
+    /// `AWS_SESSION_TOKEN`; the profile in AWS's files; a web identity; the container; the instance. They are
+    /// refreshed from that source before they expire.
     ///
-    /// `region` and `endpoint_url` come before what the environment says. The region of a profile or an instance holds for
-    /// AWS only.
+    /// `region` and `endpoint_url` override the environment. The region of a profile or an instance applies
+    /// to AWS only.
     ///
     /// # Errors
-    /// [`NoCredentials`] if there are none, or their settings are wrong. A source that only fails for now is no error:
-    /// requests ask it again.
+    /// [`NoCredentials`] if there are none, or their settings are invalid. A temporary failure of a source is
+    /// not an error: requests retry it.
     pub async fn from_environment(
         region: Option<String>,
         endpoint_url: Option<String>,
@@ -52,8 +53,8 @@ impl S3Config {
     }
 }
 
-/// Where the region is looked for. The instance is not asked where keys are given by variables: such a process may run
-/// anywhere.
+/// Returns the chain of region providers. Instance metadata is not queried if keys are set in variables,
+/// because such a process may run anywhere.
 fn regions(given: Option<String>, on_aws: bool) -> RegionProviderChain {
     let variables = ["AWS_REGION", "AWS_DEFAULT_REGION"].map(|name| std::env::var(name).ok());
     let given = std::iter::once(given).chain(variables).flatten().find(|region| !region.is_empty());
@@ -84,8 +85,8 @@ fn check(error: Option<CredentialsError>) -> Result<(), NoCredentials> {
     }
 }
 
-/// Every test has the chain run in a process of its own, whose variables name only files and endpoints of the test, and
-/// keep it from asking an instance.
+/// Each test runs the chain in a child process. Its variables name only the test's own files and endpoints,
+/// and disable instance metadata.
 #[cfg(test)]
 mod tests {
     use std::path::Path;
@@ -99,10 +100,10 @@ mod tests {
     use super::*;
     use crate::testing::serve_router;
 
-    /// Set for the process that looks.
+    /// Set in the child process.
     const PROBE: &str = "BRAID_TEST_ENVIRONMENT";
 
-    /// What the process of another test runs.
+    /// Entry point of the child processes of the other tests.
     #[tokio::test]
     async fn probe() {
         let Ok(endpoint) = std::env::var(PROBE) else { return };
@@ -116,7 +117,7 @@ mod tests {
         }
     }
 
-    /// What a process with these variables finds, for AWS or for an endpoint of its own.
+    /// Returns the settings that a process with these variables finds, for AWS or for a custom endpoint.
     async fn found_for(endpoint: &str, home: &Path, variables: &[(&str, &str)]) -> String {
         let name = concat!(module_path!(), "::probe").split_once("::").unwrap().1;
         let mut command = Command::new(std::env::current_exe().unwrap());
@@ -132,7 +133,7 @@ mod tests {
         found_for("", home.path(), variables).await
     }
 
-    /// A folder with files in it, by their names.
+    /// Creates a folder with these files, given by name.
     fn home(files: &[(&str, &str)]) -> TempDir {
         let home = tempfile::tempdir().unwrap();
         for (name, content) in files {

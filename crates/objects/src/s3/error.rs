@@ -1,4 +1,4 @@
-//! From the SDK's errors to the port's.
+//! Conversion of SDK errors to the port's errors.
 
 use std::error::Error;
 
@@ -9,7 +9,7 @@ use aws_smithy_types::error::metadata::ErrorMetadata;
 
 use crate::ObjectError;
 
-/// What a failed request for `key` means.
+/// Converts the error of a request for `key`.
 pub(crate) fn request_error<E>(key: &str, error: SdkError<E>) -> ObjectError
 where
     E: Error + ProvideErrorMetadata + Send + Sync + 'static,
@@ -42,29 +42,29 @@ where
     }
 }
 
-/// A request that could not be signed, so that nothing was sent.
+/// Returns the error for a request that could not be signed and so was not sent.
 pub(crate) fn no_credentials(key: &str, error: &CredentialsError) -> ObjectError {
     let reason = format!("no credentials for S3: {}", root(error));
     ObjectError::Unavailable { key: key.to_owned(), reason }
 }
 
-/// The first cause of an error: what is in front of it says only which library it went through.
+/// Returns the root cause of an error. The outer errors only name the libraries that it passed through.
 pub(super) fn root(error: &(dyn Error + 'static)) -> String {
     causes(error).last().unwrap_or(error).to_string()
 }
 
-/// An error and what is behind it.
+/// Returns an error and its chain of sources.
 fn causes<'e>(error: &'e (dyn Error + 'static)) -> impl Iterator<Item = &'e (dyn Error + 'static)> {
     std::iter::successors(Some(error), |&error| error.source())
 }
 
-/// The region that an answer names as that of the bucket.
+/// Returns the bucket's region as named in a response.
 pub(super) fn bucket_region(answer: &HttpResponse) -> Option<&str> {
     answer.headers().get("x-amz-bucket-region")
 }
 
-/// Whether a request was refused because the bucket is in another region than the one it was signed for. An answer to HEAD
-/// has no code.
+/// Returns whether a request was rejected because it was signed for the wrong region. A HEAD response has no
+/// error code.
 fn is_elsewhere(status: u16, meta: &ErrorMetadata) -> bool {
     match meta.code() {
         None => (300..=400).contains(&status),
@@ -74,13 +74,13 @@ fn is_elsewhere(status: u16, meta: &ErrorMetadata) -> bool {
     }
 }
 
-/// The status of an error: S3 begins to answer copies and completions before they are done, with 200, and may put an error
-/// of its own into the rest.
+/// Returns the effective status of an error. S3 sends 200 before a copy or completion has finished, and may
+/// then report its own failure in the body.
 fn whole_status(status: u16) -> u16 {
     if status < 300 { 500 } else { status }
 }
 
-/// What an answer of this status and code means. An answer to HEAD has no code.
+/// Converts an error response, given its status and code. A HEAD response has no error code.
 fn answer_error(key: String, status: u16, meta: &ErrorMetadata) -> ObjectError {
     let code = meta.code().unwrap_or_default();
     let reason = reason(status, meta);
@@ -101,7 +101,7 @@ fn answer_error(key: String, status: u16, meta: &ErrorMetadata) -> ObjectError {
         (_, "RequestTimeout") => ObjectError::Timeout { key },
         (409, "ConditionalRequestConflict" | "OperationAborted") => ObjectError::Unavailable { key, reason },
         (429 | 503, _) | (_, "SlowDown") => ObjectError::Unavailable { key, reason },
-        // New credentials are on their way, or must be given.
+        // The credentials are being refreshed, or must be replaced.
         (_, "ExpiredToken") => ObjectError::Unavailable { key, reason },
         (401 | 403, _) | (_, "InvalidToken") => ObjectError::Denied { key, reason },
         (501, _) => ObjectError::Unsupported { key, what: reason },

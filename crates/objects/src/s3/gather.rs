@@ -1,5 +1,5 @@
-//! Writing content that one request cannot take, or whose length nobody knows: it is cut into parts, and becomes one object
-//! if it is no longer than a part.
+//! Writes of content that is too large for one request or has an unknown length. It is split into parts, or
+//! written as a plain object if it fits in one part.
 
 use bytes::{Bytes, BytesMut};
 use futures::StreamExt;
@@ -8,10 +8,11 @@ use super::bucket::S3Bucket;
 use super::upload::Upload;
 use crate::{ByteStream, MAX_PART_NUMBER, ObjectError, PutResult, Source};
 
-/// How long a part is at least, but for the last one; this much is held in memory. All parts together are 160 GB.
+/// Minimum size of every part but the last; this much is held in memory. At this size an upload holds up to
+/// 160 GB.
 const PART_BYTES: u64 = 16 << 20;
 
-/// How long the parts of content are, so that they are not too many.
+/// Returns a part size that keeps the number of parts within the limit.
 fn part_bytes(length: Option<u64>) -> u64 {
     length.unwrap_or_default().div_ceil(MAX_PART_NUMBER.into()).max(PART_BYTES)
 }
@@ -38,7 +39,7 @@ pub(super) async fn write(
     upload.complete().await
 }
 
-/// Content, cut into parts of one length: some stores want them so.
+/// Content split into parts of equal size, which some stores require.
 struct Parts<'k> {
     key: &'k str,
     body: ByteStream<std::io::Error>,
@@ -47,7 +48,7 @@ struct Parts<'k> {
 }
 
 impl Parts<'_> {
-    /// The next part: shorter than the others only at the end, where it may be empty.
+    /// Returns the next part. Only the last one is shorter, and it may be empty.
     async fn next(&mut self) -> Result<Bytes, ObjectError> {
         let mut part = BytesMut::new();
         while part.len() < self.part_bytes {

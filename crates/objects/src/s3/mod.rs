@@ -1,4 +1,4 @@
-//! S3, and whatever else speaks its protocol, through the SDK.
+//! S3 and S3-compatible stores, through the SDK.
 
 mod addition;
 mod body;

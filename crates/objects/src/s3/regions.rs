@@ -1,5 +1,5 @@
-//! Ways to S3. Each bucket of AWS is in one region, whose hosts alone answer for it and want signatures that name it. A
-//! directory bucket has hosts and credentials of its own.
+//! Routes to S3. Each AWS bucket is in one region; only that region's hosts serve it, and signatures must
+//! name the region. A directory bucket has its own hosts and credentials.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,10 +19,10 @@ use super::traffic::{Retries, Traffic, through};
 use super::{Addition, SigningCredentials, client};
 use crate::presign::Presigner;
 
-/// How long to wait for the region of a bucket.
+/// Timeout for looking up a bucket's region.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// What the requests to buckets of one region, or to one directory bucket, go through.
+/// The route for requests to the buckets of one region, or to one directory bucket.
 #[derive(Debug, Clone)]
 pub(super) struct Way {
     pub(super) client: Client,
@@ -30,7 +30,7 @@ pub(super) struct Way {
     pub(super) traffic: Arc<Traffic>,
 }
 
-/// The ways to all buckets that were needed so far.
+/// The routes to all buckets used so far.
 #[derive(Debug)]
 pub(super) struct Regions {
     config: S3Config,
@@ -40,7 +40,7 @@ pub(super) struct Regions {
 }
 
 impl Regions {
-    /// Begins with the way to one region. Another S3 than AWS's has no others.
+    /// Starts with the route to one region. Stores other than AWS have only this one.
     pub(super) fn new(config: &S3Config, clock: Arc<dyn Clock>, is_aws: bool) -> Self {
         let presigner = Presigner::new(config, Arc::clone(&clock));
         let home = ordinary(config, &config.region, presigner);
@@ -51,7 +51,7 @@ impl Regions {
         &self.home
     }
 
-    /// The way to an ordinary bucket; `None` if its region cannot be learnt now.
+    /// Returns the route to an ordinary bucket, or `None` if its region cannot be determined now.
     pub(super) async fn way_to(&self, bucket: &str) -> Option<Way> {
         let Some(others) = &self.others else {
             return Some(self.home.clone());
@@ -64,7 +64,8 @@ impl Regions {
         Some(others.entry(region.clone()).or_insert_with(anew).clone())
     }
 
-    /// The way to a directory bucket. Its requests are signed by sessions, and its URLs by IAM credentials, which live longer.
+    /// Returns the route to a directory bucket. Its requests are signed with sessions, and its URLs with IAM
+    /// credentials, which last longer.
     pub(super) fn to_directory(&self, bucket: &str) -> Way {
         let traffic = Traffic::new(bucket, self.config.concurrency);
         let http = through(Arc::clone(&traffic), http_client());
@@ -81,7 +82,7 @@ impl Regions {
         Way { client: Client::from_conf(settings.build()), presigner, traffic }
     }
 
-    /// S3 names the region whatever else it answers, unless there is no such bucket.
+    /// Looks up a bucket's region. S3 names it in every response, unless the bucket does not exist.
     async fn region_of(&self, bucket: &str) -> Option<String> {
         let limits = TimeoutConfig::builder().operation_timeout(PATIENCE).build();
         let once = aws_sdk_s3::Config::builder().retry_config(RetryConfig::disabled()).timeout_config(limits);
@@ -103,7 +104,7 @@ fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Way {
     Way { client: Client::from_conf(settings.build()), presigner, traffic }
 }
 
-/// Settings of a client whose requests are part of `traffic`, which alone decides how many are tried again.
+/// Returns the settings for a client whose requests go through `traffic`, which alone limits retries.
 fn settings(config: &S3Config, traffic: &Arc<Traffic>, http: &SharedHttpClient) -> Builder {
     let partition = RetryPartition::custom("braid").token_bucket(TokenBucket::unlimited()).build();
     let plain = client(config, config.endpoint_url.as_deref());

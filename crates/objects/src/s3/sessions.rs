@@ -1,4 +1,4 @@
-//! Sessions of a directory bucket: credentials for this bucket alone, which live for five minutes.
+//! Sessions of a directory bucket: credentials for that bucket only, valid for five minutes.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -25,13 +25,14 @@ use tokio::time::Instant;
 use super::request_error;
 use crate::ObjectError;
 
-/// A new session is begun so often, or after half of a shorter life. That keeps a connection open, too.
+/// Interval between session renewals; a short-lived session is renewed after half its lifetime. Renewal also
+/// keeps a connection open.
 const RENEWAL: Duration = Duration::from_secs(60);
 
-/// A session that ends sooner is not used any more, as a request is under way for a while.
+/// A session that expires within this time is no longer used, because a request takes time.
 const MARGIN: Duration = Duration::from_secs(1);
 
-/// How long sessions live.
+/// Lifetime of a session.
 const LIFE: Duration = Duration::from_secs(300);
 
 /// The header that names the session of a request.
@@ -48,7 +49,7 @@ struct Shared {
     bucket: String,
     clock: Arc<dyn Clock>,
     kept: RwLock<Option<Session>>,
-    /// Held to begin a session; whether new ones are begun in the background.
+    /// Locked while a session is created. The value is whether background renewal has started.
     renewed: Mutex<bool>,
 }
 
@@ -59,7 +60,7 @@ struct Session {
 }
 
 impl Sessions {
-    /// Begins sessions for `bucket` with `client`.
+    /// Manages the sessions of `bucket`, created with `client`.
     pub(super) fn new(client: Client, bucket: &str, clock: Arc<dyn Clock>) -> Self {
         let (bucket, kept, renewed) = (bucket.to_owned(), RwLock::default(), Mutex::default());
         Self(Arc::new(Shared { client, bucket, clock, kept, renewed }))
@@ -98,7 +99,7 @@ impl Shared {
         Ok(session.credentials)
     }
 
-    /// How long to wait before the next session is begun.
+    /// Returns the time until the next renewal.
     fn pause(&self) -> Duration {
         let left = self.kept.read().as_ref().map_or(Duration::ZERO, Session::left);
         (left / 2).clamp(MARGIN, RENEWAL)
@@ -112,7 +113,7 @@ impl Shared {
     }
 }
 
-/// Begins new sessions while the bucket is in use.
+/// Renews the session while the bucket is in use.
 async fn renew(sessions: Weak<Shared>) {
     while let Some(pause) = sessions.upgrade().map(|shared| shared.pause()) {
         tokio::time::sleep(pause).await;
@@ -124,12 +125,13 @@ async fn renew(sessions: Weak<Shared>) {
 }
 
 impl Session {
-    /// A session that began `now`. Its credentials are without their end: this module knows it, and no other keeps them.
+    /// Wraps a session created at `now`. The credentials carry no expiry: this module tracks it, and nothing
+    /// else caches them.
     fn new(session: SessionCredentials, now: Time) -> Self {
         let SessionCredentials { access_key_id, secret_access_key, session_token, expiration, .. } = session;
         let credentials =
             Credentials::new(access_key_id, secret_access_key, Some(session_token), None, "braid");
-        // One that has ended already says that the clock of this machine is ahead.
+        // If the session has already expired, this machine's clock is ahead.
         let left = match Time::from_seconds(expiration.secs()).since(now) {
             Duration::ZERO => RENEWAL,
             left => left.min(LIFE),
@@ -153,7 +155,7 @@ impl ProvideCredentials for Sessions {
     }
 }
 
-/// The session that a request is signed by.
+/// The session that signed a request.
 #[derive(Debug)]
 struct SignedBy(String);
 
@@ -161,7 +163,7 @@ impl Storable for SignedBy {
     type Storer = StoreReplace<Self>;
 }
 
-/// Forgets a session that ended before its time.
+/// Discards a session that expired early.
 impl Intercept for Sessions {
     fn name(&self) -> &'static str {
         "ended sessions"
@@ -194,7 +196,7 @@ impl Intercept for Sessions {
     }
 }
 
-/// Sends a request again whose session ended before its time.
+/// Retries a request whose session expired early.
 impl ClassifyRetry for Sessions {
     fn classify_retry(&self, context: &InterceptorContext) -> RetryAction {
         if context.response().is_some_and(has_ended) {
@@ -212,7 +214,8 @@ impl ClassifyRetry for Sessions {
     }
 }
 
-/// Whether S3 refuses a session. An answer to HEAD does not say why it refuses, and a session allows all there is to ask.
+/// Returns whether S3 rejected the session. A HEAD response gives no reason, but a session permits every
+/// request, so a denial means that it has expired.
 fn has_ended(response: &HttpResponse) -> bool {
     let says = |body: &[u8]| {
         let body = String::from_utf8_lossy(body);
@@ -222,7 +225,8 @@ fn has_ended(response: &HttpResponse) -> bool {
     is_refused && response.body().bytes().is_none_or(|body| body.is_empty() || says(body))
 }
 
-/// Why there is no session. The request that needs one was not sent, whatever became of the one for the session.
+/// Converts a failure to create a session. The request that needed it was not sent, whatever the outcome of
+/// the session request.
 fn not_begun(error: ObjectError) -> ObjectError {
     match error {
         ObjectError::Denied { key, reason } if reason.starts_with("AccessDenied") => {

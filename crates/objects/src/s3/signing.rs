@@ -1,5 +1,5 @@
-//! Credentials that sign URLs. S3 refuses a URL as soon as the credentials that signed it have ended, so they are renewed
-//! while they would still do for requests.
+//! Credentials for signing URLs. S3 rejects a URL once its signing credentials expire, so they are renewed
+//! earlier than requests would need.
 
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
@@ -12,17 +12,17 @@ use braid_types::Clock;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
 
-/// For how many seconds at most a source is not asked again that had nothing longer-lived: many give the same credentials
-/// until shortly before they end.
+/// Maximum seconds to wait before asking a provider again that had no longer-lived credentials. Many return
+/// the same credentials until shortly before expiry.
 const PAUSE: i64 = 60;
 
-/// After how many seconds credentials without an end are read again: their file may have changed.
+/// Seconds after which credentials without an expiry are reloaded, as their file may have changed.
 const REREAD: i64 = 15 * 60;
 
-/// For how many seconds a request is under way at most, as a rule.
+/// Typical maximum duration of a request, in seconds.
 const LONGEST_REQUEST: i64 = 60;
 
-/// Credentials for URLs, shared by all that sign.
+/// Credentials for URLs, shared by all signers.
 #[derive(Debug, Clone)]
 pub(crate) struct SigningCredentials(Arc<Shared>);
 
@@ -47,12 +47,12 @@ impl Kept {
         self.ends_at.is_none_or(|end| time < end)
     }
 
-    /// Whether there is no reason to ask for others, at `now`, for a URL that is to live until `end`.
+    /// Returns whether, at `now`, the credentials need no refresh for a URL that should be valid until `end`.
     fn will_do(&self, now: i64, end: i64) -> bool {
         let age = now - self.asked_at;
         match self.ends_at {
             None => age < REREAD,
-            // What is signed must live for a while yet.
+            // A signed URL must stay valid for a while.
             Some(own_end) => end <= own_end || age < PAUSE.min((own_end - self.asked_at) / 4),
         }
     }
@@ -63,8 +63,8 @@ impl SigningCredentials {
         Self(Arc::new(Shared { source, clock, kept: RwLock::default(), renewal: Mutex::default() }))
     }
 
-    /// Credentials that live until `end`, in seconds since 1970, or as long as the source gives them; and the time until
-    /// which both they and what they sign are valid.
+    /// Returns credentials valid until `end` (seconds since 1970), or as long as the provider allows. Also
+    /// returns the time until which both they and their signatures are valid.
     pub(crate) async fn until(&self, end: i64) -> Result<(Credentials, i64), CredentialsError> {
         let kept = self.0.kept(end).await?;
         let valid_until = kept.ends_at.map_or(end, |own_end| own_end.min(end));
@@ -72,7 +72,7 @@ impl SigningCredentials {
     }
 }
 
-/// The same credentials for requests, where the SDK keeps none itself.
+/// Provides the same credentials for requests, where the SDK does not cache any itself.
 impl ProvideCredentials for SigningCredentials {
     fn provide_credentials<'a>(&'a self) -> future::ProvideCredentials<'a>
     where
@@ -112,7 +112,7 @@ impl Shared {
     }
 }
 
-/// What to keep after the source was asked at `now`: what it gave, unless the old credentials live longer.
+/// Chooses the credentials to cache after a refresh at `now`: the new ones, unless the old ones last longer.
 fn later(
     old: Option<Kept>,
     found: Result<Credentials, CredentialsError>,
@@ -131,7 +131,7 @@ fn later(
     }
 }
 
-/// The same without their end, of which the SDK would warn at each URL that it cuts short.
+/// Strips the expiry, because the SDK would warn about every URL whose lifetime it shortens.
 fn endless(credentials: &Credentials) -> Credentials {
     let token = credentials.session_token().map(str::to_owned);
     Credentials::new(credentials.access_key_id(), credentials.secret_access_key(), token, None, "braid")
@@ -152,7 +152,8 @@ mod tests {
     use super::*;
     use crate::testing::clock;
 
-    /// Gives credentials that end so many seconds after the clock's start, or fails; one after the other.
+    /// A provider that follows a script: each step fails or returns credentials that expire that many seconds
+    /// after the clock's start.
     #[derive(Debug)]
     struct Script(parking_lot::Mutex<VecDeque<Option<i64>>>, i64);
 
@@ -176,7 +177,7 @@ mod tests {
         (clock.clone(), SigningCredentials::new(SharedCredentialsProvider::new(script), clock))
     }
 
-    /// Signs for `ttl` seconds; answers by what, and for how long that is valid.
+    /// Signs for `ttl` seconds. Returns the key used and the period of validity.
     async fn sign(clock: &ManualClock, signing: &SigningCredentials, ttl: i64) -> (String, i64) {
         let now = clock.now().seconds;
         let (credentials, end) = signing.until(now + ttl).await.unwrap();

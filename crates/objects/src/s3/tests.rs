@@ -1,4 +1,4 @@
-//! What S3 may answer, and our own endpoint never does.
+//! Tests of responses that S3 may send but the local endpoint never does.
 
 mod directory;
 
@@ -83,7 +83,8 @@ async fn a_missing_bucket_is_not_reached_and_an_empty_one_is() {
     }
 }
 
-/// Serves a bucket of Ireland as AWS does: whoever signs for another region is told, and refused.
+/// Serves a bucket in Ireland as AWS does: a request signed for another region is rejected with the right
+/// region.
 async fn in_ireland() -> Server {
     let refuse = async |request: Request, next: Next| {
         let signed = request.headers().get("authorization").map(|value| value.to_str().unwrap().to_owned());
@@ -135,14 +136,14 @@ async fn what_is_too_large_for_one_copy_is_copied_in_parts() {
     assert_eq!(missing, ObjectError::NotFound { key: "none".to_owned() });
 }
 
-/// What requests said, one after the other: their headers and URLs as text.
+/// Recorded requests, in order: their headers and URLs as text.
 type Said = Arc<Mutex<Vec<String>>>;
 
 fn line(request: &Request) -> String {
     format!("{} {} {:?}", request.method(), request.uri(), request.headers())
 }
 
-/// Our endpoint, behind one who writes down what requests say.
+/// Serves the local endpoint behind a layer that records requests.
 async fn listened() -> (Server, Said) {
     let said = Said::default();
     let writes_down = Arc::clone(&said);
@@ -153,7 +154,7 @@ async fn listened() -> (Server, Said) {
     (serve_behind(clock_off_by(0), |router| router.layer(from_fn(listen))).await, said)
 }
 
-/// A store that agrees to everything, as our endpoint does not to encryption.
+/// Serves a store that accepts everything, including the encryption that the local endpoint rejects.
 async fn agreeing() -> (Served, Said) {
     let said = Said::default();
     let writes_down = Arc::clone(&said);
@@ -172,7 +173,7 @@ async fn agreeing() -> (Served, Said) {
     (serve_router(Router::new().fallback_service(agree)).await, said)
 }
 
-/// Writes objects in every way there is.
+/// Writes objects with every write method.
 async fn write_all(store: &dyn ObjectStore) {
     let source = |length| Source::new(futures::stream::iter([Ok(Bytes::from(vec![1; 3 << 20]))]), length);
     store.put("put", "body".into(), PutOptions::default()).await.unwrap();
@@ -208,7 +209,7 @@ async fn whatever_makes_an_object_says_how_it_is_encrypted() {
     assert_eq!(bare.headers, [], "who can send no header is not asked for one");
 }
 
-/// Parts have no newer checksums, which all parts of an upload would need.
+/// Parts omit the newer checksums, because every part of the upload would then need one.
 #[tokio::test]
 async fn content_travels_with_a_checksum_where_that_is_wanted() {
     for (checksums, expected) in [(Some(true), true), (None, false)] {

@@ -1,4 +1,4 @@
-//! Large objects of a bucket of S3.
+//! Streaming and multipart transfers for S3.
 
 use std::time::Duration;
 
@@ -21,17 +21,17 @@ use crate::{
     PutResult, Reading, Source, Transfers, UploadMeta, check_key,
 };
 
-/// The most bytes that one PUT takes, in S3.
+/// Maximum size of one PUT in S3.
 const MOST_IN_ONE_PUT: u64 = 5 << 30;
 
-/// Content of at most so many bytes is held in memory, so that a request that fails can be sent again.
+/// Content up to this size is buffered in memory, so that a failed request can be retried.
 const IN_MEMORY: u64 = 1 << 20;
 
-/// How often an upload is given up at most, until none of its parts is left.
+/// Maximum number of times an upload is aborted to remove all its parts.
 const MOST_ABORTS: usize = 3;
 
 impl S3Bucket {
-    /// Writes content of a known length by one request. Nothing is there unless all of it came.
+    /// Writes content of known length in one request. No object is created unless all of it arrives.
     async fn put_streamed(
         &self,
         key: &str,
@@ -63,7 +63,7 @@ impl S3Bucket {
         Ok(PutResult { etag: bare(put.e_tag()) })
     }
 
-    /// Writes an object that is in memory, in place of the one that is there.
+    /// Writes an object from memory, replacing any existing one.
     pub(super) async fn put_bytes(
         &self,
         key: &str,
@@ -179,8 +179,8 @@ impl Transfers for S3Bucket {
         Ok(PutResult { etag: bare(completed.e_tag()) })
     }
 
-    /// Parts that were on their way may be stored after their upload has ended: they would cost money, and nobody would find
-    /// them.
+    /// Parts in flight may be stored after their upload was aborted. They would cost money and could not be
+    /// found.
     async fn abort_upload(&self, key: &str, upload: &str) -> Result<(), ObjectError> {
         for _ in 0..MOST_ABORTS {
             let request = self.client().await.abort_multipart_upload().bucket(&self.bucket).key(key);
@@ -251,7 +251,7 @@ impl Transfers for S3Bucket {
 }
 
 impl S3Bucket {
-    /// Copies a range of `source` into a part, if that is still the object that was looked at.
+    /// Copies a range of `source` into a part, provided that the source is unchanged since it was inspected.
     pub(super) async fn copy_span(
         &self,
         part: PartPlace<'_>,
@@ -277,7 +277,8 @@ impl S3Bucket {
         Ok(PutResult { etag: bare(copied.copy_part_result().and_then(|result| result.e_tag())) })
     }
 
-    /// The header that names a range of an object, which must be within it, with both its ends.
+    /// Returns the header for a range of an object, with both ends explicit. The range must lie within the
+    /// object.
     async fn span(&self, from: &str, range: ByteRange) -> Result<String, ObjectError> {
         let head = self.client().await.head_object().bucket(&self.bucket).key(from).send().await;
         let head = head.map_err(|error| request_error(from, error))?;
@@ -287,7 +288,7 @@ impl S3Bucket {
     }
 }
 
-/// What an answer says of the object whose content, or a range of it, comes with it.
+/// Extracts the object's metadata from the response to a full or range read.
 fn meta(key: &str, answer: &GetObjectOutput) -> ObjectMeta {
     let whole = answer.content_range().and_then(|range| range.rsplit_once('/')?.1.parse().ok());
     ObjectMeta {
@@ -312,12 +313,12 @@ fn chunks(key: String, body: SdkStream) -> ByteStream<ObjectError> {
     }))
 }
 
-/// Whether S3 refuses to copy an object by one request: 5 GiB are the most.
+/// Returns whether S3 rejected a copy as too large for one request. The limit is 5 GiB.
 fn is_too_large(rule: &str) -> bool {
     rule.contains("larger than the maximum allowable size")
 }
 
-/// An object that is not there is the source of a copy.
+/// Attributes a "not found" error to the source of the copy.
 pub(super) fn about_source(error: ObjectError, from: &str) -> ObjectError {
     match error {
         ObjectError::NotFound { .. } => ObjectError::NotFound { key: from.to_owned() },

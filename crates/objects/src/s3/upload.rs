@@ -1,11 +1,11 @@
-//! An upload in parts that this process makes by itself.
+//! A multipart upload performed by this process.
 
 use bytes::Bytes;
 
 use super::bucket::S3Bucket;
 use crate::{MAX_PART_NUMBER, ObjectError, ObjectMeta, ObjectStore, PartPlace, PutResult, Transfers};
 
-/// An upload under way; given up if it is dropped.
+/// An upload in progress. It is aborted on drop.
 pub(super) struct Upload {
     bucket: S3Bucket,
     key: String,
@@ -26,7 +26,7 @@ impl Upload {
         Ok(Self { bucket, key, id, parts: Vec::new(), length: 0, over: false })
     }
 
-    /// Where a part goes.
+    /// Returns the destination of a part.
     pub(super) fn part(&self, number: u16) -> PartPlace<'_> {
         PartPlace { key: &self.key, upload: &self.id, number }
     }
@@ -44,7 +44,7 @@ impl Upload {
         Ok(())
     }
 
-    /// Makes an object of parts that were written otherwise, `length` bytes together.
+    /// Completes the upload with parts that were written separately, `length` bytes in total.
     pub(super) async fn complete_with(
         mut self,
         parts: Vec<(u16, String)>,
@@ -54,18 +54,19 @@ impl Upload {
         self.complete().await
     }
 
-    /// Makes an object of the parts.
+    /// Completes the upload.
     pub(super) async fn complete(&mut self) -> Result<PutResult, ObjectError> {
         let completed = match self.bucket.complete_upload(&self.key, &self.id, &self.parts).await {
             Err(ended @ ObjectError::NoSuchUpload { .. }) => self.made_before(ended).await,
             other => other,
         };
-        // Of one that may have been completed nobody knows whether it can be given up.
+        // An upload that may have been completed is not safe to abort.
         self.over = completed.as_ref().map_or_else(ObjectError::may_have_happened, |_| true);
         completed
     }
 
-    /// What an attempt made whose answer was lost: nobody else knows the upload, so whatever ended it left the object.
+    /// Looks for the object created by an attempt whose response was lost. No one else knows the upload id,
+    /// so whatever ended the upload also created the object.
     async fn made_before(&self, ended: ObjectError) -> Result<PutResult, ObjectError> {
         let is_tag =
             |tag: &str| self.bucket.is_directory() || tag.ends_with(&format!("-{}", self.parts.len()));

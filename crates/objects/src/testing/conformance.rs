@@ -1,17 +1,17 @@
-//! What every object store must do, as tests that any of them can be put to.
+//! The conformance suite for object stores.
 
 use std::any::Any;
 use std::sync::Arc;
 
 use crate::ObjectStore;
 
-/// A store under test, and what must live as long.
+/// A store under test, and the resources that must live as long.
 pub(crate) struct Fixture {
     pub(crate) store: Arc<dyn ObjectStore>,
     pub(crate) _keep: Box<dyn Any + Send>,
 }
 
-/// Makes a test of each part of the suite, on what `$make` answers.
+/// Defines a test for each case of the suite, on the fixture that `$make` returns.
 macro_rules! conformance {
     ($make:path) => {
         $crate::testing::conformance!($make;
@@ -56,7 +56,8 @@ pub(crate) mod suite {
         ObjectError::NotFound { key: key.to_owned() }
     }
 
-    /// Keys that are hard on paths, URLs or XML. (One of nothing but blanks is missing: the SDK takes it for none.)
+    /// Returns keys that are difficult for paths, URLs or XML. An all-blank key is left out because the SDK
+    /// treats it as missing.
     fn odd_keys() -> Vec<String> {
         let keys = [
             "a",
@@ -278,7 +279,7 @@ pub(crate) mod suite {
         }
     }
 
-    /// For stores that are not under a prefix, whose length counts.
+    /// Only for stores without a prefix, because a prefix counts towards the key length.
     pub(crate) async fn the_longest_key_is_a_key(store: &Store) {
         let keys = ["k".repeat(MAX_KEY_BYTES), "湖/".repeat(MAX_KEY_BYTES / 4)];
         for key in &keys {

@@ -1,6 +1,6 @@
-//! What every object store must do with large objects, as tests that any of them can be put to.
+//! The conformance suite for streaming and multipart transfers.
 
-/// Makes a test of each part of the suite, on what `$make` answers.
+/// Defines a test for each case of the suite, on the fixture that `$make` returns.
 macro_rules! conformance_transfers {
     ($make:path) => {
         $crate::testing::conformance_transfers!($make;
@@ -40,7 +40,7 @@ pub(crate) mod transfers_suite {
         (0..size).map(|i| (i % 251) as u8).collect::<Vec<_>>().into()
     }
 
-    /// The content in chunks of 70,000 bytes.
+    /// Returns the content as a source with chunks of 70,000 bytes.
     fn source(content: &Bytes, length: Option<u64>) -> Source {
         let chunks: Vec<_> = content.chunks(70_000).map(|chunk| Ok(content.slice_ref(chunk))).collect();
         Source::new(futures::stream::iter(chunks), length)
@@ -72,7 +72,7 @@ pub(crate) mod transfers_suite {
         store.start_upload(key, Some("text/plain".to_owned())).await.unwrap()
     }
 
-    /// Of stores that do not keep their objects in memory.
+    /// Only for stores that do not hold their objects in memory.
     pub(crate) async fn little_of_a_stream_is_held_at_once(store: &Store) {
         const CHUNK: usize = 256 << 10;
         const CHUNKS: usize = 96;

@@ -1,4 +1,4 @@
-//! A disk in memory that loses whatever was not synced, and fails when told to.
+//! An in-memory disk that loses unsynced data and fails on demand.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,7 +10,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::local::files::{Files, ReadFile, WriteFile};
 use crate::{LocalStore, OpenError};
 
-/// What can be synced; a test can make the disk forget to.
+/// A target of a sync. A test can make the disk ignore syncs of one kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Synced {
     /// A content file.
@@ -19,7 +19,7 @@ pub enum Synced {
     Shard,
     /// The folder of those folders.
     Content,
-    /// The folder of everything.
+    /// The root folder.
     Root,
     /// The index.
     Index,
@@ -27,7 +27,7 @@ pub enum Synced {
     Database,
 }
 
-/// A disk in memory that loses whatever was not synced when the machine dies. Clones share it.
+/// An in-memory disk that loses unsynced data when the machine dies. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub struct Lossy {
     state: Arc<Mutex<State>>,
@@ -41,9 +41,9 @@ struct State {
     forgets: Option<Synced>,
     /// The bytes that can still be written.
     room: Option<usize>,
-    /// Counts down the syncs of the index to the one that fails.
+    /// Number of index syncs left before one fails.
     index_syncs_left: Option<usize>,
-    /// How many changes can still be made before the machine dies.
+    /// Number of changes left before the machine dies.
     changes_left: Option<usize>,
 }
 
@@ -60,19 +60,20 @@ enum Node {
 }
 
 impl Lossy {
-    /// A disk that forgets one kind of sync.
+    /// Creates a disk that ignores one kind of sync.
     pub fn forgetting(synced: Synced) -> Self {
         let disk = Self::default();
         disk.forget(synced);
         disk
     }
 
-    /// Lets the disk forget one kind of sync from now on.
+    /// Ignores one kind of sync from now on.
     pub fn forget(&self, synced: Synced) {
         self.state.lock().forgets = Some(synced);
     }
 
-    /// Opens the object store on this disk; the content of objects of at most `small` bytes is kept in its index.
+    /// Opens the object store on this disk. The content of objects of at most `small` bytes is stored in its
+    /// index.
     ///
     /// # Errors
     /// As [`LocalStore::open`].
@@ -80,11 +81,11 @@ impl Lossy {
         LocalStore::open_in(Arc::new(self.clone()), clock, small)
     }
 
-    /// The file of another database in the same folder, made if it is not there. Its name becomes durable when the
+    /// Opens or creates the file of another database in the same folder. Its name becomes durable when the
     /// object store is opened.
     ///
     /// # Errors
-    /// That the machine is dead.
+    /// If the machine is dead.
     pub fn database(&self, path: &str) -> io::Result<impl redb::StorageBackend + use<>> {
         self.database_file(path, Synced::Database)
     }
@@ -95,7 +96,8 @@ impl Lossy {
         Ok(Opened { disk: self.clone(), file, synced })
     }
 
-    /// What is left of the disk if the machine dies now; it forgets what this one does. This one stays as it is.
+    /// Returns the disk as it would be after a machine crash now. The copy ignores the same syncs, and this
+    /// disk is unchanged.
     pub fn after_crash(&self) -> Self {
         let state = self.state.lock();
         let kept = |file: &Content| Content { now: file.durable.clone(), durable: file.durable.clone() };
@@ -108,7 +110,8 @@ impl Lossy {
         Self { state: Arc::new(Mutex::new(after)) }
     }
 
-    /// What a process finds that follows a killed one: everything, synced or not. This one stays as it is.
+    /// Returns the disk as it would be after the process is killed: all data, synced or not. This disk is
+    /// unchanged.
     #[cfg(test)]
     pub(crate) fn after_kill(&self) -> Self {
         let state = self.state.lock();
@@ -121,24 +124,24 @@ impl Lossy {
         Self { state: Arc::new(Mutex::new(after)) }
     }
 
-    /// Lets only so many bytes be written from now on.
+    /// Limits the number of bytes that can be written from now on.
     #[cfg(test)]
     pub(crate) fn set_room(&self, bytes: Option<usize>) {
         self.state.lock().room = bytes;
     }
 
-    /// Lets one sync of the index fail, after so many that succeed.
+    /// Fails one index sync after `syncs` successful ones.
     #[cfg(test)]
     pub(crate) fn fail_index_sync_after(&self, syncs: usize) {
         self.state.lock().index_syncs_left = Some(syncs);
     }
 
-    /// Lets the machine die after so many changes.
+    /// Kills the machine after `changes` more changes.
     pub fn die_after(&self, changes: usize) {
         self.state.lock().changes_left = Some(changes);
     }
 
-    /// How many files there are besides the index.
+    /// Returns the number of files besides the index.
     #[cfg(test)]
     pub(crate) fn count_files(&self) -> usize {
         let state = self.state.lock();
@@ -162,7 +165,7 @@ impl Lossy {
         }
     }
 
-    /// The state, to change it.
+    /// Locks the state for a change.
     fn change(&self) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.state.lock();
         match &mut state.changes_left {
@@ -348,7 +351,7 @@ impl redb::StorageBackend for Opened {
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         let mut state = self.disk.change()?;
-        // Space that was never written to may still have to be found.
+        // Space that was never written may still need to be allocated.
         state.take_room(data.len())?;
         let from = usize::try_from(offset).expect("the disk is in memory");
         state.files[self.file].now[from..from + data.len()].copy_from_slice(data);

@@ -1,4 +1,4 @@
-//! What tests share: the disk in memory with those of other crates, the rest with those of this crate.
+//! Test support. The in-memory disk is shared with other crates; the rest is for this crate only.
 
 #[cfg(test)]
 mod conformance;
@@ -28,13 +28,13 @@ pub(crate) use server::{
 #[cfg(test)]
 pub(crate) use tracked::Tracked;
 
-/// A clock that stands in 2026.
+/// Returns a clock stopped in 2026.
 #[cfg(test)]
 pub(crate) fn clock() -> Arc<ManualClock> {
     Arc::new(ManualClock::at(Time::from_seconds(1_790_000_000)))
 }
 
-/// A clock that stands `hours` from now: endpoints check signatures by the machine's clock.
+/// Returns a clock stopped `hours` from now. Endpoints check signatures against the system clock.
 #[cfg(test)]
 pub(crate) fn clock_off_by(hours: i64) -> Arc<ManualClock> {
     Arc::new(ManualClock::at(Time::from_seconds(SystemClock.now().seconds + hours * 3600)))

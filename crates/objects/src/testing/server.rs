@@ -25,7 +25,7 @@ pub(crate) struct Server {
     served: Served,
 }
 
-/// Whatever is served on a loopback port; it stops when this is dropped.
+/// A service on a loopback port; it stops when this is dropped.
 pub(crate) struct Served {
     pub(crate) url: String,
     task: JoinHandle<()>,
@@ -37,23 +37,23 @@ impl Drop for Served {
     }
 }
 
-/// The key that the server knows.
+/// Returns the server's key.
 pub(crate) fn internal_key() -> InternalKey {
     InternalKey { access_key_id: "internal".to_owned(), secret: "the secret".to_owned() }
 }
 
-/// The same key, as the S3 client takes it.
+/// Returns the same key as S3 client credentials.
 pub(crate) fn credentials() -> S3Credentials {
     let InternalKey { access_key_id, secret: secret_access_key } = internal_key();
     S3Credentials { access_key_id, secret_access_key, session_token: None }
 }
 
-/// Serves an empty store, on a disk in memory, that dates objects by `clock`.
+/// Serves an empty store on an in-memory disk that timestamps objects with `clock`.
 pub(crate) async fn serve(clock: Arc<dyn Clock>) -> Server {
     serve_behind(clock, |router| router).await
 }
 
-/// Serves an empty store behind what `layer` puts in front.
+/// Serves an empty store behind the middleware that `layer` adds.
 pub(crate) async fn serve_behind(clock: Arc<dyn Clock>, layer: impl FnOnce(Router) -> Router) -> Server {
     let store = LocalStore::open_in(Arc::new(Lossy::default()), clock, 1024).unwrap();
     let endpoint = s3_endpoint(Arc::clone(&store), &internal_key(), [BUCKET.to_owned()]);
@@ -61,7 +61,7 @@ pub(crate) async fn serve_behind(clock: Arc<dyn Clock>, layer: impl FnOnce(Route
     Server { url: served.url.clone(), store, served }
 }
 
-/// Serves what a test answers itself.
+/// Serves a test's own router.
 pub(crate) async fn serve_router(router: Router) -> Served {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -70,7 +70,7 @@ pub(crate) async fn serve_router(router: Router) -> Served {
 }
 
 impl Served {
-    /// How to reach it as an S3.
+    /// Returns the S3 configuration for this service.
     pub(crate) fn config_for(&self, credentials: impl ProvideCredentials + 'static) -> S3Config {
         let timeouts =
             S3Timeouts { first_pause: std::time::Duration::from_millis(1), ..S3Timeouts::default() };
@@ -78,7 +78,7 @@ impl Served {
         S3Config { endpoint_url, timeouts, ..S3Config::aws("us-east-1", credentials) }
     }
 
-    /// A bucket through the S3 client.
+    /// Opens a bucket through the S3 client.
     pub(crate) fn over_s3(&self) -> Arc<dyn ObjectStore> {
         let config = self.config_for(credentials());
         S3Buckets::new(&config, clock(), Arc::new(SeededRandom::new(1))).bucket(BUCKET)
@@ -86,38 +86,38 @@ impl Served {
 }
 
 impl Server {
-    /// How to reach the server as an S3.
+    /// Returns the S3 configuration for the server.
     pub(crate) fn config(&self) -> S3Config {
         self.config_for(credentials())
     }
 
-    /// How to reach the server as an S3 with other credentials.
+    /// Returns the S3 configuration for the server with other credentials.
     pub(crate) fn config_for(&self, credentials: impl ProvideCredentials + 'static) -> S3Config {
         self.served.config_for(credentials)
     }
 
-    /// The bucket through the S3 client, which presigns by `clock`.
+    /// Opens the bucket through the S3 client, which presigns with `clock`.
     pub(crate) fn over_s3(&self, clock: Arc<dyn Clock>) -> Arc<dyn ObjectStore> {
         S3Buckets::new(&self.config(), clock, Arc::new(SeededRandom::new(1))).bucket(BUCKET)
     }
 
-    /// The same, with what only the S3 client has.
+    /// Opens the bucket as the concrete S3 type.
     pub(crate) fn s3_bucket(&self) -> S3Bucket {
         S3Buckets::new(&self.config(), clock(), Arc::new(SeededRandom::new(1))).open(BUCKET)
     }
 
-    /// The bucket on the disk, presigned with `key` by the store's clock.
+    /// Opens the bucket directly on the disk. URLs are presigned with `key` and the store's clock.
     pub(crate) fn on_disk(&self, key: &InternalKey) -> Arc<dyn ObjectStore> {
         LocalBuckets::new(Arc::clone(&self.store), &self.url, key).bucket(BUCKET)
     }
 
-    /// The SDK's client.
+    /// Returns an SDK client.
     pub(crate) fn sdk(&self) -> aws_sdk_s3::Client {
         crate::s3::client(&self.config(), Some(&self.url))
     }
 }
 
-/// A plain HTTP client.
+/// Returns a plain HTTP client.
 pub(crate) fn http() -> reqwest::Client {
     // Another test may have installed it.
     let _ = rustls::crypto::ring::default_provider().install_default();

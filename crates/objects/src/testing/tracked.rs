@@ -1,4 +1,4 @@
-//! Content whose chunks tell how much of it is held at once.
+//! Content that tracks how much of it is in memory at once.
 
 use std::io;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use futures::Stream;
 
-/// How many bytes of some content are alive, and were at most.
+/// Current and peak number of live bytes of some content.
 #[derive(Debug, Default)]
 pub(crate) struct Tracked {
     alive: AtomicUsize,
@@ -21,7 +21,7 @@ struct Chunk {
 }
 
 impl Tracked {
-    /// Content of `count` chunks of `size` bytes, each made when it is asked for.
+    /// Returns `count` chunks of `size` bytes, each created on demand.
     pub(crate) fn chunks(
         self: &Arc<Self>,
         count: usize,
@@ -37,7 +37,7 @@ impl Tracked {
         Chunk { bytes: vec![0x5a; size], tracked: Arc::clone(self) }
     }
 
-    /// The most bytes that were alive at one time.
+    /// Returns the peak number of live bytes.
     pub(crate) fn most(&self) -> usize {
         self.most.load(Ordering::SeqCst)
     }

@@ -1,4 +1,4 @@
-//! Counts what goes to a store: requests cost money, and tests hold budgets against them.
+//! Request counters for a store. Requests cost money, and tests check them against budgets.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,14 +14,14 @@ use crate::{
     UploadMeta,
 };
 
-/// Counts each call to the store below it, whether or not it succeeds.
+/// Counts each call to the wrapped store, whether or not it succeeds.
 #[derive(Debug, Clone)]
 pub struct Counted {
     inner: Arc<dyn ObjectStore>,
     counters: Arc<Counters>,
 }
 
-/// What was asked of a store so far; shared, and only ever growing.
+/// Shared, monotonic request counters of a store.
 #[derive(Debug, Default)]
 pub struct Counters {
     puts: AtomicU64,
@@ -35,37 +35,37 @@ pub struct Counters {
     failures: AtomicU64,
 }
 
-/// The state of [`Counters`] at one moment.
+/// A snapshot of [`Counters`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Requests to write an object.
     pub puts: u64,
     /// Requests to read one.
     pub gets: u64,
-    /// Requests to describe one.
+    /// Requests for its metadata.
     pub heads: u64,
     /// Requests to remove one.
     pub deletes: u64,
     /// Requests for a page of a listing.
     pub lists: u64,
-    /// URLs presigned; no request goes out for them.
+    /// URLs presigned; no request is sent for them.
     pub presigned: u64,
     /// Bytes sent in writes.
     pub written: u64,
     /// Bytes received from reads that succeeded.
     pub read: u64,
-    /// Requests that the store [failed](ObjectError::is_failure) to answer.
+    /// Requests that [failed](ObjectError::is_failure) through a fault of the store.
     pub failures: u64,
 }
 
 impl Counts {
-    /// Requests that went to the store.
+    /// Returns the number of requests sent to the store.
     #[must_use]
     pub fn requests(&self) -> u64 {
         self.puts + self.gets + self.heads + self.deletes + self.lists
     }
 
-    /// What came after `earlier`.
+    /// Returns the counts since `earlier`.
     #[must_use]
     pub fn since(&self, earlier: &Self) -> Self {
         Self {
@@ -83,7 +83,7 @@ impl Counts {
 }
 
 impl Counters {
-    /// What was counted so far.
+    /// Returns the counts so far.
     #[must_use]
     pub fn counts(&self) -> Counts {
         let load = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
@@ -102,19 +102,19 @@ impl Counters {
 }
 
 impl Counted {
-    /// Counts what goes to `inner`.
+    /// Counts the requests to `inner`.
     #[must_use]
     pub fn new(inner: Arc<dyn ObjectStore>) -> Self {
         Self::with(inner, Arc::default())
     }
 
-    /// Counts what goes to `inner` together with what `counters` have counted.
+    /// Counts the requests to `inner` in the shared `counters`.
     #[must_use]
     pub fn with(inner: Arc<dyn ObjectStore>, counters: Arc<Counters>) -> Self {
         Self { inner, counters }
     }
 
-    /// The counters, which outlive the store.
+    /// Returns the counters, which outlive the store.
     #[must_use]
     pub fn counters(&self) -> Arc<Counters> {
         Arc::clone(&self.counters)

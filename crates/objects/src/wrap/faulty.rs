@@ -1,4 +1,4 @@
-//! A store that fails when told to: faults are data, so that a test can place each one.
+//! A store with fault injection. Faults are data, so that a test can place each one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,36 +21,36 @@ pub enum Operation {
     Put,
     /// Reading one.
     Get,
-    /// Describing one.
+    /// Reading its metadata.
     Head,
     /// Removing one.
     Delete,
     /// Listing.
     List,
-    /// Beginning, completing or giving up an upload in parts.
+    /// Starting, completing or aborting a multipart upload.
     Upload,
     /// Writing a part.
     Part,
 }
 
-/// How a request fails.
+/// The way in which a request fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Failure {
-    /// The store says that it is busy, and does nothing.
+    /// The store reports that it is busy, and does nothing.
     Unavailable,
-    /// The request is lost on the way there: the caller cannot know, but nothing happened.
+    /// The request is lost. It has no effect, but the caller cannot know that.
     LostRequest,
-    /// The answer is lost on the way back: the caller cannot know, but it did happen.
+    /// The response is lost. The request takes effect, but the caller cannot know that.
     LostReply,
-    /// No answer ever comes.
+    /// No response ever arrives.
     Silence,
-    /// Nothing is left of the disk.
+    /// The disk is full.
     NoSpace,
     /// A read succeeds with one bit flipped.
     FlippedBit,
 }
 
-/// Fails the requests it was told to, and passes on all others.
+/// Fails the configured requests and forwards all others.
 #[derive(Debug)]
 pub struct Faulty {
     inner: Arc<dyn ObjectStore>,
@@ -66,13 +66,13 @@ struct Fault {
 }
 
 impl Faulty {
-    /// Passes all on to `inner`, until told otherwise.
+    /// Forwards all requests to `inner` until a fault is added.
     #[must_use]
     pub fn new(inner: Arc<dyn ObjectStore>) -> Self {
         Self { inner, faults: Mutex::default() }
     }
 
-    /// Fails the next `times` requests of this kind. Faults told first come first.
+    /// Fails the next `times` requests of this kind. Faults apply in the order in which they were added.
     pub fn fail(&self, operation: Operation, times: usize, failure: Failure) {
         self.fail_on("", operation, times, failure);
     }
@@ -83,7 +83,7 @@ impl Faulty {
         self.faults.lock().push(fault);
     }
 
-    /// Takes back all faults that have not happened.
+    /// Removes all pending faults.
     pub fn heal(&self) {
         self.faults.lock().clear();
     }
@@ -106,7 +106,7 @@ impl Faulty {
     }
 }
 
-/// Runs `request` as `failure` says.
+/// Runs `request` with `failure` applied.
 async fn under<T>(
     failure: Option<Failure>,
     key: &str,

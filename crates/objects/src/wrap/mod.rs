@@ -1,4 +1,4 @@
-//! Stores over stores: one concern each.
+//! Store wrappers, one per concern.
 
 mod counted;
 mod faulty;

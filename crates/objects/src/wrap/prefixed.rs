@@ -14,8 +14,8 @@ use crate::{
     UploadMeta,
 };
 
-/// Puts a prefix in front of every key, and takes it off every answer. The prefix counts for the longest key that the
-/// store below takes.
+/// Prepends a prefix to every key and strips it from every result. The prefix counts towards the wrapped
+/// store's key length limit.
 #[derive(Debug, Clone)]
 pub struct Prefixed {
     inner: Arc<dyn ObjectStore>,
@@ -23,7 +23,7 @@ pub struct Prefixed {
 }
 
 impl Prefixed {
-    /// The objects of `inner` whose keys begin with `prefix`.
+    /// Creates a view of the objects of `inner` whose keys start with `prefix`.
     #[must_use]
     pub fn new(inner: Arc<dyn ObjectStore>, prefix: impl Into<String>) -> Self {
         Self { inner, prefix: prefix.into() }
@@ -34,13 +34,13 @@ impl Prefixed {
         Ok(format!("{}{key}", self.prefix))
     }
 
-    /// A name of this store in place of the one below it.
+    /// Strips the prefix from a key of the wrapped store.
     fn without(&self, mut name: String) -> String {
         name.drain(..self.prefix.len());
         name
     }
 
-    /// An error that names the object's own name, or the source's.
+    /// Replaces the key in an error with the caller's key for the destination or the source.
     fn renamed_either(&self, error: ObjectError, from: &str, key: &str) -> ObjectError {
         let named = if error.key() == format!("{}{from}", self.prefix) { from } else { key };
         error.renamed(named)

@@ -1,7 +1,7 @@
-//! Measures what the choices of a writer cost and save, on records of a data lake: `block_choices [RECORDS]`.
+//! Benchmark of writer options on data lake records: `block_choices [RECORDS]`.
 //!
-//! Prints a table in Markdown, a line for each choice. Figures are of one core and the machine that this runs on; those of
-//! sizes are the same everywhere.
+//! Prints a Markdown table with one row per choice. Timings are for one core of the current machine; sizes
+//! are the same everywhere.
 
 mod records;
 
@@ -16,7 +16,7 @@ use braid_sstable::{
 use bytes::Bytes;
 use records::{Dice, PARTS_A_DAY, Records};
 
-/// How many bytes of a path say in which range it is: those of its day.
+/// Length of the path prefix that determines the range: the path up to its day.
 const RANGE_PREFIX: usize = "lake/events/day=2020-01-01/".len();
 const LOOKUPS: usize = 20_000;
 const RUNS: usize = 5;
@@ -95,7 +95,7 @@ fn line(records: &Records, changed: &Records, options: WriterOptions) -> Result<
     ))
 }
 
-/// The shortest of a few runs, and what it returned.
+/// Returns the shortest time of a few runs, and that run's result.
 fn fastest<T>(mut run: impl FnMut() -> Result<T>) -> Result<(Duration, T)> {
     let mut best = None;
     for _ in 0..RUNS {
@@ -107,7 +107,8 @@ fn fastest<T>(mut run: impl FnMut() -> Result<T>) -> Result<(Duration, T)> {
     best.ok_or("no runs".into())
 }
 
-/// The files of ranges with these records, hashed as a tree's are. They break at the same keys in both versions.
+/// Writes these records as range files, hashed like those of a tree. Both versions are split at the same
+/// keys.
 fn write(records: &Records, options: WriterOptions) -> Result<Vec<Bytes>> {
     let mut files = Vec::new();
     let mut records = records.iter().peekable();
@@ -124,7 +125,7 @@ fn write(records: &Records, options: WriterOptions) -> Result<Vec<Bytes>> {
     Ok(files)
 }
 
-/// The part of a path that all records of a range share.
+/// Returns the part of a path that all records of a range share.
 fn day(key: &[u8]) -> &[u8] {
     &key[..key.len().min(RANGE_PREFIX)]
 }
@@ -145,7 +146,7 @@ fn scan(tables: &[Table]) -> Result<usize> {
     Ok(count)
 }
 
-/// The mean time to decode a block that was fetched, and to look a record up in it.
+/// Returns the mean time to decode a fetched block and look up a record in it.
 fn look_up(tables: &[Table], records: &Records) -> Result<Duration> {
     let mut dice = Dice::new(7);
     let keys: Vec<_> = records.keys().collect();
@@ -166,7 +167,7 @@ fn look_up(tables: &[Table], records: &Records) -> Result<Duration> {
     Ok(time / LOOKUPS as u32)
 }
 
-/// How many last bytes of the file it takes to open it.
+/// Returns the tail length needed to open the file.
 fn needed_tail(table: &Table) -> Result<u64> {
     let file = table.file();
     let mut len = 53;
@@ -178,7 +179,7 @@ fn needed_tail(table: &Table) -> Result<u64> {
     Ok(len)
 }
 
-/// The share of blocks that are in both, byte for byte.
+/// Returns the share of blocks that are byte-identical in both.
 fn equal_blocks(tables: &[Table], others: &[Table]) -> f64 {
     let known: HashSet<Bytes> = stored_blocks(tables).into_iter().collect();
     let blocks = stored_blocks(others);
@@ -198,7 +199,7 @@ fn stored_len(table: &Table, block: usize) -> u64 {
     span.end - span.start
 }
 
-/// The number of keys that differ, found as a diff finds them.
+/// Counts the keys that differ, using the same method as a diff.
 fn differences(tables: &[Table], others: &[Table]) -> Result<usize> {
     let mut differences = 0;
     for (table, other) in tables.iter().zip(others) {

@@ -1,23 +1,23 @@
-//! Records of a data lake, the same in each run: what a table of uploads looks like once it is committed.
+//! Deterministic data lake records that resemble a committed table of uploads.
 
 use std::collections::BTreeMap;
 
 /// Records by key.
 pub(crate) type Records = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// How many paths a directory has.
+/// Number of paths per directory.
 pub(crate) const PARTS_A_DAY: u64 = 10_000;
 /// Parts are numbered with gaps.
 const PART_GAP: u64 = 100;
-/// How many addresses share a partition, as the service gives them out.
+/// Number of addresses per partition, as issued by the service.
 const BATCH_ADDRESSES: u64 = 50_000;
 const UPLOADS_A_SECOND: u64 = 100;
 /// 2025-01-01T00:00:00Z.
 const FIRST_SECOND: u64 = 1_735_689_600;
 const DIGITS: &[u8; 32] = b"0123456789abcdefghijklmnopqrstuv";
 
-/// A sequence of numbers without pattern. Source: `SplitMix64`, Steele, Lea and Flood, "Fast splittable pseudorandom number
-/// generators", 2014.
+/// A pseudorandom number generator. Source: `SplitMix64`, Steele, Lea and Flood, "Fast splittable
+/// pseudorandom number generators", 2014.
 pub(crate) struct Dice(u64);
 
 impl Dice {
@@ -34,13 +34,13 @@ impl Dice {
     }
 }
 
-/// `count` records: paths of 46 bytes, entries whose addresses were given out in the order of the paths.
+/// Returns `count` records with 46-byte paths, whose addresses were issued in path order.
 pub(crate) fn records(count: u64) -> Records {
     (0..count).map(|number| (path(number).into_bytes(), value(1, number))).collect()
 }
 
-/// The same with a change of one path in `one_in`, without pattern: of ten changes, eight put other content, one deletes, and one
-/// puts a path that is new.
+/// Returns the records with one path in `one_in` changed at random. Of ten changes, eight are overwrites, one
+/// is a deletion and one is an insertion.
 pub(crate) fn changed(records: &Records, one_in: u64) -> Records {
     let mut dice = Dice::new(2);
     let mut changed = records.clone();
@@ -65,7 +65,8 @@ fn path(number: u64) -> String {
     format!("lake/events/day={year}-{month:02}-{day:02}/part-{part:06}.parquet")
 }
 
-/// A value as lakeFS stores it: the identity and the entry, each with its length in front as a zigzag varint.
+/// Encodes a value as lakeFS does: the identity and the entry, each prefixed with its length as a zigzag
+/// varint.
 fn value(seed: u64, number: u64) -> Vec<u8> {
     let mut dice = Dice::new(seed << 40 ^ number);
     let entry = entry(seed, number, &mut dice);
@@ -76,7 +77,7 @@ fn value(seed: u64, number: u64) -> Vec<u8> {
     value
 }
 
-/// lakeFS's protobuf `Entry`: address, time, size, entity tag, address type, content type.
+/// Encodes lakeFS's protobuf `Entry`: address, time, size, entity tag, address type, content type.
 fn entry(seed: u64, number: u64, dice: &mut Dice) -> Vec<u8> {
     let second = FIRST_SECOND + (seed << 20) + number / UPLOADS_A_SECOND;
     let etag = format!("{:016x}{:016x}", dice.roll(), dice.roll());
@@ -102,7 +103,7 @@ fn address(seed: u64, number: u64, second: u64) -> String {
     format!("data/{}/{}", base32(partition), base32(timed))
 }
 
-/// The lowest 96 bits.
+/// Encodes the lowest 96 bits.
 fn base32(bits: u128) -> String {
     (0..20).map(|index| char::from(DIGITS[((bits << 32) >> (123 - 5 * index)) as usize & 31])).collect()
 }

@@ -1,4 +1,4 @@
-//! Any bytes as a stored block whose checksum is right.
+//! Arbitrary bytes as a stored block with a valid checksum.
 
 use bytes::Bytes;
 
@@ -6,10 +6,10 @@ use crate::block::Block;
 use crate::stored_block::BlockSealer;
 use crate::{Compression, DataBlock, checksum, decode_block};
 
-/// More than any payload may become: snappy's growth is limited by the payload, that of Zstandard by this.
+/// Upper bound on decompressed size. Snappy's is limited by the payload, and Zstandard's by this constant.
 const MOST_BYTES: usize = 16 << 20;
 
-/// The compression type and a payload; and the payload as contents that are compressed.
+/// Checks the bytes as a compression type and a payload, and then the payload as contents to compress.
 pub fn any_stored_block(bytes: &[u8]) {
     let Some((&compression_type, payload)) = bytes.split_first() else { return };
     let checksum = checksum::masked(payload, compression_type).to_le_bytes();
@@ -23,7 +23,7 @@ pub fn any_stored_block(bytes: &[u8]) {
     }
 }
 
-/// A block is read in full or to a defect; what is read ascends, and what ascends is found.
+/// Reads a block to its end or first defect. The keys read must ascend, and a seek must find them.
 fn read_block(contents: Bytes) {
     let Ok(block) = Block::parse(contents, 0) else { return };
     let block = DataBlock::new(block);

@@ -1,4 +1,4 @@
-//! Any bytes as a file.
+//! Arbitrary bytes as a file.
 
 use bytes::Bytes;
 
@@ -8,12 +8,12 @@ use crate::{Corruption, FOOTER_LEN, Footer, Table, TableIndex, Tail, verify};
 /// A record that does not borrow from a cursor.
 type Owned = (Vec<u8>, Vec<u8>);
 
-/// Not more than so many bytes of records are held against each other: a small file can hold many.
+/// Maximum bytes of records compared, because a small file can hold many.
 const COMPARED_BYTES: usize = 1 << 20;
-/// Of how many records the keys are looked up.
+/// Number of records whose keys are looked up.
 const SOUGHT: usize = 100;
 
-/// Bytes as a file, and as one whose checksums are right: read whole and by block, in every way.
+/// Reads the bytes as a file, both unchanged and with repaired checksums: whole and by block, in every way.
 pub fn any_file(bytes: &[u8]) {
     read_file(&bytes.to_vec().into());
     let repaired = repair(bytes);
@@ -22,7 +22,8 @@ pub fn any_file(bytes: &[u8]) {
     }
 }
 
-/// The last bytes of a file; the first three bytes say how many, and whether the file's length is told.
+/// Reads the bytes as a file's tail. The first three bytes choose its length and whether the file's length is
+/// passed.
 pub fn any_tail(bytes: &[u8]) {
     let Some((&[high, low, told], file)) = bytes.split_first_chunk() else { return };
     let file = Bytes::from(repair(file));
@@ -42,7 +43,7 @@ pub fn any_tail(bytes: &[u8]) {
     }
 }
 
-/// The last bytes of a file as its footer.
+/// Reads the last bytes of a file as its footer.
 pub fn any_footer(bytes: &[u8]) {
     for file_len in [bytes.len() as u64, 4096, u64::MAX] {
         if let Ok(footer) = Footer::parse(bytes, file_len) {
@@ -84,7 +85,7 @@ fn read_file(file: &Bytes) {
         let records = by_block.expect("a table that was verified is read by block");
         records.iter().take(SOUGHT).for_each(|record| look_up(&table, record));
     }
-    // What a damaged table holds is not known; it must be in order all the same.
+    // The contents of a corrupt table are unknown, but they must still be ordered.
     for (key, _) in whole.unwrap_or_default().iter().take(SOUGHT) {
         let mut cursor = table.cursor();
         if cursor.seek(key).is_ok() {
@@ -107,7 +108,7 @@ fn look_up(table: &Table, (key, value): &Owned) {
     assert_eq!(cursor.next(), Ok(Some((key.as_slice(), value.as_slice()))));
 }
 
-/// The first records.
+/// Returns the first records.
 pub(super) fn scan(table: &Table) -> Result<Vec<Owned>, Corruption> {
     let mut cursor = table.cursor();
     let mut records = Vec::new();
@@ -121,7 +122,7 @@ pub(super) fn scan(table: &Table) -> Result<Vec<Owned>, Corruption> {
     Ok(records)
 }
 
-/// The first records, each block read alone.
+/// Returns the first records, reading each block on its own.
 pub(super) fn scan_by_block(table: &Table) -> Result<Vec<Owned>, Corruption> {
     let mut records = Vec::new();
     let mut bytes = 0;

@@ -1,4 +1,4 @@
-//! Any table of those a writer writes, with damage.
+//! Arbitrary tables from the writer, with corruption.
 
 use std::collections::BTreeMap;
 
@@ -7,8 +7,8 @@ use crate::{BlockEnds, Compression, Corruption, Table, TableIndex, Tail, Writer,
 
 type Owned = (Vec<u8>, Vec<u8>);
 
-/// A table whose shape the first five bytes choose, and whose records the rest gives: it reads back, and with one bit flipped, or
-/// cut short, it is an error or reads the same. The next four bytes choose the bit.
+/// Writes a table and checks that it reads back. With one bit flipped, or truncated, it must fail or read the
+/// same. The first five bytes choose the table's shape, the next four the bit, and the rest its records.
 pub fn any_flipped_bit(bytes: &[u8]) {
     let Some((&[compression, ends, size, one_in, restart], rest)) = bytes.split_first_chunk() else { return };
     let Some((bit, rest)) = rest.split_first_chunk() else { return };
@@ -29,7 +29,7 @@ pub fn any_flipped_bit(bytes: &[u8]) {
     check_damage(&records(rest), options, u32::from_be_bytes(*bit) as usize);
 }
 
-/// Keys and values out of bytes that tell their lengths.
+/// Parses keys and values from bytes that encode their lengths.
 fn records(mut bytes: &[u8]) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let mut records = BTreeMap::new();
     while let Some((&[key_len, value_len], rest)) = bytes.split_first_chunk() {
@@ -62,7 +62,7 @@ fn check_damage(records: &BTreeMap<Vec<u8>, Vec<u8>>, options: WriterOptions, bi
     }
 }
 
-/// All records, whole and by block.
+/// Reads all records, whole and by block.
 fn read(file: Vec<u8>) -> Result<Vec<Owned>, Corruption> {
     let table = Table::open(file.into())?;
     let whole = scan(&table)?;

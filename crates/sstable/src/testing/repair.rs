@@ -1,4 +1,4 @@
-//! Makes checksums right, so that what is behind them is reached.
+//! Checksum repair, so that fuzzing reaches the code behind the checksums.
 
 use bytes::Bytes;
 
@@ -7,10 +7,10 @@ use crate::file_tail::FileTail;
 use crate::index::{self, IndexCursor};
 use crate::{BlockHandle, TRAILER_LEN, checksum, metaindex, properties};
 
-/// The same file with the right checksum for each block that can be found from its footer.
+/// Returns the file with a valid checksum for each block that is reachable from its footer.
 pub(super) fn repair(file: &[u8]) -> Vec<u8> {
     let mut repairing = Repairing { file: file.to_vec() };
-    // What is found is right up to where this stops.
+    // The blocks found before this stops are repaired.
     let _stopped = repairing.all();
     repairing.file
 }
@@ -40,7 +40,7 @@ impl Repairing {
         Some(())
     }
 
-    /// Where the entries of a block of the index lead.
+    /// Returns the handles in an index block.
     fn handles(&self, block: &Block) -> Option<Vec<BlockHandle>> {
         let file = FileTail::whole(self.file.clone().into()).ok()?;
         let mut handles = Vec::new();
@@ -52,7 +52,7 @@ impl Repairing {
         Some(handles)
     }
 
-    /// Makes a block's checksum right and reads it.
+    /// Repairs a block's checksum and reads it.
     fn block(&mut self, handle: BlockHandle) -> Option<Block> {
         let (start, end) = (usize::try_from(handle.offset).ok()?, usize::try_from(handle.end()?).ok()?);
         let stored = self.file.get_mut(start..end)?;

@@ -1,4 +1,4 @@
-//! Replays what fuzzing kept.
+//! Replay of the fuzzing corpus.
 
 use std::path::Path;
 

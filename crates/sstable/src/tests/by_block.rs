@@ -1,4 +1,4 @@
-//! Read block by block from a tail, a table is what it is read whole; and no block passes for another.
+//! Tests of reading by block: the result matches a whole-file read, and no block is mistaken for another.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use crate::{
     Writer, WriterOptions,
 };
 
-/// A file that is read as a store serves it: its last bytes, then spans.
+/// A file that is read as from an object store: its tail first, then spans.
 pub(super) struct Remote {
     file: Bytes,
-    /// How many bytes were asked for at the end of the file, one read after the other.
+    /// The requested tail lengths, in order.
     tails: Vec<u64>,
 }
 
@@ -32,7 +32,8 @@ impl Remote {
         self.file.slice(self.file.len() - len..)
     }
 
-    /// Opens the index, from a tail of at least `len` bytes. As its contract asks, it gives the length that a short read tells.
+    /// Opens the index from a tail of at least `len` bytes. Passes the file length after a short read, as the
+    /// contract requires.
     pub(super) fn open(&mut self, len: u64) -> Result<TableIndex, Corruption> {
         let mut len = len;
         loop {
@@ -54,7 +55,7 @@ impl Remote {
         index.read(block, &self.file.slice(span.start.min(len) as usize..span.end.min(len) as usize))
     }
 
-    /// All records, block by block.
+    /// Reads all records, block by block.
     pub(super) fn scan(&self, index: &TableIndex) -> Result<Vec<Owned>, Corruption> {
         let mut found = Vec::new();
         for block in 0..index.blocks() {
@@ -74,7 +75,7 @@ impl Remote {
     }
 }
 
-/// Reads a file by block in every way, and compares with the records that it is to have.
+/// Reads a file by block in every way, and compares it with the expected records.
 pub(super) fn check_by_block(file: Bytes, records: &Records) {
     let mut remote = Remote::new(file.clone());
     let index = remote.open(FOOTER_LEN as u64).unwrap();
@@ -214,7 +215,7 @@ fn a_block_in_the_place_of_another_is_found_out() {
     assert_eq!(error, Corruption::new(0, Defect::BlockLength { stated, found }));
 }
 
-/// Two blocks, of which the second has these keys; the separators are `c` and `f`.
+/// Reads a table of two blocks, the second with these keys. The separators are `c` and `f`.
 fn with_second_block(keys: &[&str]) -> Result<DataBlock, Corruption> {
     let mut parts = Parts::of_block(&records(&["b"]), "c", 2);
     let first = BlockHandle { offset: 0, size: parts.blocks.len() as u64 - 5 };
@@ -277,7 +278,7 @@ fn own_properties_come_with_the_index_and_the_formats_do_not() {
     assert_eq!(index.properties(), &own);
 }
 
-/// Twelve data blocks of a lake's paths take what their separators differ by, and eight bytes each.
+/// For twelve data blocks of lake paths, the index takes their separators' suffixes plus eight bytes each.
 #[test]
 fn an_index_takes_little_more_than_what_separators_differ_by() {
     let records: Records = (0..6000)

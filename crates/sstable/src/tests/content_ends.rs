@@ -1,4 +1,4 @@
-//! Blocks that end where the content says so.
+//! Tests of content-defined block boundaries.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ fn table(records: &Records) -> Table {
     open(write(records, options(Compression::Snappy))).unwrap()
 }
 
-/// The last key of each block, and the length of the block.
+/// Returns the last key and the length of each block.
 fn ends(table: &Table) -> Vec<(Vec<u8>, usize)> {
     let blocks = (0..table.index().blocks()).map(|block| {
         let len = table.read_data(block).unwrap().contents().len();
@@ -34,7 +34,7 @@ fn ends(table: &Table) -> Vec<(Vec<u8>, usize)> {
     blocks.collect()
 }
 
-/// The data blocks of a table as they are stored.
+/// Returns the stored data blocks of a table.
 fn stored(table: &Table) -> Vec<Vec<u8>> {
     (0..table.index().blocks()).map(|block| table.stored_data(block).unwrap().to_vec()).collect()
 }
@@ -53,7 +53,7 @@ fn a_block_ends_at_a_chosen_key_from_the_minimum_on_and_at_any_key_from_the_maxi
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// The ends before a change stay, and those behind it come back to where they were.
+    /// Boundaries before a change stay the same, and those after it realign.
     #[test]
     fn a_change_leaves_the_blocks_before_and_behind_it_as_they_are(at in any::<Index>(), value in prop::option::of(0..500usize)) {
         let mut records = numbered(2000);

@@ -1,4 +1,4 @@
-//! Each defect is told from the others, and named with where it is. Checksums are right here.
+//! Tests that each defect is identified and located. All checksums are valid here.
 
 use super::craft::{Parts, block, handles, raw_block, record, records, separator};
 use super::support::{numbered, open, scan, write};
@@ -9,7 +9,7 @@ use crate::{
     verify,
 };
 
-/// What a full check of a file finds.
+/// Returns the result of a full check of a file.
 fn check(file: Vec<u8>) -> Result<(), Corruption> {
     verify(&open(file)?)
 }
@@ -18,14 +18,14 @@ fn defect(file: Vec<u8>) -> Defect {
     check(file).unwrap_err().what
 }
 
-/// What is wrong with a data block of these contents.
+/// Returns the defect of a data block with these contents.
 fn block_defect(contents: &[u8]) -> Defect {
     let error = check(Parts::of_block(contents, "~", 0).file()).unwrap_err();
     assert_eq!(error.offset, 0, "the block stands first");
     error.what
 }
 
-/// What is wrong with an index of these contents.
+/// Returns the defect of an index with these contents.
 fn index_defect(contents: Vec<u8>) -> Defect {
     let mut parts = Parts::of_block(&records(&["b"]), "b", 1);
     parts.index = contents;
@@ -260,7 +260,7 @@ fn separators_bound_their_blocks() {
     assert_eq!(cursor.seek(b"bc"), Err(bounds));
 }
 
-/// RocksDB would not find the last record of such a block, though it scans it.
+/// RocksDB's lookups would miss the last record of such a block, although its scans return it.
 #[test]
 fn a_separator_is_not_before_the_last_record_even_by_its_trailer() {
     let mut parts = Parts::of_block(&records(&["b"]), "b", 1);
@@ -284,7 +284,7 @@ fn separators_of_partitions_are_bounded_by_those_above() {
     assert_eq!(defect(parts.file()), Defect::SeparatorBounds);
 }
 
-/// The entries of a block built with `block`.
+/// Returns the entries of a block built with `block`.
 fn entries(contents: &[u8]) -> Vec<(Vec<u8>, Vec<u8>)> {
     use crate::block_cursor::{BlockCursor, KeyForm};
     let block = crate::block::Block::parse(contents.to_vec().into(), 0).unwrap();
@@ -382,7 +382,7 @@ fn range_deletions_are_refused_if_they_may_hide_records() {
     };
     assert_eq!(open(with(1).file()).unwrap_err().what, Defect::RangeDeletion { at: 0 });
     let mut harmless = with(0);
-    // RocksDB counts them among the entries, and their keys and values among the rest.
+    // RocksDB includes them in the entry count, and their keys and values in the size totals.
     harmless.set("rocksdb.num.entries", &[6]);
     harmless.set("rocksdb.raw.key.size", &[6 * 17]);
     harmless.set("rocksdb.raw.value.size", &[48 + 9]);

@@ -1,4 +1,4 @@
-//! Tables put together by hand, so that any part can be wrong while its checksum is right.
+//! Hand-built tables, in which any part can be wrong while its checksum is valid.
 
 use crate::block_builder::BlockBuilder;
 use crate::key::{RECORD_TRAILER, SEPARATOR_TRAILER};
@@ -15,12 +15,12 @@ pub(super) struct Parts {
     pub(super) index: Vec<u8>,
     /// The properties; absent if they are to be missing.
     pub(super) properties: Properties,
-    /// What the metaindex names beside the properties.
+    /// Metaindex entries other than the properties.
     pub(super) others: Vec<(&'static str, BlockHandle)>,
 }
 
 impl Parts {
-    /// Takes a table apart that has been written.
+    /// Takes a written table apart.
     pub(super) fn of(file: Vec<u8>) -> Self {
         let table = open(file).unwrap();
         let index = table.index_block();
@@ -32,7 +32,7 @@ impl Parts {
         }
     }
 
-    /// A table of the one data block that has these contents, and says that it has `count` records.
+    /// Builds a table with one data block of these contents, which declares `count` records.
     pub(super) fn of_block(contents: &[u8], last_key: &str, count: u64) -> Self {
         let mut blocks = Vec::new();
         let handle = append_plain(contents, &mut blocks);
@@ -42,8 +42,8 @@ impl Parts {
         Self { blocks, index, properties, others: Vec::new() }
     }
 
-    /// Turns the index into one of two levels, with partitions of two data blocks each. Their separators at the top are
-    /// raised by a zero byte, if asked for: they need not be the lowest possible.
+    /// Converts the index to two levels, with two data blocks per partition. With `raise`, a zero byte is
+    /// appended to the top-level separators, which need not be minimal.
     pub(super) fn split_index(&mut self, file: Vec<u8>, raise: bool) {
         let table = open(file).unwrap();
         let mut cursor = table.index_cursor();
@@ -84,7 +84,7 @@ impl Parts {
     }
 }
 
-/// The contents of a block of whole keys.
+/// Encodes a block with full keys.
 pub(super) fn block(entries: &[(Vec<u8>, Vec<u8>)]) -> Vec<u8> {
     let mut block = BlockBuilder::new(1);
     for (key, value) in entries {
@@ -93,13 +93,12 @@ pub(super) fn block(entries: &[(Vec<u8>, Vec<u8>)]) -> Vec<u8> {
     block.finish(<[u8]>::to_vec)
 }
 
-/// The contents of a block of records with these keys.
+/// Encodes a block of records with these keys.
 pub(super) fn records(keys: &[&str]) -> Vec<u8> {
     block(&Vec::from_iter(keys.iter().map(|key| (record(key), b"value".to_vec()))))
 }
 
-/// The contents of a block with these entries (how much of the key before is shared, the rest of the key, value) and
-/// restart points.
+/// Encodes a block with these entries (shared prefix length, key suffix, value) and restart points.
 pub(super) fn raw_block(entries: &[(u64, &[u8], &str)], restarts: &[u32]) -> Vec<u8> {
     let mut contents = Vec::new();
     for (shared, suffix, value) in entries {
@@ -115,17 +114,17 @@ pub(super) fn raw_block(entries: &[(u64, &[u8], &str)], restarts: &[u32]) -> Vec
     contents
 }
 
-/// The internal key of a record.
+/// Returns the internal key of a record.
 pub(super) fn record(user_key: &str) -> Vec<u8> {
     [user_key.as_bytes(), &RECORD_TRAILER].concat()
 }
 
-/// The internal key of a separator.
+/// Returns the internal key of a separator.
 pub(super) fn separator(user_key: &str) -> Vec<u8> {
     [user_key.as_bytes(), &SEPARATOR_TRAILER].concat()
 }
 
-/// Where each block of a file stands: data blocks, index, partitions, properties, metaindex, in the file's order.
+/// Returns the handles of all blocks in file order: data blocks, index, partitions, properties, metaindex.
 pub(super) fn handles(file: &[u8]) -> Vec<BlockHandle> {
     let footer = Footer::parse(file, file.len() as u64).unwrap();
     let table = open(file.to_vec()).unwrap();
@@ -140,14 +139,14 @@ pub(super) fn handles(file: &[u8]) -> Vec<BlockHandle> {
     handles
 }
 
-/// Puts other contents of the same stored length in a block's place, with the right checksum.
+/// Replaces a block's contents with others of the same stored length, with a valid checksum.
 pub(super) fn replace(file: &mut [u8], handle: BlockHandle, contents: &[u8]) {
     let mut stored = Vec::new();
     append_plain(contents, &mut stored);
     file[handle.offset as usize..][..stored.len()].copy_from_slice(&stored);
 }
 
-/// The contents of a block of a file.
+/// Returns the contents of a block of a file.
 pub(super) fn contents(file: &[u8], handle: BlockHandle) -> Vec<u8> {
     let stored = file[handle.offset as usize..handle.end().unwrap() as usize].to_vec();
     decode_block(&stored.into(), handle.offset).unwrap().to_vec()

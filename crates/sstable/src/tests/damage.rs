@@ -1,4 +1,4 @@
-//! Damage anywhere in a file is noticed, and nothing in a file makes reading it panic.
+//! Tests that corruption anywhere in a file is detected, and that no input causes a panic.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -88,7 +88,8 @@ fn a_failed_cursor_fails_until_it_seeks_again() {
     assert!(cursor.next().is_err());
 }
 
-/// Reads a file in every way there is. What is read may be anything, but must be in order, and there must be an end to it.
+/// Reads a file in every way. The records may be anything, but they must be ordered and the read must
+/// terminate.
 fn read_in_all_ways(file: Vec<u8>) {
     let Ok(table) = open(file) else { return };
     if let Ok(records) = scan(&table) {
@@ -114,7 +115,7 @@ fn mutation() -> impl Strategy<Value = (Index, u8)> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(1000))]
 
-    /// As if by malice: the damaged blocks have the right checksums.
+    /// Simulates a malicious file: the corrupt blocks have valid checksums.
     #[test]
     fn no_block_makes_reading_panic(
         table in any::<Index>(), block in any::<Index>(), mutations in vec(mutation(), 1..4),

@@ -1,4 +1,5 @@
-//! What fuzzing kept: inputs that between them reach all that any input reached, and those that once broke a promise.
+//! The fuzzing corpus: inputs that together give the full coverage found, and inputs that once violated an
+//! invariant.
 
 use std::path::Path;
 

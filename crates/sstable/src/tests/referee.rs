@@ -1,4 +1,4 @@
-//! Files that other programs wrote. They are not kept here: `BRAID_REFEREE_DATA` names the folder that has them.
+//! Files written by other programs. They are not in the repository: `BRAID_REFEREE_DATA` names their folder.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -80,7 +80,7 @@ fn referee_a_range_hashes_to_the_id_in_its_metarange() {
     assert_eq!(&value[2..66], id.as_bytes());
 }
 
-/// The same records give lakeFS's data blocks to the byte, and its properties but for the index's size.
+/// The same records produce exactly lakeFS's data blocks, and its properties except for the index size.
 #[test]
 #[ignore = "needs the sample files and sst_dump: make test-referee"]
 fn referee_what_is_written_is_what_lakefs_writes() {
@@ -104,7 +104,7 @@ fn rewrite(table: &Table) -> Table {
     Table::open(writer.finish(&own).unwrap().into()).unwrap()
 }
 
-/// A table's properties without those that depend on how its index is laid out.
+/// Returns a table's properties without those that depend on the index layout.
 fn comparable(table: &Table) -> BTreeMap<String, Vec<u8>> {
     let depends = |name: &str| name.contains("index");
     table

@@ -1,4 +1,4 @@
-//! Tables are written with blocks of others: what comes out is what is written record by record, byte for byte.
+//! Tests of block reuse: the output is byte-identical to writing record by record.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -17,7 +17,8 @@ fn finish(writer: Writer) -> Vec<u8> {
     writer.finish(&BTreeMap::from([("type".to_owned(), b"ranges".to_vec())])).unwrap()
 }
 
-/// Writes records with all blocks of a table that have the same ones. Also gives how many blocks were taken.
+/// Writes records, reusing every block of `old` whose records are unchanged. Also returns the number of
+/// reused blocks.
 fn rewrite(old: &Table, new: &Records, options: WriterOptions) -> (Vec<u8>, usize) {
     let (mut writer, mut taken, mut behind) = (Writer::new(options), 0, Bound::Unbounded);
     for block in 0..old.index().blocks() {
@@ -41,7 +42,7 @@ fn rewrite(old: &Table, new: &Records, options: WriterOptions) -> (Vec<u8>, usiz
     (finish(writer), taken)
 }
 
-/// Where the blocks of a table end.
+/// Returns the checkpoints at the block ends of a table.
 fn checkpoints(records: &Records, options: WriterOptions) -> Vec<Checkpoint> {
     let (mut writer, mut found) = (Writer::new(options), Vec::new());
     for (key, value) in records {

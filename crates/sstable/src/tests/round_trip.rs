@@ -1,4 +1,4 @@
-//! What is written is what is read, in any shape, and by walking, seeking or looking up.
+//! Round-trip tests for all table shapes, by iteration, seek and lookup.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -67,7 +67,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// Walks a table and a map side by side.
+/// Iterates over a table and a map in lockstep.
 fn walk(table: &Table, records: &Records, steps: &[Step]) {
     let mut cursor = table.cursor();
     let mut rest = Bound::Unbounded;

@@ -1,4 +1,4 @@
-//! Blocks in common are stepped over, and nothing else.
+//! Tests that common blocks are skipped, and no others.
 
 use bytes::Bytes;
 use proptest::collection::vec;
@@ -13,12 +13,12 @@ use crate::{
     BlockEnds, BlockHandle, Compression, Corruption, Cursor, Defect, Table, WriterOptions, skip_equal_blocks,
 };
 
-/// A key with its value in the one table and in the other, which differ.
+/// A key with its differing values in the two tables.
 type Difference = (Vec<u8>, Option<Vec<u8>>, Option<Vec<u8>>);
-/// A record that a walk stands at.
+/// The current record of a cursor.
 type Head = Option<(Vec<u8>, Vec<u8>)>;
 
-/// Walks two tables side by side as a diff does. Also returns how many blocks were stepped over.
+/// Iterates over two tables in lockstep, as a diff does. Also returns the number of skipped blocks.
 fn differences(one: &Table, other: &Table, skip: bool) -> Result<(Vec<Difference>, u64), Corruption> {
     let (mut left, mut right) = (one.cursor(), other.cursor());
     let mut skipped = 0;
@@ -54,7 +54,7 @@ fn table(records: &Records) -> Table {
     open(write(records, content_ends(Compression::Snappy))).unwrap()
 }
 
-/// Edits of records: changed, deleted, or with a new one behind.
+/// Edits records: changes one, deletes it, or inserts a new one after it.
 pub(super) fn edit(records: &mut Records, edits: &[(Index, u8)]) {
     for (at, kind) in edits {
         let Some(key) = records.keys().nth(at.index(records.len().max(1))).cloned() else { return };
@@ -133,7 +133,7 @@ fn nothing_is_skipped_from_within_a_block_and_a_seek_may_stand_at_a_start() {
     assert_eq!(left.next().unwrap(), right.next().unwrap());
 }
 
-/// Damage that both tables have alike, as when one was made of the other's bytes.
+/// Both tables have the same corruption, as when one was copied from the other's bytes.
 #[test]
 fn damage_in_a_block_that_is_skipped_is_found() {
     let mut file = write(&numbered(300), content_ends(Compression::None));
@@ -149,7 +149,7 @@ fn damage_in_a_block_that_is_skipped_is_found() {
     assert_eq!(other.next(), Err(error));
 }
 
-/// Blocks of the keys `b`, `c` and the one given, with separators `b`, `c` and `d`.
+/// Builds a table with blocks for the keys `b`, `c` and `last`, and the separators `b`, `c` and `d`.
 fn three_blocks(last: &str) -> Table {
     let mut parts = Parts::of_block(&records(&["b"]), "b", 3);
     let first = BlockHandle { offset: 0, size: parts.blocks.len() as u64 - 5 };

@@ -1,4 +1,4 @@
-//! What the tests share: tables of given records, and everything that can be read of a table.
+//! Test helpers that write tables and read them in every way.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ pub(super) type Records = BTreeMap<Vec<u8>, Vec<u8>>;
 /// A record that does not borrow from a cursor.
 pub(super) type Owned = (Vec<u8>, Vec<u8>);
 
-/// The file of a table.
+/// Writes a table and returns its file.
 pub(super) fn write(records: &Records, options: WriterOptions) -> Vec<u8> {
     let mut writer = Writer::new(options);
     for (key, value) in records {
@@ -24,7 +24,7 @@ pub(super) fn open(file: Vec<u8>) -> Result<Table, Corruption> {
     Table::open(Bytes::from(file))
 }
 
-/// All records that a cursor meets.
+/// Returns all records from a cursor.
 pub(super) fn scan(table: &Table) -> Result<Vec<Owned>, Corruption> {
     let mut cursor = table.cursor();
     let mut records = Vec::new();
@@ -34,7 +34,7 @@ pub(super) fn scan(table: &Table) -> Result<Vec<Owned>, Corruption> {
     Ok(records)
 }
 
-/// Looks up and seeks every key and its neighbours, and compares with the records that the table is to have.
+/// Looks up and seeks every key and its neighbours, and compares with the expected records.
 pub(super) fn check_lookups(table: &Table, records: &Records) {
     let mut cursor = table.cursor();
     for key in records.keys().flat_map(|key| neighbours(key)).chain([Vec::new(), vec![0xff; 9]]) {
@@ -46,7 +46,7 @@ pub(super) fn check_lookups(table: &Table, records: &Records) {
     }
 }
 
-/// The key itself, and keys close to it on both sides.
+/// Returns the key itself and nearby keys on both sides.
 fn neighbours(key: &[u8]) -> Vec<Vec<u8>> {
     let mut lower = key.to_vec();
     let mut raised = key.to_vec();

@@ -1,4 +1,4 @@
-//! All that is wrong with a file is told, and nothing else.
+//! Tests that verification reports every defect of a file, and nothing else.
 
 use super::support::{numbered, open, write};
 use crate::{
@@ -11,13 +11,13 @@ fn file() -> Vec<u8> {
     write(&numbered(40), options)
 }
 
-/// The data blocks.
+/// Returns the handles of the data blocks.
 fn handles(file: &[u8]) -> Vec<BlockHandle> {
     let table = open(file.to_vec()).unwrap();
     (0..table.index().blocks()).map(|block| table.index().handle(block)).collect()
 }
 
-/// What is wrong with a file, and how many records could be read.
+/// Returns the corruptions in a file and the number of readable records.
 fn found(file: Vec<u8>) -> (Vec<Corruption>, usize) {
     let (mut corruptions, mut records) = (Vec::new(), 0);
     let table = open(file).unwrap();

@@ -1,4 +1,4 @@
-//! What a writer refuses, and the shape of what it writes.
+//! Tests of the writer's input validation and output format.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::{
     Writer, WriterOptions, verify,
 };
 
-/// The data blocks of a file.
+/// Returns the handles of a file's data blocks.
 fn data_blocks(file: &[u8]) -> Vec<BlockHandle> {
     let mut handles = handles(file);
     handles.truncate(handles.len() - 3);
@@ -84,7 +84,7 @@ fn blocks_are_nearly_full_and_not_longer_than_asked_for() {
 
 #[test]
 fn a_block_is_compressed_if_that_saves_more_than_an_eighth() {
-    // `repeated` times the same, then bytes without repetition: 30 save less than an eighth of the whole.
+    // `repeated` equal bytes, then distinct ones. Compressing 30 saves less than an eighth of the block.
     let types = [0usize, 30, 400].map(|repeated| {
         let value = [vec![b'x'; repeated], Vec::from_iter(0..=255u8)].concat();
         let file = write(&[(b"key".to_vec(), value)].into(), WriterOptions::default());
@@ -120,7 +120,7 @@ fn a_table_without_records_has_one_block_without_entries() {
     assert_eq!(contents(&file, blocks[0]), [0, 0, 0, 0, 1, 0, 0, 0]);
 }
 
-/// Files stay readable by those who read them today only if these bytes stay as they are.
+/// These bytes must not change, or existing readers could no longer read the files.
 #[test]
 fn a_small_file_is_this_to_the_byte() {
     let mut writer =

@@ -1,4 +1,4 @@
-//! What a browser needs to use presigned URLs from a page of another origin.
+//! CORS support for presigned URLs.
 
 use std::time::Duration;
 

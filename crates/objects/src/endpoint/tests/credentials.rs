@@ -1,4 +1,4 @@
-//! Credentials that end.
+//! Temporary credentials.
 
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use crate::testing::{BUCKET, Server, clock_off_by, credentials, serve};
 use crate::{Buckets, ObjectError, ObjectStore, PresignGetOptions, PutOptions, S3Buckets};
 
-/// Gives the first of these key ids, then the others in turn, each for some seconds; `None` is a failure.
+/// A provider that returns these key ids in turn, each valid for some seconds. `None` is a failure.
 #[derive(Debug)]
 struct Rotating(Mutex<Vec<Option<String>>>, i64);
 

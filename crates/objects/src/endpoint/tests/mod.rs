@@ -24,7 +24,7 @@ conformance_transfers!(over_s3);
 conformance_transfers!(over_s3; little_of_a_stream_is_held_at_once);
 conformance!(over_s3; the_longest_key_is_a_key);
 
-/// The status and S3 code of a refusal.
+/// Returns the status and S3 code of an error response.
 fn refusal<T, E: ProvideErrorMetadata>(outcome: Result<T, SdkError<E>>) -> (u16, String) {
     match outcome {
         Err(SdkError::ServiceError(refused)) => {

@@ -1,4 +1,4 @@
-//! A client whose answers get lost.
+//! Retries after lost responses.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -13,14 +13,14 @@ use http::{Method, StatusCode};
 use crate::testing::{clock, serve_behind};
 use crate::{ObjectError, PutOptions, Source};
 
-/// How an answer is lost.
+/// The way in which a response is lost.
 #[derive(Debug, Clone, Copy)]
 enum Lost {
-    /// The request is carried out, and its answer replaced by an error.
+    /// The request is executed, and its response is replaced by an error.
     Reply,
-    /// The request is carried out, and its answer begins well and ends in an error.
+    /// The request is executed, and its response starts normally but ends in an error.
     End,
-    /// The request is not carried out.
+    /// The request is not executed.
     Request,
 }
 
@@ -30,12 +30,12 @@ fn status(status: StatusCode) -> Response {
     response
 }
 
-/// Loses the answers to the first `count` PUTs.
+/// Drops the responses to the first `count` PUTs.
 fn losing(count: usize, lost: Lost) -> impl FnOnce(Router) -> Router {
     losing_some(count, lost, |request| request.method() == Method::PUT)
 }
 
-/// Loses the answers to the first `count` requests that have S3 work on content that it holds.
+/// Drops the responses to the first `count` requests that make S3 process content that it already holds.
 fn losing_work(count: usize, lost: Lost) -> impl FnOnce(Router) -> Router {
     losing_some(count, lost, |request| {
         let completes = request.uri().query().is_some_and(|query| query.contains("uploadId"));
@@ -102,7 +102,7 @@ async fn a_plain_write_is_tried_again() {
     assert_eq!(store.get("key", None).await.unwrap(), "body");
 }
 
-/// More than a part, of a length that nobody knows.
+/// Returns a source of unknown length that is larger than one part.
 fn large() -> Source {
     let chunk = Bytes::from(vec![7; 1 << 20]);
     Source::new(futures::stream::iter((0..17).map(move |_| Ok(chunk.clone()))), None)

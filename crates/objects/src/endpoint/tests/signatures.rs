@@ -1,4 +1,4 @@
-//! Who is let in.
+//! Authentication of requests.
 
 use reqwest::StatusCode;
 

@@ -1,4 +1,4 @@
-//! What was acknowledged outlives a crash; what was not is there whole, or not at all.
+//! Crash tests: acknowledged writes survive, and other writes are either complete or absent.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use super::bucket;
 use crate::testing::{Lossy, Synced, clock};
 use crate::{ObjectError, ObjectStore, PutOptions};
 
-/// Two blocks of a content file, to be seen to be whole.
+/// Spans two blocks of a content file, so that a partial write shows.
 const SIZE: usize = 70_000;
 
 fn body(seed: u8) -> Bytes {
@@ -26,7 +26,7 @@ async fn put(store: &Arc<dyn ObjectStore>, key: &str, seed: u8) -> Result<(), Ob
     store.put(key, body(seed), PutOptions::default()).await.map(|_| ())
 }
 
-/// Whether an acknowledged object is whole after a crash.
+/// Returns whether an acknowledged object is intact after a crash.
 async fn survives(disk: &Lossy) -> bool {
     let store = open(disk);
     put(&bucket(&store), "key", 1).await.unwrap();
@@ -58,8 +58,8 @@ async fn an_acknowledged_removal_survives() {
     assert_eq!(error, ObjectError::NotFound { key: "key".to_owned() });
 }
 
-/// Writes, replaces and removes a few keys until the machine dies; answers, for each key, what may be there: what
-/// was acknowledged last, and what was tried after it.
+/// Writes, replaces and deletes a few keys until the machine dies. Returns the allowed values of each key:
+/// the last acknowledged one and any attempted after it.
 async fn work_until_death(store: &Arc<dyn ObjectStore>) -> BTreeMap<String, Vec<Option<u8>>> {
     let mut may_be: BTreeMap<String, Vec<Option<u8>>> = BTreeMap::new();
     for round in 0..3_u8 {

@@ -1,4 +1,4 @@
-//! A full disk acknowledges nothing, shows nothing half, and is usable again once there is room.
+//! Full-disk tests: no write is acknowledged or partly visible, and the store recovers once there is space.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ async fn put(store: &Arc<dyn ObjectStore>, key: &str) -> Result<(), ObjectError>
     store.put(key, Bytes::from(vec![7; 10_000]), PutOptions::default()).await.map(|_| ())
 }
 
-/// Writes objects until one is refused; answers how many were acknowledged, and why the next was not.
+/// Writes objects until one fails. Returns the number acknowledged and the error.
 async fn fill(store: &Arc<dyn ObjectStore>) -> (usize, ObjectError) {
     for number in 0.. {
         if let Err(error) = put(store, &format!("key {number}")).await {

@@ -1,4 +1,4 @@
-//! The local store on a real disk, and on one that forgets.
+//! The local store on a real disk, and on one that loses unsynced data.
 
 mod crash;
 mod full;
@@ -15,7 +15,7 @@ fn key() -> InternalKey {
     InternalKey { access_key_id: "internal".to_owned(), secret: "secret".to_owned() }
 }
 
-/// The bucket `braid.local` of a store.
+/// Returns the bucket `braid.local` of a store.
 fn bucket(store: &Arc<LocalStore>) -> Arc<dyn ObjectStore> {
     LocalBuckets::new(Arc::clone(store), "http://127.0.0.1:1", &key()).bucket("braid.local")
 }

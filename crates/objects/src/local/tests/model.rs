@@ -1,4 +1,4 @@
-//! Whatever is done to it, the local store answers as a map would, also after it was opened again.
+//! Model test: the local store behaves like a map, also after reopening.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use super::bucket;
 use crate::testing::{Lossy, clock};
 use crate::{ByteRange, MemoryStore, ObjectStore, PutOptions};
 
-/// Up to how many bytes are kept in the index: half of what bodies have.
+/// Size limit in bytes for content in the index: half the maximum body size.
 const SMALL: usize = 16;
 
 #[derive(Debug, Clone)]
@@ -48,7 +48,7 @@ fn steps() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// What a step answers, as text.
+/// Runs a step and returns its result as text.
 async fn take(step: Step, store: &Arc<dyn ObjectStore>) -> String {
     match step {
         Step::Put(key, body, if_absent) => {

@@ -1,4 +1,4 @@
-//! Readers see one state of an object, and never damage.
+//! Read tests: readers see one version of an object, and never corrupt data.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Directory buckets, as the local S3 for tests has them.
+//! Tests of directory buckets against the development S3 server.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ async fn served(settings: Settings) -> DevS3 {
     served_at(Arc::new(SystemClock), settings).await
 }
 
-/// A server with a clock of its own.
+/// Starts a server with its own clock.
 async fn served_at(clock: Arc<dyn Clock>, settings: Settings) -> DevS3 {
     let buckets = vec![BUCKET.parse().unwrap()];
     let options = Options { buckets, settings, ..Options::default() };
@@ -47,7 +47,7 @@ async fn fixture() -> Fixture {
     Fixture { store: bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET), _keep: Box::new(server) }
 }
 
-// All but what knows MD5 by its looks, the clock of the server, and parts of any size.
+// All tests except those that depend on MD5 entity tags, the server's clock or arbitrary part sizes.
 conformance!(fixture;
     a_write_replaces, an_empty_object_is_an_object, a_large_object_reads_back, ranges_are_clipped,
     a_missing_object_is_named, deleting_twice_is_deleting, a_taken_key_is_not_created, one_of_many_creators_wins,

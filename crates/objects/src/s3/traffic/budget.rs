@@ -1,31 +1,31 @@
-//! How many requests may be sent beyond those that were asked for.
+//! A budget for extra requests, such as retries.
 
 use parking_lot::Mutex;
 
-/// Allows a share of extra requests: each answered request earns a part of one, so that a store in trouble is not asked many
-/// times as often as one in good health.
+/// Limits extra requests to a share of all requests. Each response earns a fraction of one, so that the load
+/// on a failing store is not multiplied.
 #[derive(Debug)]
 pub(super) struct Budget {
-    /// What one answered request earns.
+    /// The amount earned per response.
     share: f64,
-    /// What can be saved up.
+    /// The maximum balance.
     most: f64,
     left: Mutex<f64>,
 }
 
 impl Budget {
-    /// A full budget.
+    /// Creates a full budget.
     pub(super) fn new(share: f64, most: f64) -> Self {
         Self { share, most, left: Mutex::new(most) }
     }
 
-    /// Counts a request that was answered.
+    /// Credits a response.
     pub(super) fn earn(&self) {
         let mut left = self.left.lock();
         *left = self.most.min(*left + self.share);
     }
 
-    /// Whether an extra request is left.
+    /// Returns whether an extra request is available.
     pub(super) fn is_left(&self) -> bool {
         *self.left.lock() >= 1.0
     }

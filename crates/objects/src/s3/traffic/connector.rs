@@ -1,4 +1,4 @@
-//! Requests on their way to the store.
+//! The HTTP connector that limits and hedges requests to the store.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::retries::is_retry;
 
 type Answer = Result<HttpResponse, ConnectorError>;
 
-/// A client whose requests are part of `traffic`.
+/// Wraps a client so that its requests go through `traffic`.
 pub(in super::super) fn through(traffic: Arc<Traffic>, client: SharedHttpClient) -> SharedHttpClient {
     SharedHttpClient::new(Through { traffic, client })
 }
@@ -52,8 +52,8 @@ impl HttpConnector for Connector {
 }
 
 impl Traffic {
-    /// Sends a request when there is room for it. One whose content comes from a client as it is sent takes no room: it lasts
-    /// as long as the client likes.
+    /// Sends a request once a permit is free. A request that streams its content from a client takes no
+    /// permit, because the client controls its duration.
     async fn send(&self, connector: &SharedHttpConnector, request: HttpRequest) -> Answer {
         if is_retry(&request) {
             self.retried();
@@ -76,7 +76,8 @@ impl Traffic {
         answer
     }
 
-    /// Sends a read, and sends it again if the answer takes longer than usual: mostly one server of many was slow.
+    /// Sends a read, and hedges it if the response takes longer than usual. The cause is usually one slow
+    /// server among many.
     async fn send_twice(
         &self,
         connector: &SharedHttpConnector,
@@ -98,13 +99,13 @@ impl Traffic {
     }
 }
 
-/// A copy of a request that does nothing but read.
+/// Clones a request if it is read-only.
 fn second(request: &HttpRequest) -> Option<HttpRequest> {
     let reads = ["GET", "HEAD"].contains(&request.method());
     reads.then(|| request.try_clone()).flatten()
 }
 
-/// Counts a request off, also if nobody waits for its answer any more.
+/// Guard that decrements the in-flight gauge, even if the request is cancelled.
 struct Leaving<'t>(&'t metrics::Gauge);
 
 impl Drop for Leaving<'_> {
@@ -123,7 +124,7 @@ mod tests {
 
     use super::*;
 
-    /// Answers the first request after a second, the rest at once.
+    /// Responds to the first request after a second, and to the rest immediately.
     #[derive(Debug, Default)]
     struct SlowFirst {
         calls: AtomicUsize,

@@ -1,22 +1,22 @@
-//! How long a store usually takes to answer.
+//! Estimation of a store's usual latency.
 
 use std::time::Duration;
 
 use parking_lot::Mutex;
 
-/// The share of answers that come within the estimate.
+/// The share of responses that arrive within the estimate.
 const QUANTILE: f64 = 0.95;
 
-/// How much one answer moves the estimate at most.
+/// Maximum relative change of the estimate per response.
 const STEP: f64 = 0.1;
 
-/// Nothing is gained by not waiting for so long.
+/// Lower bound of the estimate. Waiting less gains nothing.
 const SHORTEST: Duration = Duration::from_millis(2);
 
-/// Before anything is known.
+/// The initial estimate.
 const FIRST: Duration = Duration::from_millis(250);
 
-/// An estimate of the time within which 95 of 100 answers come. It follows the store without keeping what it saw.
+/// A running estimate of the 95th percentile of latency. It stores no samples.
 #[derive(Debug)]
 pub(super) struct Latency(Mutex<f64>);
 
@@ -27,14 +27,14 @@ impl Default for Latency {
 }
 
 impl Latency {
-    /// Learns from an answer that took `time`.
+    /// Updates the estimate with a response that took `time`.
     pub(super) fn learn(&self, time: Duration) {
         let mut estimate = self.0.lock();
         let change = if time.as_secs_f64() > *estimate { QUANTILE } else { QUANTILE - 1.0 };
         *estimate = SHORTEST.as_secs_f64().max(*estimate * (1.0 + STEP * change));
     }
 
-    /// The time within which 95 of 100 answers come.
+    /// Returns the estimated 95th percentile.
     pub(super) fn usual(&self) -> Duration {
         Duration::from_secs_f64(*self.0.lock())
     }
@@ -44,7 +44,7 @@ impl Latency {
 mod tests {
     use super::*;
 
-    /// One answer in 20 takes a tenth of a second longer than the rest, one in 100 a second.
+    /// One response in 20 takes 100 ms longer than the rest, and one in 100 a second longer.
     fn usual_after(answers: u64, median: u64) -> Duration {
         let latency = Latency::default();
         for number in 0..answers {

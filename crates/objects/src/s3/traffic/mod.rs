@@ -1,4 +1,4 @@
-//! What the requests to one store share: how many are under way, which are sent twice, and how many are tried again.
+//! Limits shared by all requests to one store: concurrency, hedging and retries.
 
 mod budget;
 mod connector;
@@ -17,10 +17,10 @@ use latency::Latency;
 pub(super) use connector::through;
 pub(super) use retries::Retries;
 
-/// Reads that may be sent a second time, and how many of those can be saved up.
+/// The share of reads that may be hedged, and the maximum saved balance.
 const HEDGES: (f64, f64) = (0.05, 10.0);
 
-/// Requests that may be tried again, and how many of those can be saved up.
+/// The share of requests that may be retried, and the maximum saved balance.
 const RETRIES: (f64, f64) = (0.2, 100.0);
 
 /// The traffic with one store: the ordinary buckets of a region, or a directory bucket.
@@ -34,7 +34,7 @@ pub(super) struct Traffic {
     meters: OnceLock<Meters>,
 }
 
-/// What is counted for the store.
+/// The metrics of the store.
 #[derive(Debug)]
 struct Meters {
     under_way: Gauge,
@@ -46,7 +46,7 @@ struct Meters {
 }
 
 impl Traffic {
-    /// Traffic with at most `most` requests under way.
+    /// Allows at most `most` requests in flight.
     pub(super) fn new(store: impl Into<String>, most: usize) -> Arc<Self> {
         Arc::new(Self {
             store: store.into(),
@@ -58,7 +58,8 @@ impl Traffic {
         })
     }
 
-    /// The meters, made when something is counted first: only then does the process collect them.
+    /// Returns the metrics. They are created on first use, because the process does not collect metrics
+    /// earlier.
     fn meters(&self) -> &Meters {
         self.meters.get_or_init(|| {
             let store = || self.store.clone();
@@ -73,7 +74,7 @@ impl Traffic {
         })
     }
 
-    /// Waits until there is room for one more request.
+    /// Waits for a permit to send a request.
     async fn place(&self) -> SemaphorePermit<'_> {
         if let Ok(place) = self.places.try_acquire() {
             return place;
@@ -82,7 +83,7 @@ impl Traffic {
         self.places.acquire().await.expect("nobody closes it")
     }
 
-    /// Learns from an answer.
+    /// Records a response.
     fn answered(&self, time: Duration) {
         self.latency.learn(time);
         self.meters().seconds.record(time);
@@ -90,7 +91,7 @@ impl Traffic {
         self.retries.earn();
     }
 
-    /// Whether a read that takes unusually long may be sent a second time.
+    /// Returns whether an unusually slow read may be hedged.
     fn may_hedge(&self) -> bool {
         let may = self.hedges.take();
         if may {
@@ -99,7 +100,7 @@ impl Traffic {
         may
     }
 
-    /// Whether a request that failed may be sent again.
+    /// Returns whether a failed request may be retried.
     fn allows_retry(&self) -> bool {
         let allows = self.retries.is_left();
         if !allows {
@@ -108,7 +109,7 @@ impl Traffic {
         allows
     }
 
-    /// Takes a retry for a request that failed; whether there was one left.
+    /// Takes a retry from the budget. Returns whether one was available.
     pub(super) fn retry(&self) -> bool {
         let allows = self.allows_retry();
         if allows {
@@ -117,7 +118,7 @@ impl Traffic {
         allows
     }
 
-    /// Counts a request that is sent again.
+    /// Counts a retry.
     fn retried(&self) {
         self.retries.take();
         self.meters().retried.increment(1);

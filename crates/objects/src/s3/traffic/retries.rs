@@ -1,4 +1,4 @@
-//! Which failed requests the SDK tries again.
+//! Budget enforcement for the SDK's retries.
 
 use std::sync::Arc;
 
@@ -29,13 +29,13 @@ impl ClassifyRetry for Retries {
         "retry budget"
     }
 
-    /// Last, as it judges what the others say.
+    /// Runs last, because it reviews the decisions of the other classifiers.
     fn priority(&self) -> RetryClassifierPriority {
         RetryClassifierPriority::run_after(RetryClassifierPriority::transient_error_classifier())
     }
 }
 
-/// Whether the SDK sends this request again.
+/// Returns whether this request is a retry by the SDK.
 pub(super) fn is_retry(request: &HttpRequest) -> bool {
     let attempt = request.headers().get("amz-sdk-request");
     attempt.is_some_and(|attempt| !attempt.starts_with("attempt=1;") && attempt.starts_with("attempt="))
