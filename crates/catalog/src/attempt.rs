@@ -1,4 +1,4 @@
-//! Attempts: an operation whose transaction lost a race is tried again.
+//! Retries of operations whose transaction lost a race.
 
 use std::time::Duration;
 
@@ -7,13 +7,13 @@ use braid_types::{Code, Error, Result};
 
 use crate::context::Context;
 
-/// How an attempt ended that did not fail.
+/// Outcome of an attempt that did not fail.
 #[derive(Debug)]
 #[must_use]
 pub(crate) enum Attempt<T> {
-    /// All of it was done, now or before.
+    /// The operation completed, now or earlier.
     Done(T),
-    /// Nothing of it was done: another transaction was first.
+    /// The operation had no effect: another transaction committed first.
     LostRace(Error),
 }
 
@@ -29,7 +29,7 @@ impl<T> Attempt<T> {
         matches!(self, Self::Done(_))
     }
 
-    /// The same for a caller that makes no other attempt.
+    /// Converts the outcome to a result, for callers that do not retry.
     pub(crate) fn into_result(self) -> Result<T> {
         match self {
             Self::Done(value) => Ok(value),
@@ -38,7 +38,7 @@ impl<T> Attempt<T> {
     }
 }
 
-/// Takes an attempt whose outcome is not known for a lost race. For operations that do no harm when they are done twice.
+/// Treats an unknown outcome as a lost race. For idempotent operations only.
 pub(crate) fn repeatable<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
     match attempt {
         Err(unknown) if unknown.code() == Code::OutcomeUnknown => Ok(Attempt::LostRace(unknown)),
@@ -46,10 +46,10 @@ pub(crate) fn repeatable<T>(attempt: Result<Attempt<T>>) -> Result<Attempt<T>> {
     }
 }
 
-/// Makes attempts until one is done, and returns what it made.
+/// Retries until an attempt completes, and returns its result.
 ///
 /// # Errors
-/// That of an attempt that failed; after too many lost races the last of them.
+/// The error of a failed attempt, or the last conflict after too many lost races.
 pub(crate) async fn retry<T, F>(context: &Context, attempt: impl Fn() -> F) -> Result<T>
 where
     F: Future<Output = Result<Attempt<T>>>,
@@ -71,10 +71,10 @@ pub(crate) async fn finish(txn: Box<dyn Transaction>, subject: &str) -> Result<A
     Ok(finish_at(txn, subject).await?.map(|_| ()))
 }
 
-/// Commits a transaction, and returns at which timestamp.
+/// Commits a transaction and returns its commit timestamp.
 ///
 /// # Errors
-/// As of [`finish`].
+/// Same as [`finish`].
 pub(crate) async fn finish_at(txn: Box<dyn Transaction>, subject: &str) -> Result<Attempt<Timestamp>> {
     match txn.commit().await {
         Outcome::Committed(at) => Ok(Attempt::Done(at)),
@@ -87,7 +87,7 @@ pub(crate) async fn finish_at(txn: Box<dyn Transaction>, subject: &str) -> Resul
     }
 }
 
-/// The attempts of one operation.
+/// Retry state of one operation.
 #[derive(Debug)]
 pub(crate) struct Attempts {
     left: u32,
@@ -99,7 +99,7 @@ impl Attempts {
         Self { left: context.settings.attempts, made: 0 }
     }
 
-    /// Called after a lost race: waits a little, or gives up with what was lost to.
+    /// Backs off after a lost race, or returns `lost` if no attempts are left.
     pub(crate) async fn again(&mut self, context: &Context, lost: Error) -> Result<()> {
         if self.left == 0 {
             return Err(lost);
@@ -111,7 +111,7 @@ impl Attempts {
         Ok(())
     }
 
-    /// Up to twice as long each time, from 1 ms to 128 ms, with jitter so that losers spread.
+    /// Returns an exponential backoff from 1 ms to 128 ms, with jitter to spread retries.
     fn pause(&self, context: &Context) -> Duration {
         let most = 1_000u64 << self.made.min(7);
         let jitter = u64::from(u32::from_be_bytes(context.random().bytes()));
@@ -119,7 +119,7 @@ impl Attempts {
     }
 }
 
-/// The error of an operation that another one came before.
+/// Returns the error for a lost race.
 pub(crate) fn lost_race(subject: &str) -> Error {
     Error::new(
         Code::Conflict,

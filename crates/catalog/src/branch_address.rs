@@ -1,8 +1,8 @@
-//! Where a branch is.
+//! The address of a branch.
 
 use braid_types::{BranchName, RepositoryName};
 
-/// A branch of some repository.
+/// A branch, qualified by its repository.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BranchAddress {
     /// The repository.
@@ -12,7 +12,7 @@ pub struct BranchAddress {
 }
 
 impl BranchAddress {
-    /// The address of this branch.
+    /// Creates the address of a branch.
     pub fn new(repository: &RepositoryName, branch: &BranchName) -> Self {
         Self { repository: repository.clone(), branch: branch.clone() }
     }

@@ -1,4 +1,4 @@
-//! What operations check and change of a branch's record and its layers.
+//! Checks and updates of a branch's record and layers.
 
 use braid_kv::{ScanOptions, Transaction};
 use braid_types::{BranchName, Code, Error, Result, StagingToken, Time};
@@ -11,7 +11,7 @@ use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, SealedLayer, staged};
 use crate::view::Reads;
 
-/// The record of a branch, locked for update.
+/// Reads a branch's record and locks it for update.
 pub(crate) async fn lock_branch(
     context: &Context,
     txn: &mut dyn Transaction,
@@ -23,35 +23,36 @@ pub(crate) async fn lock_branch(
     BranchRecord::decode(&value.ok_or_else(|| no_branch(repository, name))?)
 }
 
-/// Whether nothing is staged in an open layer.
+/// Returns whether an open layer has no staged entries.
 pub(crate) async fn is_empty(reads: &dyn Reads, open: &OpenLayer) -> Result<bool> {
     let first = reads.scan(&staged::range(&open.token), ScanOptions::first(1).keys_only()).await?;
     Ok(first.is_empty())
 }
 
-/// Whether nothing at all is uncommitted on a branch. Certain only in a transaction that holds the open layer's fence.
+/// Returns whether a branch has no uncommitted changes. Reliable only in a transaction that holds the open
+/// layer's fence.
 pub(crate) async fn is_clean(reads: &dyn Reads, record: &BranchRecord) -> Result<bool> {
     Ok(record.sealed.is_empty() && is_empty(reads, &record.open).await?)
 }
 
-/// Whether `current` is `found` with at most more layers sealed on top of the first `folded` ones.
+/// Returns whether `current` equals `found`, except for more layers sealed on top of the first `folded` ones.
 pub(crate) fn is_continued_by(found: &BranchRecord, folded: usize, current: &BranchRecord) -> bool {
     (current.incarnation, current.head, current.base) == (found.incarnation, found.head, found.base)
         && current.sealed.starts_with(&found.sealed[..folded])
 }
 
-/// The error of an operation that needs a branch without uncommitted changes.
+/// Returns the error for a branch that must have no uncommitted changes.
 pub(crate) fn dirty(branch: &BranchName) -> Error {
     let message = format!("branch '{branch}' has uncommitted changes: commit or reset them first");
     Error::new(Code::DirtyBranch, branch.as_str(), message)
 }
 
-/// Gives the tokens of folded layers of the branch under this key to the clean-up.
+/// Schedules the tokens of folded layers for clean-up. `branch` is the branch's key.
 pub(crate) fn drop_layers(txn: &mut dyn Transaction, branch: &Bytes, folded: &[SealedLayer], now: Time) {
     drop_tokens(txn, branch, sealed_tokens(folded), now);
 }
 
-/// Gives staging tokens of the branch under this key to the clean-up.
+/// Schedules staging tokens for clean-up. `branch` is the branch's key.
 pub(crate) fn drop_tokens(
     txn: &mut dyn Transaction,
     branch: &Bytes,

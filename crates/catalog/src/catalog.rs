@@ -1,4 +1,4 @@
-//! The public face of the crate.
+//! The public API of the crate.
 
 mod heads;
 mod objects;
@@ -14,19 +14,19 @@ use crate::part_workers::PartWorkers;
 
 /// All operations on repositories, refs and objects. Cheap to clone.
 ///
-/// Requests that write to one branch meet in a queue, and go into one transaction together. Operations that need no queue are
-/// methods of [`Context`], which a catalog dereferences to.
+/// Requests that write to the same branch are queued and batched into one transaction. Operations that need
+/// no queue are methods of [`Context`], which a catalog dereferences to.
 #[derive(Clone)]
 pub struct Catalog {
     context: Context,
-    /// Where updates of heads meet.
+    /// Queues of head updates.
     pub(crate) heads: BranchQueues,
-    /// Where changes to staged entries meet.
+    /// Queues of changes to staged entries.
     staging: GroupCommits,
 }
 
 impl Catalog {
-    /// A catalog over these components.
+    /// Creates a catalog from its components.
     pub fn new(components: Components, settings: Settings) -> Self {
         Self::of(Context::new(components, settings))
     }
@@ -37,13 +37,13 @@ impl Catalog {
         Self { context, heads, staging }
     }
 
-    /// The same with workers that help to make large trees. Comes before [`with_hooks`](Self::with_hooks).
+    /// Sets the workers that help to build large trees. Call it before [`with_hooks`](Self::with_hooks).
     #[must_use]
     pub fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
         Self::of(self.context.with_part_workers(workers))
     }
 
-    /// The same with hooks, asked and told in this order.
+    /// Sets the hooks, which are called in the given order.
     #[must_use]
     pub fn with_hooks(self, hooks: Vec<Arc<dyn Hook>>) -> Self {
         Self { heads: BranchQueues::new(self.context.clone(), hooks), ..self }

@@ -1,4 +1,4 @@
-//! Whose content a merge takes for conflicting paths, by patterns.
+//! Resolution of merge conflicts by path pattern.
 
 use std::sync::Arc;
 
@@ -6,32 +6,32 @@ use braid_types::{Code, Error, IdentityHasher, PathPattern, Result, limits};
 
 use braid_tree::Side as MergeSide;
 
-/// Resolves the conflicts of paths that match patterns. If several match a path, the last one counts.
+/// Resolves the conflicts of paths that match patterns. If several match a path, the last one wins.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choices(Arc<[(PathPattern, MergeSide)]>);
 
 impl Choices {
-    /// These choices. None at all leaves every conflict to the strategy.
+    /// Creates the choices. An empty list leaves every conflict to the strategy.
     pub fn new(choices: Vec<(PathPattern, MergeSide)>) -> Self {
         Self(choices.into())
     }
 
-    /// Whose content a path gets, if a pattern matches it.
+    /// Returns the winning side for a path, if a pattern matches it.
     pub fn side(&self, path: &str) -> Option<MergeSide> {
         self.0.iter().rev().find(|(pattern, _)| pattern.matches(path)).map(|(_, side)| *side)
     }
 
-    /// The patterns, with whose content their paths get.
+    /// Returns the patterns, each with its winning side.
     pub(crate) fn as_slice(&self) -> &[(PathPattern, MergeSide)] {
         &self.0
     }
 
-    /// Whether every conflict is left to the strategy.
+    /// Returns whether every conflict is left to the strategy.
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The same for trees, whose keys are bytes.
+    /// Converts the choices for use on trees, whose keys are bytes.
     pub(crate) fn of_keys(&self) -> braid_tree::Choices {
         if self.is_empty() {
             return braid_tree::Choices::default();
@@ -40,7 +40,7 @@ impl Choices {
         braid_tree::Choices::new(move |key| choices.side(&String::from_utf8_lossy(key)))
     }
 
-    /// Refuses more than there may be.
+    /// Checks the limit on the number of choices.
     pub(crate) fn check(&self) -> Result<()> {
         let most = limits::CONFLICT_CHOICES;
         if self.0.len() <= most {
@@ -50,7 +50,8 @@ impl Choices {
         Err(Error::new(Code::LimitExceeded, "choices", message))
     }
 
-    /// Adds them to what tells a request from others. None at all add nothing, as before there were any.
+    /// Adds the choices to a request's identity. An empty list adds nothing, so older requests keep their
+    /// identity.
     pub(crate) fn identify(&self, hasher: IdentityHasher) -> IdentityHasher {
         self.0.iter().fold(hasher, |hasher, (pattern, side)| {
             hasher.string(pattern.as_str()).int64(match side {

@@ -1,4 +1,4 @@
-//! Commits of one repository, kept in memory once read: they never change.
+//! Cached access to the commits of one repository. Commits are immutable.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What every operation works with: the stores, the time, randomness, settings and caches.
+//! Shared state of all operations: stores, clock, randomness, settings and caches.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,79 +22,84 @@ use crate::record::{OpenLayer, RepositoryRecord};
 use crate::storage::{Folder, Storage};
 use crate::tails::Tails;
 
-/// Lanes of a branch's fence. Whoever changes the structure of a branch, or seals it, writes every one of them, and those who
-/// write to a branch on one node go together in one transaction: few are enough.
+/// Number of lanes in a branch's fence. A few are enough: each node batches its writes to a branch into one
+/// transaction, and a seal or structural change must write every lane.
 const BRANCH_LANES: u16 = 8;
 
 /// Memory for search indexes.
 const INDEX_BYTES: u64 = 512 << 20;
-/// The format version of repositories that are created now.
+/// Format version of new repositories.
 pub(crate) const FORMAT_VERSION: u32 = 1;
 
 /// Dependencies of a [`Catalog`](crate::Catalog).
 #[derive(Clone)]
 pub struct Components {
-    /// Where mutable state lives.
+    /// The store of mutable state.
     pub kv: Arc<dyn Kv>,
-    /// Where committed data lives.
+    /// The store of committed data.
     pub storage: Arc<dyn Storage>,
-    /// The time.
+    /// The clock.
     pub clock: Arc<dyn Clock>,
     /// Randomness, for ids.
     pub random: Arc<dyn Random>,
 }
 
-/// What can be set.
+/// Settings of a catalog.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// How often an operation that lost a race is done again before it is refused as a conflict.
+    /// Limit on retries after lost races, after which an operation fails with a conflict.
     pub attempts: u32,
-    /// How long a sealer waits for writers.
+    /// Maximum time that a seal waits for writers.
     pub lock_wait: Duration,
-    /// How long the result of a request is kept for retries.
+    /// Time for which a request's result is kept for retries.
     pub request_lifetime: Duration,
-    /// How long after it was dropped a staging token is destroyed; longer than any snapshot lives.
+    /// Delay between dropping a staging token and destroying it. Must exceed the lifetime of any snapshot.
     pub destroy_delay: Duration,
-    /// How long after its content a staging token's fence is destroyed: a writer that saw it open, however late, must meet it.
-    /// As long as the key-value store keeps old states.
+    /// Delay between destroying a staging token's content and its fence. A writer that saw the token open
+    /// must still hit the fence, however late it is. Matches the time for which the key-value store keeps old
+    /// versions.
     pub fence_delay: Duration,
-    /// How long a node keeps a background task that it does not renew.
+    /// Time after which a background task's lease expires unless it is renewed.
     pub lease_lifetime: Duration,
-    /// How often it is written down how far an import is; less than half a minute, after which another node takes it.
+    /// Interval at which an import's progress is stored. Must be below 30 seconds, after which another node
+    /// takes over.
     pub import_beat: Duration,
-    /// Directories with no more entries are moved, deleted and reset entry by entry, which leaves no layer; at least 1.
+    /// Directories with at most this many entries are moved, deleted and reset entry by entry, which adds no
+    /// layer. At least 1.
     pub small_directory: usize,
-    /// A branch with more layers of uncommitted change gets them folded without a commit.
+    /// Number of uncommitted layers above which a branch is folded without a commit.
     pub fold_layers: usize,
-    /// So does one with about so many staged entries in one layer.
+    /// Approximate number of staged entries in one layer at which a branch is folded without a commit.
     pub fold_entries: u64,
-    /// Of a large tree, workers compute parts of at least so many staged entries each.
+    /// Minimum number of staged entries in each part of a large tree that a worker computes.
     pub part_entries: u64,
-    /// Of a merge, they compute parts with at least so many bytes of records to compare.
+    /// Minimum bytes of records to compare in each part of a merge that a worker computes.
     pub part_bytes: u64,
-    /// How many commits are kept in memory.
+    /// Number of cached commits.
     pub cached_commits: u64,
-    /// A repository is packed in the background after so many changes of its refs.
+    /// Number of ref changes after which a repository is packed in the background.
     pub pack_after: usize,
-    /// Commits that are packed and published together.
+    /// Number of commits that are packed and published together.
     pub pack_batch: usize,
     /// The sizes of packs.
     pub pack_sizes: Sizes,
-    /// A search for a merge base reads so many commits before it looks for packs.
+    /// Number of commits that a merge base search reads before it looks for packs.
     pub short_walk: u32,
-    /// How long after its address was given out an upload is safe from garbage collection; longer than it can be linked.
+    /// Time for which an upload is safe from garbage collection after its address was issued. Must exceed the
+    /// time for which it can be linked.
     pub upload_grace: Duration,
-    /// A garbage collection keeps changes of so many objects in memory, at about 200 bytes each.
+    /// Number of objects whose changes a garbage collection buffers in memory, at about 200 bytes each.
     pub gc_buffer_rows: usize,
-    /// About so many changes go into the feed in one transaction.
+    /// Approximate number of changes appended to the feed in one transaction.
     pub feed_batch: usize,
-    /// Events are sealed into a segment when the oldest is so old.
+    /// Age of the oldest event at which events are sealed into a segment.
     pub segment_age: Duration,
-    /// Or when they have so many bytes.
+    /// Size in bytes at which events are sealed into a segment.
     pub segment_bytes: usize,
-    /// Overrides the rules of trees, for tests with small ranges; `None` takes those of the repository's format version.
+    /// Overrides the tree format, for tests with small ranges. `None` uses that of the repository's format
+    /// version.
     pub tree_format: Option<TreeFormat>,
-    /// How many threads compute folds, merges and diffs; with 0 they are computed where they are awaited.
+    /// Number of threads that compute folds, merges and diffs. With 0, they run on the awaiting task.
     pub compute_threads: usize,
 }
 
@@ -102,7 +107,7 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             attempts: 32,
-            // Longer than the locks of a node that died: 8 seconds in TiKV.
+            // Outlasts the locks of a crashed node: 8 seconds in TiKV.
             lock_wait: Duration::from_secs(10),
             request_lifetime: Duration::from_secs(24 * 3600),
             destroy_delay: Duration::from_secs(20 * 60),
@@ -112,7 +117,7 @@ impl Default for Settings {
             small_directory: 32,
             fold_layers: 8,
             fold_entries: 100_000,
-            // Where two parts meet, ranges are made twice: some 10,000 entries.
+            // At each boundary between parts, about 10,000 entries are built into ranges twice.
             part_entries: 100_000,
             part_bytes: 32 << 20,
             cached_commits: 100_000,
@@ -131,7 +136,7 @@ impl Default for Settings {
     }
 }
 
-/// The operations that need no queue, and what all others share. Cheap to clone.
+/// Shared state of all operations, and the operations that need no queue. Cheap to clone.
 #[derive(Clone)]
 pub struct Context {
     pub(crate) parts: Components,
@@ -174,28 +179,30 @@ impl Context {
         }
     }
 
-    /// The same with workers that help to make large trees.
+    /// Sets the workers that help to build large trees.
     pub(crate) fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
         Self { part_workers: Some(workers), ..self }
     }
 
-    /// Who helps to make large trees.
+    /// Returns the workers that help to build large trees.
     pub(crate) fn part_workers(&self) -> Option<&Arc<dyn PartWorkers>> {
         self.part_workers.as_ref()
     }
 
-    /// A repository as it was last seen in this process, which may have been changed or deleted since. For callers whose
-    /// work is refused then: [`stage_in`](crate::Catalog::stage_in) wants exactly this one.
+    /// Returns the cached record of a repository, which may have been changed or deleted since. For callers
+    /// that are rejected later in that case: [`stage_in`](crate::Catalog::stage_in) requires exactly this
+    /// repository.
     pub fn known_repository(&self, name: &RepositoryName) -> Option<Arc<RepositoryRecord>> {
         self.hints.repository(name)
     }
 
-    /// The store's newest state.
+    /// Returns the latest snapshot of the store.
     pub(crate) async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
         Ok(self.parts.kv.snapshot().await?)
     }
 
-    /// A state that has everything up to `timestamp`, which a transaction has just read at or was committed at.
+    /// Returns a snapshot that includes everything up to `timestamp`, the read or commit timestamp of a
+    /// recent transaction.
     pub(crate) async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>> {
         Ok(self.parts.kv.snapshot_since(timestamp).await?)
     }
@@ -218,29 +225,30 @@ impl Context {
         &*self.parts.random
     }
 
-    /// Where trees are computed.
+    /// Returns the pool that computes trees.
     pub(crate) fn pool(&self) -> &Pool {
         &self.pool
     }
 
-    /// A new open layer.
+    /// Creates an open layer.
     pub(crate) fn fresh_layer(&self) -> OpenLayer {
         let lanes = self.parts.kv.lanes().min(BRANCH_LANES);
         OpenLayer { token: StagingToken::random(self.random()), lanes }
     }
 
-    /// The lanes of a fence as this process uses them; `owner` is the staging token or repository that it guards.
+    /// Returns this process's pool of a fence's lanes. `owner` is the staging token or repository that the
+    /// fence guards.
     pub(crate) fn lanes(&self, owner: &[u8; 16], lanes: u16) -> LanePool {
         let first = || u16::from_be_bytes(self.random().bytes());
         self.lanes.get_with(*owner, || LanePool::new(lanes, first()))
     }
 
-    /// This process, among those that take leases.
+    /// Returns this process's identity as a lease holder.
     pub(crate) fn holder(&self) -> Holder {
         self.holder
     }
 
-    /// What was last seen of branches.
+    /// Returns the cached branch hints.
     pub(crate) fn hints(&self) -> &Hints {
         &self.hints
     }
@@ -249,22 +257,22 @@ impl Context {
         &self.commits
     }
 
-    /// The ranges of a repository.
+    /// Returns the range store of a repository.
     pub(crate) async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
         self.parts.storage.ranges(&repository.storage_namespace).await
     }
 
-    /// The files in a folder of a repository.
+    /// Returns the file store for a folder of a repository.
     pub(crate) fn files(&self, repository: &RepositoryRecord, folder: Folder) -> Result<Arc<dyn FileStore>> {
         self.parts.storage.files(&repository.storage_namespace, folder)
     }
 
-    /// The rules by which a repository's trees are built.
+    /// Returns the format of a repository's trees.
     pub(crate) fn tree_format(&self, repository: &RepositoryRecord) -> Result<TreeFormat> {
         self.format_of_version(repository.format_version, repository.name.as_str())
     }
 
-    /// The rules of a format version; `repository` names the one that has it.
+    /// Returns the tree format of a format version. `repository` names the repository that uses it.
     pub(crate) fn format_of_version(&self, version: u32, repository: &str) -> Result<TreeFormat> {
         if let Some(format) = self.settings.tree_format {
             return Ok(format);

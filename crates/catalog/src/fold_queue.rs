@@ -1,6 +1,6 @@
-//! Branches that were seen to have so much uncommitted that reading it gets slow: their layers are to be folded.
+//! Queue of branches to fold, because their uncommitted changes slow down reads.
 //!
-//! This is only a hint, kept in memory: what was forgotten is seen again by the next who reads or writes the branch.
+//! The queue is only an in-memory hint: a lost entry is added again by the next read or write of the branch.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +9,10 @@ use tokio::sync::Notify;
 
 use crate::branch_address::BranchAddress;
 
-/// Most branches that are remembered.
+/// Maximum number of queued branches.
 const REMEMBERED: usize = 10_000;
 
-/// Branches whose layers are to be folded, each once.
+/// Branches waiting to be folded, without duplicates.
 #[derive(Debug, Default)]
 pub(crate) struct FoldQueue {
     branches: Mutex<BTreeSet<BranchAddress>>,
@@ -20,7 +20,7 @@ pub(crate) struct FoldQueue {
 }
 
 impl FoldQueue {
-    /// Remembers a branch.
+    /// Adds a branch.
     pub(crate) fn note(&self, branch: &BranchAddress) {
         let mut branches = self.branches.lock();
         if branches.len() < REMEMBERED && !branches.contains(branch) {
@@ -30,7 +30,7 @@ impl FoldQueue {
         }
     }
 
-    /// Waits for a branch and forgets it.
+    /// Waits for a branch and removes it from the queue.
     pub(crate) async fn next(&self) -> BranchAddress {
         loop {
             if let Some(branch) = self.pop() {

@@ -1,7 +1,7 @@
-//! What other operations do so that a garbage collection deletes nothing that they need.
+//! Guards that keep garbage collection from deleting data that other operations need.
 //!
-//! Garbage can come back to life in three ways: through an expired commit, which is refused; as a file that a new tree has again, which is
-//! taken back; and through an import or a link, which is announced first.
+//! Garbage can become live again in three ways. Use of an expired commit is rejected. A file that a new tree
+//! reuses is taken back from the collection. An import or a link is announced first.
 
 use std::collections::HashSet;
 
@@ -21,7 +21,7 @@ use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::{self, RepositoryRecord, Row};
 use crate::view::{Reads, scan_all};
 
-/// How long a link may take from its look at the object to its transaction, in seconds.
+/// Maximum time between a link's check of the object and its transaction, in seconds.
 const LINK_SECONDS: i64 = 3600;
 
 pub(crate) async fn load_expiry(
@@ -35,7 +35,7 @@ pub(crate) async fn load_expiry(
     load_row(reads, &GcKey::Expiry.key(&repository.id, id.as_bytes())).await
 }
 
-/// Whether a commit has expired for good.
+/// Returns whether a commit has expired permanently.
 pub(crate) async fn is_collected(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -44,7 +44,7 @@ pub(crate) async fn is_collected(
     Ok(load_expiry(reads, repository, id).await?.is_some_and(|expiry| expiry.is_final))
 }
 
-/// Refuses an expired commit with [`Code::DataNotFound`].
+/// Rejects an expired commit with [`Code::DataNotFound`].
 pub(crate) async fn refuse_expired(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -59,7 +59,7 @@ pub(crate) async fn refuse_expired(
     Err(Error::new(Code::DataNotFound, id.to_hex(), message))
 }
 
-/// Whether some address begins with both.
+/// Returns whether some address starts with both prefixes.
 pub(crate) fn overlap(left: &str, right: &str) -> bool {
     left.starts_with(right) || right.starts_with(left)
 }
@@ -74,12 +74,12 @@ pub(crate) fn deleting(repository: &str) -> Error {
 /// Whether trees that were written can be published.
 pub(crate) enum Admission {
     Granted,
-    /// They have to be made and written again, after [`Context::release_deleted`] of these rows.
+    /// The trees must be rebuilt and rewritten, after calling [`Context::release_deleted`] on these rows.
     Outdated(Vec<Bytes>),
 }
 
 impl Context {
-    /// The tree of a commit that has not expired.
+    /// Returns the tree of a commit that has not expired.
     pub(crate) async fn live_tree(
         &self,
         reads: &dyn Reads,
@@ -90,7 +90,7 @@ impl Context {
         Ok(RepositoryCommits::new(self, reads, repository.id).commit(id).await?.metarange)
     }
 
-    /// The tree of a commit for a search in history: empty if it was collected.
+    /// Returns a commit's tree for a history search, or the empty tree if it was collected.
     pub(crate) async fn remaining_tree(
         &self,
         reads: &dyn Reads,
@@ -139,7 +139,8 @@ impl Context {
         Ok(if deleted.is_empty() { Admission::Granted } else { Admission::Outdated(deleted) })
     }
 
-    /// Lets files whose deletion is over be written again. The new epoch stops whoever wrote them before it.
+    /// Allows files whose deletion has finished to be written again. The new epoch stops writers that wrote
+    /// them earlier.
     pub(crate) async fn release_deleted(
         &self,
         repository: &RepositoryRecord,
@@ -163,7 +164,8 @@ impl Context {
         repeatable(finish(txn, current.name.as_str()).await).map(drop)
     }
 
-    /// Notes the partition of a new upload, so that a collection finds the upload if it is never committed. Writes once for each partition.
+    /// Registers the partition of a new upload, so that a collection finds the upload if it is never
+    /// committed. Writes once per partition.
     pub async fn register_upload(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
         let Some((_, address)) = Address::parse(address) else { return Ok(()) };
         let (id, partition) = (repository.id, address.partition());
@@ -175,10 +177,10 @@ impl Context {
         Ok(())
     }
 
-    /// Keeps collections from an object that a repository is about to link. Call it before looking at the object.
+    /// Protects an object that is about to be linked from collection. Call it before checking the object.
     ///
     /// # Errors
-    /// [`Code::Busy`] while a collection is deleting where the object is.
+    /// [`Code::Busy`] while a collection is deleting in the object's location.
     pub async fn announce_link(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
         if Address::parse(address).is_none() {
             return Ok(());
@@ -188,14 +190,14 @@ impl Context {
         refuse_deleted_places(&self.snapshot().await?, &[address]).await
     }
 
-    /// Notes that a repository may refer to addresses with these beginnings.
+    /// Records that a repository may refer to addresses with these prefixes.
     pub(crate) async fn note_borrowed(&self, repository: &RepositoryRecord, prefixes: &[&str]) -> Result<()> {
         let keys: Vec<_> =
             prefixes.iter().map(|prefix| GcKey::Borrowed.key(&repository.id, prefix.as_bytes())).collect();
         self.extend_deadlines(&keys, 0).await
     }
 
-    /// Makes sure that there are these rows, with this time or a later one.
+    /// Ensures that these rows exist, with a deadline of `time` or later.
     pub(crate) async fn extend_deadlines(&self, keys: &[Bytes], time: i64) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin().await?;
@@ -211,8 +213,9 @@ impl Context {
     }
 }
 
-/// Refuses addresses where a collection is deleting. A collection announces that before it looks for links and imports, and those announce
-/// themselves before this: one of the two sees the other.
+/// Rejects addresses in locations where a collection is deleting. A collection announces its deletion before
+/// it looks for links and imports, and those announce themselves before this check, so at least one side sees
+/// the other.
 pub(crate) async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) -> Result<()> {
     for run in scan_all(reads, gc_run::range(), |_, row| GcRun::from_row(row)).await? {
         if run.phase() == Phase::Deleting

@@ -1,8 +1,8 @@
-//! Walks over the commit graph: plain algorithms over [`Commits`], which know nothing of repositories.
+//! Algorithms on the commit graph. They use only [`Commits`] and are independent of repositories.
 //!
-//! All of them visit commits by falling generation. A commit's generation is greater than its parents', so every
-//! descendant that a walk can reach is handled before the commit itself, and what is known of a commit when it is
-//! taken from the queue is final.
+//! All of them visit commits by descending generation. A commit's generation is greater than its parents', so
+//! every reachable descendant is handled before the commit itself, and a commit's state is final when it
+//! leaves the queue.
 
 mod ancestry;
 mod known_ancestors;
@@ -22,10 +22,10 @@ pub(crate) use known_ancestors::KnownAncestors;
 pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;
 
-/// Where commits are read from.
+/// A source of commits.
 #[async_trait]
 pub(crate) trait Commits: Send + Sync {
-    /// The commit with this id.
+    /// Returns the commit with this id.
     ///
     /// # Errors
     /// [`braid_types::Code::CommitNotFound`].

@@ -1,6 +1,8 @@
-//! What was last seen of branches: it tells which keys an operation is going to read, so that one request reads them all.
+//! Cache of the last seen state of branches. It predicts the keys that an operation will read, so that one
+//! request can fetch them all.
 //!
-//! A hint decides nothing. Whoever follows it compares it with the branch as it is, and a wrong one costs a round trip.
+//! Hints do not affect correctness: callers check them against the current branch, and a stale hint costs a
+//! round trip.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,27 +16,27 @@ use crate::fold_queue::FoldQueue;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, staged};
 use crate::view::Stack;
 
-/// How many branches and repositories are remembered, and for how long after they were last asked for.
+/// Limits of the cache: the number of branches and repositories, and the time since last use.
 const BRANCHES: u64 = 100_000;
 const REPOSITORIES: u64 = 10_000;
 const IDLE: Duration = Duration::from_secs(3600);
 
-/// What was last seen of a branch.
+/// The last seen state of a branch.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Hint {
     repository: RepositoryId,
-    /// The layer that took writes.
+    /// The open layer.
     pub(crate) open: OpenLayer,
     stack: Stack,
 }
 
-/// What was last seen of branches, by the names of their repositories and their own, and of repositories.
+/// The last seen state of repositories and branches, keyed by name.
 #[derive(Clone)]
 pub(crate) struct Hints {
     branches: Cache<(RepositoryName, BranchName), Arc<Hint>>,
     repositories: Cache<RepositoryName, Arc<RepositoryRecord>>,
     fold_queue: Arc<FoldQueue>,
-    /// A branch with more layers is tall.
+    /// Number of layers above which a branch is queued for folding.
     fold_layers: usize,
 }
 
@@ -48,7 +50,7 @@ impl Hints {
         }
     }
 
-    /// The branches whose layers are to be folded.
+    /// Returns the queue of branches to fold.
     pub(crate) fn fold_queue(&self) -> &Arc<FoldQueue> {
         &self.fold_queue
     }
@@ -57,7 +59,7 @@ impl Hints {
         self.repositories.get(name)
     }
 
-    /// Forgets a repository that is another now.
+    /// Evicts a repository whose record is stale.
     pub(crate) fn forget(&self, name: &RepositoryName) {
         self.repositories.invalidate(name);
     }
@@ -66,7 +68,7 @@ impl Hints {
         self.branches.get(&(repository.clone(), branch.clone()))
     }
 
-    /// Notes a branch and its repository as they were read.
+    /// Caches a branch and its repository as they were read.
     pub(crate) fn note(
         &self,
         repository: &RepositoryRecord,
@@ -88,7 +90,7 @@ impl Hints {
         hint
     }
 
-    /// The keys that a reader of `path` at `reference` reads, if it names a branch that was seen.
+    /// Returns the keys needed to read `path` at `reference`, if that names a cached branch.
     pub(crate) fn reads(
         &self,
         repository: &RepositoryName,
@@ -106,12 +108,12 @@ impl Hints {
 }
 
 impl Hint {
-    /// The keys of the repository and of the branch.
+    /// Returns the keys of the repository and of the branch.
     pub(crate) fn branch_keys(&self, repository: &RepositoryName, branch: &BranchName) -> [Bytes; 2] {
         [record::repository::key(repository), record::branch::key(&self.repository, branch)]
     }
 
-    /// Where a path may be staged.
+    /// Returns the keys under which a path may be staged.
     pub(crate) fn staged_keys(&self, path: &[u8]) -> impl Iterator<Item = Bytes> + use<> {
         self.stack.trace(path).staged.into_iter().map(|(token, path)| staged::key(&token, &path))
     }

@@ -1,10 +1,10 @@
-//! Hooks: who is asked before a branch gets a new commit, and told afterwards.
+//! Hooks that run before and after a branch gets a new commit.
 //!
-//! A hook is asked once for each request and told once of what came of it, however often the request's publish loses its race
-//! and is planned anew. It is asked when the request was found not to be done already, before anything is planned for it,
-//! and told before its caller has the answer. A node that dies in between tells nobody.
+//! Each hook is called once before and once after a request, however often the publish loses a race and is
+//! replanned. The first call follows the check for a duplicate request and precedes planning. The second
+//! precedes the response. If the node crashes in between, the second call never happens.
 //!
-//! The queue of the branch waits meanwhile, so hooks must not take long.
+//! Hooks block the branch's queue, so they must be fast.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,60 +15,60 @@ use braid_types::{BranchName, Code, CommitId, Error, RefExpression, RepositoryNa
 use crate::commit_text::CommitText;
 use crate::request_context::RequestContext;
 
-/// What is to be done on a branch, or was.
+/// A pending or completed change to a branch.
 #[derive(Debug, Clone, Copy)]
 pub struct HookEvent<'a> {
-    /// What makes the commit.
+    /// The kind of change.
     pub change: HookedChange,
     /// The repository.
     pub repository: &'a RepositoryName,
     /// The branch that gets the commit.
     pub branch: &'a BranchName,
-    /// What is merged, or whose change is undone or done again.
+    /// The ref that is merged, reverted or cherry-picked.
     pub source: Option<&'a RefExpression>,
-    /// Who asks, and under which request id.
+    /// The caller and the request id.
     pub by: &'a RequestContext,
-    /// The commit's text as it was asked for.
+    /// The commit's text, as requested.
     pub text: &'a CommitText,
 }
 
-/// What makes a commit.
+/// The kind of operation that creates a commit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HookedChange {
     /// A commit of what is staged.
     Commit,
     /// A merge.
     Merge,
-    /// A commit that undoes another.
+    /// A revert.
     Revert,
-    /// A commit that does another again.
+    /// A cherry-pick.
     CherryPick,
 }
 
-/// Somebody who is asked and told. What it does not care for it leaves as it is.
+/// A hook that can reject a commit and is notified after it. The callbacks do nothing by default.
 #[async_trait]
 pub trait Hook: Send + Sync {
-    /// What refusals call it.
+    /// Returns the name used in rejection errors.
     fn name(&self) -> &str;
 
-    /// Asked before a commit, a revert or a cherry-pick. Whoever refuses says why.
+    /// Called before a commit, a revert or a cherry-pick. To reject it, return the reason.
     async fn before_commit(&self, _event: &HookEvent<'_>) -> std::result::Result<(), String> {
         Ok(())
     }
 
-    /// Told of a commit, a revert or a cherry-pick that was made.
+    /// Called after a commit, a revert or a cherry-pick.
     async fn after_commit(&self, _event: &HookEvent<'_>, _commit: CommitId) {}
 
-    /// Asked before a merge. Whoever refuses says why.
+    /// Called before a merge. To reject it, return the reason.
     async fn before_merge(&self, _event: &HookEvent<'_>) -> std::result::Result<(), String> {
         Ok(())
     }
 
-    /// Told of a merge that was made.
+    /// Called after a merge.
     async fn after_merge(&self, _event: &HookEvent<'_>, _commit: CommitId) {}
 }
 
-/// All hooks of a catalog, in the order in which they are asked.
+/// All hooks of a catalog, in call order.
 #[derive(Clone, Default)]
 pub(crate) struct Hooks(Arc<[Arc<dyn Hook>]>);
 
@@ -77,10 +77,10 @@ impl Hooks {
         Self(hooks.into())
     }
 
-    /// Asks one after another.
+    /// Calls each hook in order before the change.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] names the first hook that refuses, and says why.
+    /// [`Code::PreconditionFailed`] names the first hook that rejects the change, and its reason.
     pub(crate) async fn ask(&self, event: &HookEvent<'_>) -> Result<()> {
         for hook in &*self.0 {
             let answer = match event.change {
@@ -94,7 +94,7 @@ impl Hooks {
         Ok(())
     }
 
-    /// Tells one after another what was made.
+    /// Notifies each hook in order of the new commit.
     pub(crate) async fn tell(&self, event: &HookEvent<'_>, commit: CommitId) {
         for hook in &*self.0 {
             match event.change {
@@ -114,7 +114,7 @@ impl fmt::Debug for Hooks {
 }
 
 impl HookedChange {
-    /// The change as its users call it.
+    /// Returns the user-facing name of the change.
     pub fn name(self) -> &'static str {
         match self {
             Self::Commit => "commit",

@@ -1,12 +1,12 @@
-//! Leases: of all nodes one does a background task at a time.
+//! Leases, which let one node at a time run a background task.
 //!
-//! A node takes a task's lease, if nobody has it or its time is over, and gets a number greater than all before. It renews
-//! the lease while it works and keeps it between runs, so that one node goes on doing the task. Clocks decide only who works;
-//! what keeps the others from doing harm is the number: every transaction of the task [checks](Lease::check) it, so one whose
-//! holder was paused while another took the lease does nothing.
+//! A node takes a task's lease if it is free or expired, and gets a fencing number greater than all earlier
+//! ones. It renews the lease while it works and keeps it between runs, so the task stays on one node. Clocks
+//! only decide which node works. Safety comes from the number: every transaction of the task
+//! [checks](Lease::check) it, so a paused holder that lost the lease cannot commit.
 //!
-//! A task may belong to a worker. Other processes stand by then: they give its lease back, and take it only after it has been free
-//! for as long as a lease lives.
+//! A task may belong to a worker. Other processes then stand by: they release its lease, and take it only
+//! after it has been free for one lease lifetime.
 
 use std::time::Duration;
 
@@ -17,12 +17,12 @@ use crate::attempt::finish;
 use crate::context::Context;
 use crate::record::lease::{self, Holder, LeaseRecord};
 
-/// What one node at a time does.
+/// A background task that one node runs at a time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Task {
-    /// Destroying what was dropped.
+    /// Destroying dropped data.
     CleanUp,
-    /// Letting the key-value store forget old states.
+    /// Discarding old versions in the key-value store.
     OldVersions,
     /// Making committed data durable.
     Copies,
@@ -46,7 +46,7 @@ impl Task {
     }
 }
 
-/// A lease as one run of its task has it. A later run has another number, in the same process too.
+/// A lease held by one run of its task. A later run gets another number, even in the same process.
 #[derive(Debug, Clone)]
 pub(crate) struct Lease {
     task: Task,
@@ -67,12 +67,12 @@ impl Context {
             Turn::Take(record) => (record, true),
         };
         txn.put(key, record.encode());
-        // Whoever came first has it.
+        // After a lost race, the winner holds the lease.
         let is_done = finish(txn, task.name()).await?.is_done();
         Ok((is_done && is_taken).then_some(Lease { task, record, lifetime }))
     }
 
-    /// Lets go of every lease that this process holds, so that no other node waits for its end.
+    /// Releases every lease that this process holds, so that other nodes need not wait for it to expire.
     pub async fn release_leases(&self) -> Result<()> {
         for task in Task::ALL {
             let key = lease::key(task.name());
@@ -80,7 +80,7 @@ impl Context {
             let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
             if let Some(record) = found.filter(|record| record.holder == self.holder()) {
                 txn.put(key, LeaseRecord { expires: self.now(), ..record }.encode());
-                // A lost race is one to somebody who holds it now.
+                // A lost race means that another process holds the lease now.
                 let _ = finish(txn, task.name()).await?;
             }
         }
@@ -89,7 +89,7 @@ impl Context {
 }
 
 impl Lease {
-    /// Lets a transaction commit only while this is the lease's newest number.
+    /// Makes a transaction conditional on this being the lease's latest number.
     ///
     /// # Errors
     /// [`Code::Conflict`] when it no longer is.
@@ -103,10 +103,10 @@ impl Lease {
         Ok(())
     }
 
-    /// Makes the lease last on. Costs nothing while half of its time is left.
+    /// Renews the lease. Does nothing while half of its lifetime is left.
     ///
     /// # Errors
-    /// [`Code::Conflict`] when another has it.
+    /// [`Code::Conflict`] if another process holds it.
     pub(crate) async fn keep(&mut self, context: &Context) -> Result<()> {
         let now = context.now();
         if self.record.expires.since(now) > self.lifetime / 2 {
@@ -129,17 +129,18 @@ impl Lease {
     }
 }
 
-/// What a process does about a lease.
+/// A process's next action on a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Turn {
-    /// Another has it, or may still come for it.
+    /// Another process holds the lease, or may still claim it.
     Wait,
-    /// From now on it is free.
+    /// Marks the lease as free from now on.
     GiveBack(LeaseRecord),
     Take(LeaseRecord),
 }
 
-/// What `holder` does about a lease whose task it is to do, or to do only if nobody else does it (`stands_by`).
+/// Decides the next action of `holder` on a lease. With `stands_by`, it runs the task only if no other
+/// process does.
 fn next_turn(
     found: Option<LeaseRecord>,
     holder: Holder,
@@ -148,7 +149,7 @@ fn next_turn(
     stands_by: bool,
 ) -> Turn {
     match found {
-        // Nobody knows for how long the task has waited: that counts from now on.
+        // It is unknown how long the task has waited, so start counting now.
         None if stands_by => Turn::GiveBack(LeaseRecord { holder, fence: 0, expires: now }),
         Some(found) if stands_by && found.holder == holder && now < found.expires => {
             Turn::GiveBack(LeaseRecord { expires: now, ..found })
@@ -158,7 +159,7 @@ fn next_turn(
     }
 }
 
-/// What a lease becomes when `holder` asks for it; `None` while another has it.
+/// Returns the lease's record after `holder` takes it; `None` while another process holds it.
 pub(crate) fn taken(
     found: Option<LeaseRecord>,
     holder: Holder,

@@ -1,8 +1,8 @@
 //! The core: repositories, refs, the commit graph, staging, layers and every operation on them.
 //!
-//! A [`Catalog`] decides what happens to refs and staged entries, and makes it happen in transactions of a key-value
-//! store. It knows trees ([`braid_tree`]) and nothing of object stores, gRPC or HTTP. Any number of catalogs may work
-//! on one store: all they keep in memory can be lost.
+//! A [`Catalog`] decides how refs and staged entries change, and applies the changes in transactions of a
+//! key-value store. It depends on trees ([`braid_tree`]), but not on object stores, gRPC or HTTP. Any number
+//! of catalogs may share one store: all their in-memory state is safe to lose.
 
 mod attempt;
 mod branch_address;

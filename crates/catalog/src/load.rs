@@ -8,12 +8,12 @@ use crate::record::feed::{FeedHead, FeedKey};
 use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::view::{Reads, scan_all};
 
-/// The repository of this name.
+/// Loads a repository by name.
 pub(crate) async fn load_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
     decode_repository(name, reads.get(&record::repository::key(name)).await?)
 }
 
-/// The repository of this name, also if its data is being deleted.
+/// Loads a repository by name, even if its data is being deleted.
 pub(crate) async fn load_any_repository(
     reads: &dyn Reads,
     name: &RepositoryName,
@@ -32,17 +32,17 @@ fn decode_repository(name: &RepositoryName, row: Option<Bytes>) -> Result<Reposi
     Ok(repository)
 }
 
-/// The error for a repository that is not there.
+/// Returns the error for a missing repository.
 pub(crate) fn no_repository(name: &RepositoryName) -> Error {
     Error::new(Code::RepositoryNotFound, name.as_str(), format!("there is no repository '{name}'"))
 }
 
-/// The repository of this name, for a mutation.
+/// Loads a repository by name, for writing.
 pub(crate) async fn load_writable(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
     decode_writable(name, reads.get(&record::repository::key(name)).await?)
 }
 
-/// The repository in a row, for a mutation.
+/// Decodes a repository's row, for writing.
 pub(crate) fn decode_writable(name: &RepositoryName, row: Option<Bytes>) -> Result<RepositoryRecord> {
     let repository = decode_repository(name, row)?;
     match repository.state {
@@ -53,7 +53,7 @@ pub(crate) fn decode_writable(name: &RepositoryName, row: Option<Bytes>) -> Resu
     }
 }
 
-/// The branch of this name.
+/// Loads a branch by name.
 pub(crate) async fn load_branch(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -62,7 +62,7 @@ pub(crate) async fn load_branch(
     decode_branch(repository, name, reads.get(&record::branch::key(&repository.id, name)).await?)
 }
 
-/// The branch in a row.
+/// Decodes a branch's row.
 pub(crate) fn decode_branch(
     repository: &RepositoryRecord,
     name: &BranchName,
@@ -71,13 +71,13 @@ pub(crate) fn decode_branch(
     BranchRecord::decode(&row.ok_or_else(|| no_branch(repository, name))?)
 }
 
-/// The error for a branch that is not there.
+/// Returns the error for a missing branch.
 pub(crate) fn no_branch(repository: &RepositoryRecord, name: &BranchName) -> Error {
     let message = format!("repository '{}' has no branch '{name}'", repository.name);
     Error::new(Code::BranchNotFound, name.as_str(), message)
 }
 
-/// All repositories, by name.
+/// Loads all repositories, ordered by name.
 pub(crate) async fn load_repositories(reads: &dyn Reads) -> Result<Vec<RepositoryRecord>> {
     scan_all(reads, record::repository::range(""), |key, row| {
         RepositoryRecord::decode(record::repository::parse_key(key)?, row)
@@ -85,12 +85,12 @@ pub(crate) async fn load_repositories(reads: &dyn Reads) -> Result<Vec<Repositor
     .await
 }
 
-/// The record under a key, if there is one.
+/// Loads the record under a key, if there is one.
 pub(crate) async fn load_row<R: Row>(reads: &dyn Reads, key: &[u8]) -> Result<Option<R>> {
     reads.get(key).await?.map(|row| R::from_row(&row)).transpose()
 }
 
-/// The current record of exactly this repository, not of a later one of its name.
+/// Reloads exactly this repository, not a later one of the same name.
 pub(crate) async fn reload_repository(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -99,7 +99,7 @@ pub(crate) async fn reload_repository(
     if current.id == repository.id { Ok(current) } else { Err(no_repository(&repository.name)) }
 }
 
-/// The first record in a range, if there is one.
+/// Loads the first record in a range, if there is one.
 pub(crate) async fn load_first<R: Row>(reads: &dyn Reads, range: &KeyRange) -> Result<Option<R>> {
     reads.scan(range, ScanOptions::first(1)).await?.first().map(|(_, row)| R::from_row(row)).transpose()
 }
@@ -108,7 +108,7 @@ pub(crate) async fn load_feed_head(reads: &dyn Reads, repository: &RepositoryId)
     Ok(load_row(reads, &FeedKey::Head.key(repository, "", 0)).await?.unwrap_or_default())
 }
 
-/// All branches of a repository, by name.
+/// Loads all branches of a repository, ordered by name.
 pub(crate) async fn load_all_branches(
     reads: &dyn Reads,
     id: &RepositoryId,

@@ -1,4 +1,4 @@
-//! The operations of the catalog, in folders of which none uses one that uses it.
+//! The operations of the catalog. The submodules have no cyclic dependencies.
 
 pub(crate) mod exchange;
 pub(crate) mod feed;

@@ -1,4 +1,5 @@
-//! Opening and publishing the packs of a repository. Packs are optional: whoever cannot read them does without.
+//! Opening and publishing the packs of a repository. Packs are optional: a reader that cannot open them works
+//! without them.
 
 use braid_files::is_damage;
 use braid_packs::{Manifest, Packs};
@@ -30,7 +31,7 @@ impl Context {
         self.unless_damaged(repository, &manifest, opened).await
     }
 
-    /// Returns what was read from packs. Damaged ones are dropped, so that they are made again.
+    /// Returns the result of a read from packs. Damaged packs are dropped, so that they are rebuilt.
     pub(crate) async fn unless_damaged<T>(
         &self,
         repository: &RepositoryRecord,
@@ -43,7 +44,7 @@ impl Context {
         };
         tracing::warn!(repository = %repository.name, %error, "history is read without packs");
         if is_damage(&error) {
-            // The next reader tries again.
+            // On failure, the next reader retries.
             let _ = Box::pin(self.drop_packs(repository, manifest)).await;
         }
         None
@@ -62,7 +63,7 @@ impl Context {
         .await
     }
 
-    /// Drops whatever packs a repository has.
+    /// Drops all packs of a repository.
     pub(crate) async fn drop_all_packs(&self, repository: &RepositoryRecord) -> Result<()> {
         retry(self, || async {
             let found = load_packs(&self.snapshot().await?, repository).await?;
@@ -71,7 +72,7 @@ impl Context {
         .await
     }
 
-    /// Stores a manifest, if the one that it was made from is still the newest.
+    /// Stores a manifest, if the one that it was derived from is still the newest.
     pub(crate) async fn publish_packs(
         &self,
         repository: &RepositoryRecord,
@@ -86,7 +87,7 @@ impl Context {
         finish(txn, "packs").await
     }
 
-    /// Returns the merge base of two commits. One that is near costs no look at packs.
+    /// Returns the merge base of two commits. A nearby one is found without reading packs.
     pub(crate) async fn find_merge_base(
         &self,
         reads: &dyn Reads,

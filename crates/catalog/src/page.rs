@@ -1,4 +1,4 @@
-//! Pages of unary lists. A page token carries the state that was read, so that all pages show one.
+//! Pagination of unary lists. A page token identifies the snapshot, so that all pages read the same one.
 
 use std::sync::Arc;
 
@@ -8,17 +8,17 @@ use bytes::Bytes;
 
 use crate::context::Context;
 
-/// Which page a caller wants.
+/// A request for one page.
 #[derive(Debug, Clone, Default)]
 pub struct PageRequest {
-    /// The token of the page before; empty for the first page.
+    /// The token from the previous page; empty for the first page.
     pub token: String,
-    /// At most so many items; 0 for the default. Never more than [`limits::PAGE_ITEMS`].
+    /// Maximum number of items; 0 for the default. Capped at [`limits::PAGE_ITEMS`].
     pub size: usize,
 }
 
 impl PageRequest {
-    /// How many items the page may hold.
+    /// Returns the maximum number of items in the page.
     pub(crate) fn limit(&self) -> usize {
         match self.size {
             0 => limits::PAGE_ITEMS,
@@ -27,14 +27,14 @@ impl PageRequest {
     }
 }
 
-/// Which names of a list are wanted. All that begin with a prefix come from a `&str`.
+/// A name filter for a list. A `&str` converts to a filter by prefix.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Names<'a> {
     /// Only names that begin with it.
     pub prefix: &'a str,
-    /// Only names after it, which need not exist. A page token says more, and decides.
+    /// Only names after it, which need not exist. A page token takes precedence.
     pub after: &'a str,
-    /// Of branches, also those that are hidden.
+    /// Whether to include hidden branches.
     pub hidden: bool,
 }
 
@@ -53,17 +53,17 @@ pub struct Page<T> {
     pub next_token: String,
 }
 
-/// Where one page of a list begins, and in which state of the store.
+/// The start position and the snapshot of a page.
 pub(crate) struct PageStart {
     pub(crate) snapshot: Arc<dyn Snapshot>,
-    /// The last key of the page before.
+    /// The last key of the previous page.
     pub(crate) after: Option<Vec<u8>>,
     scope: [u8; 8],
 }
 
 impl PageStart {
-    /// Opens the state that a page is read from; `scope` says which list it is a page of, so that a token of one list
-    /// is not taken for another.
+    /// Opens the snapshot that a page is read from. `scope` identifies the list, so that a token of another
+    /// list is not accepted.
     pub(crate) async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
         let scope = hash_scope(scope);
         if request.token.is_empty() {
@@ -74,7 +74,8 @@ impl PageStart {
         Ok(Self { snapshot, after: Some(after), scope })
     }
 
-    /// The part of `all` that the page is read from. A first page begins after the key `name` if a name was given.
+    /// Returns the part of `all` that the page is read from. A first page starts after the key `name`, if a
+    /// name was given.
     pub(crate) fn range(&self, all: KeyRange, after: &str, name: impl FnOnce(&str) -> Bytes) -> KeyRange {
         match &self.after {
             Some(key) => all.after(key),
@@ -83,7 +84,7 @@ impl PageStart {
         }
     }
 
-    /// The token of the page that begins after `key`. It keeps this page's state reachable.
+    /// Returns the token of the page that starts after `key`. Keeps this page's snapshot readable.
     pub(crate) fn token_after(&self, key: &[u8]) -> String {
         self.snapshot.pin();
         let timestamp = u64::from(self.snapshot.timestamp());
@@ -91,7 +92,7 @@ impl PageStart {
     }
 }
 
-/// A page from rows, of which one more than `limit` was asked for.
+/// Builds a page from a scan of at most `limit + 1` rows.
 pub(crate) fn page_of<T>(
     start: &PageStart,
     mut rows: Vec<(Bytes, Bytes)>,

@@ -1,4 +1,4 @@
-//! What the catalog asks of workers: parts of trees, and background tasks.
+//! The catalog's interface to workers, for tree parts and background tasks.
 
 use async_trait::async_trait;
 use braid_types::Result;
@@ -7,15 +7,17 @@ use bytes::Bytes;
 /// Workers that compute parts of large trees and do background tasks.
 #[async_trait]
 pub trait PartWorkers: Send + Sync + 'static {
-    /// In how many parts a large tree is best made; with fewer than two, this process makes it alone.
+    /// Returns the preferred number of parts for a large tree. With fewer than two, this process builds it
+    /// alone.
     fn parts(&self) -> usize;
 
-    /// Has a part computed by [`Context::compute_part`](crate::Context::compute_part) of another process, on the same stores.
+    /// Computes a part through [`Context::compute_part`](crate::Context::compute_part) in another process, on
+    /// the same stores.
     ///
     /// # Errors
-    /// Any: this process computes the part itself then.
+    /// After any error, this process computes the part itself.
     async fn compute(&self, task: Bytes) -> Result<Bytes>;
 
-    /// Whether one of them, other than this process, is to do this background task.
+    /// Returns whether this background task is assigned to a worker other than this process.
     fn have_task(&self, task: &str) -> bool;
 }

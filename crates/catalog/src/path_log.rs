@@ -8,10 +8,12 @@ use crate::record::path_change::{self, PathChange};
 use crate::record::pending_changes::{self, PendingChanges};
 use crate::record::{BranchRecord, Row};
 
-/// Changes that one pending row stands for. The feed takes them together, in one transaction even if each is as large as can be.
+/// Number of changes that one pending row covers. The feed sequences them together, and they fit in one
+/// transaction even at maximum size.
 const PENDING_CHANGES: usize = 32;
 
-/// Logs changes of a branch's open layer under the numbers that its fence gave, and queues them for the feed.
+/// Logs changes of a branch's open layer under the numbers that its fence assigned, and queues them for the
+/// feed.
 pub(crate) fn log_paths(
     txn: &mut dyn Transaction,
     repository: &RepositoryId,

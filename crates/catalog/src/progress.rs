@@ -1,4 +1,4 @@
-//! Long work that reports its progress.
+//! Progress reports for long-running work.
 
 use std::future::Future;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use futures::{Stream, stream};
 
 const INTERVAL: Duration = Duration::from_millis(500);
 
-/// Runs `work`. Yields `None` whenever a report is due, and at last the result.
+/// Runs `work`. Yields `None` whenever a report is due, and finally the result.
 pub(crate) fn with_ticks<T>(work: impl Future<Output = Result<T>>) -> impl Stream<Item = Result<Option<T>>> {
     stream::try_unfold(Some(Box::pin(work)), |work| async move {
         let Some(mut work) = work else { return Ok(None) };

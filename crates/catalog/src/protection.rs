@@ -1,10 +1,10 @@
-//! Which branches take no direct changes.
+//! Branch protection against direct changes.
 
 use std::sync::Arc;
 
 use braid_types::{BranchName, Code, Error, IdentityHasher, RepositoryName, Result, limits};
 
-/// A kind of direct change to a branch, as protection rules tell them apart.
+/// A kind of direct change to a branch, as distinguished by protection rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DirectChange {
     /// Staging, or dropping what is staged.
@@ -13,15 +13,16 @@ pub enum DirectChange {
     Commit,
 }
 
-/// Patterns of the names of branches that are changed by merges, reverts and cherry-picks only.
+/// Name patterns of the branches that only merges, reverts and cherry-picks may change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Protection(Arc<[String]>);
 
 impl Protection {
-    /// The rules with these patterns: letters, digits, `_`, `-` and `.`, `*` for any characters and `?` for any one.
+    /// Creates rules from patterns. A pattern consists of letters, digits, `_`, `-`, `.`, `*` (any
+    /// characters) and `?` (any one character).
     ///
     /// # Errors
-    /// [`Code::InvalidArgument`] names the pattern that is none, [`Code::LimitExceeded`] what there is too much of.
+    /// [`Code::InvalidArgument`] names the invalid pattern, [`Code::LimitExceeded`] the exceeded limit.
     pub fn new(patterns: Vec<String>) -> Result<Self> {
         if patterns.len() > limits::PROTECTION_PATTERNS {
             let message = format!(
@@ -35,23 +36,23 @@ impl Protection {
         Ok(Self(patterns.into()))
     }
 
-    /// The patterns as they are stored.
+    /// Creates rules from stored patterns.
     pub(crate) fn stored(patterns: Vec<String>) -> Self {
         Self(patterns.into())
     }
 
-    /// The patterns.
+    /// Returns the patterns.
     pub fn patterns(&self) -> &[String] {
         &self.0
     }
 
-    /// A name for these rules: other rules have another.
+    /// Returns a revision id that differs for different rules.
     pub fn revision(&self) -> String {
         let patterns: Vec<&str> = self.0.iter().map(String::as_str).collect();
         hex::encode(IdentityHasher::new().string("branch protection").strings(&patterns).finish())
     }
 
-    /// Refuses a direct change to a branch that is protected.
+    /// Rejects a direct change to a protected branch.
     ///
     /// # Errors
     /// [`Code::ProtectedBranch`].
@@ -80,8 +81,8 @@ fn check(pattern: &str) -> Result<()> {
     Ok(())
 }
 
-/// Whether a name fits a pattern. A `*` takes as little as it can, and more of it once the rest does not fit: only the last
-/// one needs to be tried again, so this takes no more than the product of the lengths.
+/// Returns whether a name matches a pattern. A `*` matches as little as possible and grows on a mismatch.
+/// Only the last `*` needs backtracking, so the cost is at most the product of the lengths.
 fn fits(pattern: &[u8], name: &[u8]) -> bool {
     let (mut at, mut read) = (0, 0);
     let mut last_star: Option<(usize, usize)> = None;

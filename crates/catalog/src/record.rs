@@ -1,4 +1,4 @@
-//! What the catalog keeps in the key-value store: one file a record kind.
+//! The catalog's records in the key-value store, one file per kind.
 //!
 //! Every key is `table tag | fields`, so that byte order is the order of the fields, and every value starts with a
 //! format byte. Keys are built and parsed, and values encoded and decoded, only in the kind's own file.

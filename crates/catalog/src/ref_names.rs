@@ -1,11 +1,11 @@
-//! Names of branches and tags: none may be taken by another kind of ref.
+//! Checks that a branch or tag name is not used by another kind of ref.
 
 use braid_types::{Code, Error, Result};
 
 use crate::record::{self, RepositoryRecord};
 use crate::view::Reads;
 
-/// Refuses a name that is the id of a commit.
+/// Rejects a name that is the id of a commit.
 pub(crate) async fn refuse_commit_id(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -19,7 +19,7 @@ pub(crate) async fn refuse_commit_id(
     Ok(())
 }
 
-/// The error of a name that another kind of ref has.
+/// Returns the error for a name that another kind of ref uses.
 pub(crate) fn name_taken(name: &str, by: &str) -> Error {
     Error::new(Code::RefNameTaken, name, format!("'{name}' is already the name of a {by}"))
 }

@@ -1,7 +1,8 @@
 //! Dumps of references in lakeFS's format: three trees of commits, branches and tags, and a manifest with their names.
 //!
-//! A record's key is the id or name, its identity the id of the commit (of a branch or tag, that which it points at), its
-//! data the protobuf message of lakeFS. What is read is checked: a commit is hashed to its id, names keep to the rules.
+//! A record's key is the id or name. Its identity is the commit's id (for a branch or tag, that of the commit
+//! it points at). Its data is lakeFS's protobuf message. Records are validated on read: a commit must hash to
+//! its id, and names must be valid.
 
 use std::collections::BTreeMap;
 
@@ -71,7 +72,7 @@ struct Timestamp {
     nanos: i32,
 }
 
-/// What lakeFS's `BranchData` and `TagData` have in common, which is all that dumps have of them.
+/// The common fields of lakeFS's `BranchData` and `TagData`, the only ones that dumps contain.
 #[derive(Clone, PartialEq, Message)]
 struct RefData {
     #[prost(string, tag = "1")]
@@ -80,7 +81,7 @@ struct RefData {
     commit_id: String,
 }
 
-/// A commit as a record of a dump.
+/// Encodes a commit as a dump record.
 pub(crate) fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
     let generation = i32::try_from(commit.generation).map_err(|_| {
         let message = format!("commit '{id}' has generation {}; a dump holds 31 bits", commit.generation);
@@ -100,12 +101,12 @@ pub(crate) fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
     Ok(record(&data.id, &data.id, &data))
 }
 
-/// A branch as a record of a dump.
+/// Encodes a branch as a dump record.
 pub(crate) fn branch_record(name: &BranchName, head: &CommitId) -> Record {
     ref_record(name.as_str(), head)
 }
 
-/// A tag as a record of a dump.
+/// Encodes a tag as a dump record.
 pub(crate) fn tag_record(name: &TagName, commit: &CommitId) -> Record {
     ref_record(name.as_str(), commit)
 }
@@ -120,12 +121,12 @@ fn record(key: &str, identity: &str, data: &impl Message) -> Record {
     Record { key: Bytes::copy_from_slice(key.as_bytes()), value }
 }
 
-/// Times before the epoch count nanoseconds forwards as well.
+/// Converts a time. Nanoseconds count forwards, even before the epoch.
 fn timestamp(time: Time) -> Timestamp {
     Timestamp { seconds: time.seconds, nanos: i32::try_from(time.nanos).expect("less than a second") }
 }
 
-/// The commit in a record of a dump, which hashes to its id.
+/// Decodes a commit from a dump record, and verifies that it hashes to its id.
 ///
 /// # Errors
 /// [`Code::Corrupt`], [`Code::InvalidDump`]; they name file and record.
@@ -158,7 +159,7 @@ pub(crate) fn read_commit(found: &LabelledRecord) -> Result<(CommitId, Commit)> 
     Ok((id, commit))
 }
 
-/// The branch in a record of a dump, and its head.
+/// Decodes a branch and its head from a dump record.
 ///
 /// # Errors
 /// As [`read_commit`].
@@ -167,7 +168,7 @@ pub(crate) fn read_branch(found: &LabelledRecord) -> Result<(BranchName, CommitI
     Ok((BranchName::new(name).map_err(|error| invalid(found, error.message()))?, head))
 }
 
-/// The tag in a record of a dump, and its commit.
+/// Decodes a tag and its commit from a dump record.
 ///
 /// # Errors
 /// As [`read_commit`].
@@ -207,12 +208,12 @@ fn time(found: &LabelledRecord, timestamp: Timestamp) -> Result<Time> {
     Ok(Time { seconds: timestamp.seconds, nanos })
 }
 
-/// The error of a record that no version of lakeFS or Braid wrote.
+/// Returns the error for a record that no version of lakeFS or Braid wrote.
 fn corrupt(found: &LabelledRecord, what: &str) -> Error {
     refusal(Code::Corrupt, found, what)
 }
 
-/// The error of a record that cannot be taken over.
+/// Returns the error for a record that cannot be restored.
 pub(crate) fn invalid(found: &LabelledRecord, what: &str) -> Error {
     refusal(Code::InvalidDump, found, what)
 }

@@ -1,8 +1,9 @@
-//! Requests that change something, each of which is done once.
+//! Idempotent write requests.
 //!
-//! Every change is a series of [attempts](crate::attempt). One begins a transaction, looks whether the request was done before
-//! ([`Request::replay`]), decides, records its answer ([`Request::record`]) and commits. A lost race starts the next
-//! attempt; an unknown outcome ends the loop and is resolved by the caller's retry with the same request id.
+//! Every change is a series of [attempts](crate::attempt). Each begins a transaction, checks whether the
+//! request has already completed ([`Request::replay`]), decides, records its result ([`Request::record`]) and
+//! commits. A lost race starts the next attempt. An unknown outcome ends the loop, and is resolved when the
+//! caller retries with the same request id.
 
 use braid_kv::Transaction;
 use braid_types::{Code, Error, IdentityHasher, RepositoryId, Result};
@@ -13,7 +14,7 @@ use crate::record::ref_change::{self, RefChange, RefMove};
 use crate::record::request::{self, Answer, RequestRecord};
 use crate::request_context::RequestContext;
 
-/// A request whose content is known.
+/// A request with the fingerprint of its content.
 #[derive(Debug)]
 pub(crate) struct Request<'a> {
     by: &'a RequestContext,
@@ -21,37 +22,37 @@ pub(crate) struct Request<'a> {
 }
 
 impl RequestContext {
-    /// The request for `operation` with these arguments.
+    /// Creates the request for `operation` with these arguments.
     pub(crate) fn of<'a>(&'a self, operation: &str, arguments: &[&str]) -> Request<'a> {
         self.with(IdentityHasher::new().string(operation).strings(arguments))
     }
 
-    /// The request whose content `hasher` has taken in.
+    /// Creates the request whose content was fed to `hasher`.
     pub(crate) fn with(&self, hasher: IdentityHasher) -> Request<'_> {
         self.with_fingerprint(hasher.finish())
     }
 
-    /// The request whose content has this hash.
+    /// Creates the request whose content has this hash.
     pub(crate) fn with_fingerprint(&self, fingerprint: [u8; 32]) -> Request<'_> {
         Request { by: self, fingerprint }
     }
 }
 
 impl Request<'_> {
-    /// Who asks.
+    /// Returns the request's context.
     pub(crate) fn by(&self) -> &RequestContext {
         self.by
     }
 
-    /// What this request answered if it was done before.
+    /// Returns the stored result, if this request has already completed.
     ///
     /// # Errors
-    /// [`Code::RequestIdReused`] if its id came with another request.
+    /// [`Code::RequestIdReused`] if its id was used for another request.
     pub(crate) async fn replay(&self, context: &Context, txn: &dyn Transaction) -> Result<Option<Answer>> {
         self.replayed(context, txn.get(&self.key()).await?.as_ref())
     }
 
-    /// The same, from what is stored under [`Request::key`].
+    /// Like `replay`, given the value stored under [`Request::key`].
     pub(crate) fn replayed(&self, context: &Context, stored: Option<&Bytes>) -> Result<Option<Answer>> {
         let Some(bytes) = stored else {
             return Ok(None);
@@ -68,20 +69,20 @@ impl Request<'_> {
         Ok(Some(found.answer))
     }
 
-    /// Writes the answer in the transaction that does the work. The put conflicts with any other attempt of the same
-    /// request, so the work is done once.
+    /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
+    /// the same request, so the work is done once.
     pub(crate) fn record(&self, context: &Context, txn: &mut dyn Transaction, answer: Answer) {
         txn.put(self.key(), self.answered(context, answer));
     }
 
-    /// What [`Request::record`] stores.
+    /// Returns the value that [`Request::record`] stores.
     pub(crate) fn answered(&self, context: &Context, answer: Answer) -> Bytes {
         let expires = context.now().plus(context.settings.request_lifetime);
         RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode()
     }
 
-    /// Writes what the request did to a ref into the repository's change log, in the transaction that does it.
-    /// Called when the transaction has read all that it will.
+    /// Writes the request's ref change to the repository's change log, in the same transaction. Call it after
+    /// the transaction's last read.
     pub(crate) fn log(
         &self,
         context: &Context,
@@ -93,14 +94,14 @@ impl Request<'_> {
         log_ref(context, txn, repository, 0, &change);
     }
 
-    /// Where the answer is kept.
+    /// Returns the key of the stored result.
     pub(crate) fn key(&self) -> Bytes {
         request::key(&self.by.principal, &self.by.request)
     }
 }
 
-/// Writes a change into a repository's change log, as the one at this place in its transaction. Called when the transaction
-/// has read all that it will.
+/// Writes a change to a repository's change log, with this index in its transaction. Call it after the
+/// transaction's last read.
 pub(crate) fn log_ref(
     context: &Context,
     txn: &mut dyn Transaction,

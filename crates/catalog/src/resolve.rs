@@ -1,4 +1,4 @@
-//! What a ref expression names.
+//! Resolution of ref expressions.
 
 use braid_kv::ScanOptions;
 use braid_types::{
@@ -11,12 +11,12 @@ use crate::graph::Commits;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::view::Reads;
 
-/// What an expression names.
+/// A resolved ref expression.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Resolved {
     /// The commit; for a branch its head.
     pub commit: CommitId,
-    /// What the base of the expression is.
+    /// The kind of the expression's base ref.
     pub kind: RefKind,
     /// Whether `@`, `$` or neither was given.
     pub view: RefView,
@@ -25,7 +25,7 @@ pub struct Resolved {
 }
 
 impl Resolved {
-    /// Refuses an expression that names uncommitted state.
+    /// Rejects an expression that names uncommitted state.
     pub(crate) fn committed(self, expression: &RefExpression) -> Result<Self> {
         if self.view == RefView::Staged {
             let message = format!("'{expression}' names uncommitted changes; a commit is needed here");
@@ -34,7 +34,7 @@ impl Resolved {
         Ok(self)
     }
 
-    /// The branch whose staged entries an object read sees.
+    /// Returns the branch whose staged entries an object read sees.
     pub(crate) fn staged_branch(&self) -> Option<&BranchRecord> {
         match self.view {
             RefView::Committed => None,
@@ -43,8 +43,9 @@ impl Resolved {
     }
 }
 
-/// Resolves an expression in one state of the store: a commit id, then a branch, a tag, a unique prefix of a commit id.
-/// A tag may hold characters that look like modifiers: it is tried as a whole last.
+/// Resolves an expression in one snapshot. Tries a commit id, a branch, a tag and a unique commit id prefix,
+/// in that order. A tag name may contain characters that look like modifiers, so the whole expression is
+/// tried as a tag last.
 pub(crate) async fn resolve(
     context: &Context,
     reads: &dyn Reads,

@@ -1,4 +1,4 @@
-//! A state as it is to be: rows that are not written yet, in front of a snapshot.
+//! An overlay of unwritten rows on a snapshot.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use crate::view::Reads;
 
-/// A snapshot with changed rows on top of it. Nothing is ever absent that the snapshot has.
+/// A snapshot with changed rows on top of it. Rows cannot be deleted.
 pub(crate) struct SnapshotOverlay {
     snapshot: Arc<dyn Snapshot>,
     rows: BTreeMap<Bytes, Bytes>,
@@ -20,12 +20,12 @@ impl SnapshotOverlay {
         Self { snapshot, rows: BTreeMap::new() }
     }
 
-    /// The state behind the rows.
+    /// Returns the underlying snapshot.
     pub(crate) fn snapshot(&self) -> &Arc<dyn Snapshot> {
         &self.snapshot
     }
 
-    /// Puts a row, in place of any before.
+    /// Puts a row, replacing any previous value.
     pub(crate) fn put(&mut self, key: Bytes, value: Bytes) {
         self.rows.insert(key, value);
     }

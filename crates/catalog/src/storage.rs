@@ -1,4 +1,4 @@
-//! What the catalog asks of the place where committed data lives.
+//! The catalog's interface to the store of committed data.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ pub enum Folder {
 }
 
 impl Folder {
-    /// The folder's key in the namespace.
+    /// Returns the folder's key in the namespace.
     pub fn key(self) -> &'static str {
         match self {
             Self::Packs => "_braid/packs/",
@@ -43,36 +43,36 @@ impl Folder {
 /// Opens storage namespaces.
 #[async_trait]
 pub trait Storage: Send + Sync + 'static {
-    /// Takes a namespace for this installation. Taking it again is fine, also after a crash in the middle.
+    /// Claims a namespace for this installation. Idempotent, even after a crash midway.
     ///
     /// # Errors
     /// [`braid_types::Code::NamespaceInUse`] if another installation (of Braid or lakeFS) holds it;
-    /// [`braid_types::Code::InvalidArgument`] if no such place can be reached.
+    /// [`braid_types::Code::InvalidArgument`] if the location is unreachable.
     async fn claim(&self, namespace: &str) -> Result<()>;
 
-    /// Takes a namespace for this installation, whoever holds it.
+    /// Claims a namespace for this installation, even if another holds it.
     async fn take_over(&self, namespace: &str) -> Result<()>;
 
-    /// Keeps the manifest of a dump of references in a namespace, in place of any before.
+    /// Stores the manifest of a refs dump in a namespace, replacing any previous one.
     async fn put_refs_manifest(&self, namespace: &str, manifest: &RefsManifest) -> Result<()>;
 
-    /// The manifest that is kept in a namespace, by whomever; `None` if there is none.
+    /// Reads the manifest in a namespace, regardless of its writer; `None` if there is none.
     ///
     /// # Errors
     /// [`braid_types::Code::Corrupt`] if it cannot be read.
     async fn refs_manifest(&self, namespace: &str) -> Result<Option<RefsManifest>>;
 
-    /// The ranges and metaranges of a namespace.
+    /// Returns the store of a namespace's ranges and metaranges.
     async fn ranges(&self, namespace: &str) -> Result<Arc<dyn RangeStore>>;
 
-    /// The same for commits, if those may be answered before their files are durable: then what is written here must be
-    /// [made durable](Self::make_durable) later.
+    /// Returns the range store for commits, if they may be acknowledged before their files are durable. Files
+    /// written to it must be [made durable](Self::make_durable) later.
     async fn fast_ranges(&self, namespace: &str) -> Result<Option<Arc<dyn RangeStore>>> {
         let _ = namespace;
         Ok(None)
     }
 
-    /// The files in a folder of a namespace.
+    /// Returns the file store for a folder of a namespace.
     fn files(&self, namespace: &str, folder: Folder) -> Result<Arc<dyn FileStore>> {
         Err(Error::new(
             Code::InvalidArgument,
@@ -81,7 +81,7 @@ pub trait Storage: Send + Sync + 'static {
         ))
     }
 
-    /// Makes files durable that were written to the [fast ranges](Self::fast_ranges).
+    /// Makes files written to the [fast ranges](Self::fast_ranges) durable.
     ///
     /// # Errors
     /// [`braid_types::Code::Corrupt`] if one of them is lost.

@@ -1,4 +1,4 @@
-//! What a process knows of the ends of change feeds, for its readers to share.
+//! The tails of change feeds, cached per process and shared by its readers.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -10,12 +10,12 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
-/// Longer than a transaction takes from its stamp to its commit, unless its process is paused.
+/// Upper bound on the time from a transaction's stamp to its commit, unless its process is paused.
 const SETTLED: Duration = Duration::from_secs(120);
-/// How often the queues are read from their beginning, for the transactions of paused processes.
+/// Interval between full scans of the queues, which find the transactions of paused processes.
 const FULL_SCAN: Duration = Duration::from_secs(3600);
 
-/// The newest events, as far as this process has them.
+/// The newest events that this process has cached.
 #[derive(Debug, Default)]
 pub(crate) struct Newest {
     /// The offset after them.
@@ -31,7 +31,8 @@ pub(crate) struct Tail {
     pub(crate) written: Notify,
 }
 
-/// Where scans of a feed's queues begin. TiKV keeps deleted rows for a day, and a scan pays for each that it passes.
+/// The start of scans of a feed's queues. TiKV keeps deleted rows for a day, and each one slows down a scan
+/// that passes it.
 #[derive(Clone, Copy)]
 struct Watermark {
     floor: Timestamp,
@@ -54,7 +55,7 @@ impl Default for Tails {
 }
 
 impl Tails {
-    /// Tells that a change was committed, or is about to be.
+    /// Signals that a change was committed, or is about to be.
     pub(crate) fn wake(&self, id: &RepositoryId) {
         if let Some(tail) = self.followed.lock().get(id) {
             tail.written.notify_one();
@@ -82,7 +83,7 @@ impl Tails {
         (tail.newest.is_closed() || tail.newest.borrow().is_err()) && followed.remove(id).is_some()
     }
 
-    /// The stamp at which a scan begins.
+    /// Returns the stamp at which a scan begins.
     pub(crate) fn floor(&self, id: &RepositoryId, now: Time) -> Timestamp {
         self.watermarks
             .get(id)
@@ -91,7 +92,7 @@ impl Tails {
             .unwrap_or_default()
     }
 
-    /// Notes that a scan from `floor` on has taken all that was queued in a state of the store.
+    /// Records that a scan from `floor` has drained everything queued at the timestamp `state`.
     pub(crate) fn drained(&self, id: &RepositoryId, floor: Timestamp, state: Timestamp, now: Time) {
         let mut mark = self.watermarks.get(id).unwrap_or(Watermark {
             floor,

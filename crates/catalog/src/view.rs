@@ -1,4 +1,4 @@
-//! What a reader of a branch or a commit sees: layers composed over a tree.
+//! Views of branches and commits: layers composed over a tree.
 
 mod changes;
 mod composed;
@@ -32,15 +32,15 @@ use composed::Composed;
 pub struct Object {
     /// Its path.
     pub path: ObjectPath,
-    /// What the path maps to.
+    /// Its entry.
     pub entry: Entry,
-    /// The storage namespace of the repository that it was read from, which a relative address is relative to. It comes
-    /// from the state that the object does: a repository of the same name may have another one a moment later.
+    /// The storage namespace against which a relative address is resolved. It comes from the same snapshot as
+    /// the object: a repository of the same name may have another namespace a moment later.
     pub namespace: Arc<str>,
 }
 
 impl Object {
-    /// The object that `record` holds, in a repository with this storage namespace.
+    /// Decodes the object in `record`, for a repository with this storage namespace.
     pub(crate) fn from_record(record: &Record, namespace: &Arc<str>) -> Result<Self> {
         let path = ObjectPath::from_key(&record.key)?;
         Ok(Self { path, entry: record.entry()?, namespace: Arc::clone(namespace) })
@@ -50,34 +50,34 @@ impl Object {
 /// One state of a branch or a commit. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct View {
-    /// What is seen.
+    /// The layers and the tree.
     pub(crate) stack: Stack,
-    /// Where the trees' ranges are.
+    /// The store of the trees' ranges.
     pub(crate) ranges: Arc<dyn RangeStore>,
 }
 
 impl View {
-    /// A branch with what is uncommitted.
+    /// Creates a view of a branch with its uncommitted changes.
     pub(crate) fn staged(branch: &BranchRecord, ranges: Arc<dyn RangeStore>) -> Self {
         Self { stack: Stack::staged(branch), ranges }
     }
 
-    /// A branch with its sealed layers, which no longer change.
+    /// Creates a view of a branch with only its sealed, immutable layers.
     pub(crate) fn sealed(branch: &BranchRecord, ranges: Arc<dyn RangeStore>) -> Self {
         Self { stack: Stack::sealed(branch), ranges }
     }
 
-    /// A committed tree.
+    /// Creates a view of a committed tree.
     pub(crate) fn committed(tree: TreeId, ranges: Arc<dyn RangeStore>) -> Self {
         Self { stack: Stack::committed(tree), ranges }
     }
 
-    /// Keys of the staged entries that may decide what `path` maps to.
+    /// Returns the keys of the staged entries that may determine the value of `path`.
     pub(crate) fn staged_keys(&self, path: &[u8]) -> Vec<Bytes> {
         self.stack.trace(path).staged.iter().map(|(token, path)| staged::key(token, path)).collect()
     }
 
-    /// What `path` maps to. Costs one read of the key-value store if there are layers, and one range at most.
+    /// Looks up `path`. Costs one read of the key-value store if there are layers, and at most one range.
     pub(crate) async fn get(&self, reads: &dyn Reads, path: &[u8]) -> Result<Option<Record>> {
         let Trace { staged, bottom } = self.stack.trace(path);
         let record = |value| Record { key: path.to_vec().into(), value };
@@ -94,7 +94,7 @@ impl View {
         Ok(found.map(|found| record(found.value)))
     }
 
-    /// All that is seen, in order of paths.
+    /// Returns a cursor over all visible entries, in path order.
     pub(crate) fn cursor(&self, snapshot: &Arc<dyn Snapshot>) -> Box<dyn Cursor> {
         if self.stack.is_plain_tree() {
             return Box::new(TreeCursor::new(Arc::clone(&self.ranges), self.stack.base));

@@ -29,8 +29,8 @@ impl Catalog {
         self.heads.update(repository, commit.clone(), by).await
     }
 
-    /// Commits a tree as it is, also if it is the one that the branch has. Its ranges are not looked at: one that is missing is
-    /// found by who reads it.
+    /// Commits an existing tree, even if the branch already has it. Its ranges are not checked: a missing one
+    /// is detected only when it is read.
     ///
     /// # Errors
     /// [`Code::MetarangeNotFound`](braid_types::Code::MetarangeNotFound), [`Code::DirtyBranch`](braid_types::Code::DirtyBranch),
@@ -45,7 +45,7 @@ impl Catalog {
         self.heads.update(repository, commit.clone(), by).await
     }
 
-    /// Merges a commit into a branch and gives the merge commit.
+    /// Merges a commit into a branch and returns the merge commit.
     ///
     /// # Errors
     /// [`Code::MergeConflict`](braid_types::Code::MergeConflict) names the first of the conflicting paths;
@@ -61,7 +61,7 @@ impl Catalog {
         self.heads.update(repository, merge.clone(), by).await
     }
 
-    /// Merges an open pull request and gives the merge commit.
+    /// Merges an open pull request and returns the merge commit.
     ///
     /// # Errors
     /// Those of [`merge`](Self::merge); [`Code::PullRequestNotOpen`](braid_types::Code::PullRequestNotOpen),
@@ -77,7 +77,7 @@ impl Catalog {
         self.heads.update(repository, step, by).await
     }
 
-    /// Undoes on a branch what a commit changed.
+    /// Reverts a commit's changes on a branch.
     pub async fn revert(
         &self,
         repository: &RepositoryName,
@@ -87,7 +87,7 @@ impl Catalog {
         self.heads.update(repository, Pick::revert(pick.clone()), by).await
     }
 
-    /// Does again on a branch what a commit changed.
+    /// Applies a commit's changes to a branch.
     pub async fn cherry_pick(
         &self,
         repository: &RepositoryName,
@@ -97,7 +97,8 @@ impl Catalog {
         self.heads.update(repository, Pick::cherry_pick(pick.clone()), by).await
     }
 
-    /// Moves the head of a branch to the commit that `to` names, and gives that. The commits it leaves behind stay.
+    /// Moves the head of a branch to the commit that `to` names, and returns that commit. No commits are
+    /// deleted.
     ///
     /// # Errors
     /// [`Code::DirtyBranch`](braid_types::Code::DirtyBranch) if anything is uncommitted on the branch.
@@ -112,7 +113,7 @@ impl Catalog {
         self.heads.update(repository, reset, by).await
     }
 
-    /// Carries out a commit set: all of its members or none. Gives for each the commit that it made or named.
+    /// Applies a commit set atomically. Returns the commit that each member created or named.
     ///
     /// # Errors
     /// Those of the members, with the number and kind of the one that failed;
@@ -121,11 +122,11 @@ impl Catalog {
         self.heads.commit_set(members, by).await
     }
 
-    /// Does an import, unless it is over or another node does it; says whether it did. How it ended is in
-    /// [the import](crate::Context::import).
+    /// Runs an import, unless it has ended or another node is running it. Returns whether it ran. The outcome
+    /// is stored in [the import](crate::Context::import).
     ///
     /// # Errors
-    /// Those of the stores; what a later run may do better is left to it.
+    /// Store errors. After a transient failure the import is left to a later run.
     pub async fn run_import(
         &self,
         repository: &RepositoryName,

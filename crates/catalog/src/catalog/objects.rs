@@ -9,7 +9,7 @@ use crate::record::RepositoryRecord;
 use crate::request_context::RequestContext;
 
 impl Catalog {
-    /// Carries out up to 10,000 operations on a branch, in order, in one transaction: all or none.
+    /// Applies up to 10,000 operations to a branch, in order and atomically.
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) names the first path whose condition does not
@@ -24,12 +24,12 @@ impl Catalog {
         self.staging.stage(repository, None, branch, operations, by).await
     }
 
-    /// The same into exactly this repository: entries whose addresses are relative to its storage namespace are nothing
-    /// in another one, even of the same name.
+    /// Like `stage`, but for exactly this repository: addresses relative to its storage namespace are invalid
+    /// in any other, even one of the same name.
     ///
     /// # Errors
-    /// [`Code::RepositoryNotFound`](braid_types::Code::RepositoryNotFound) if it was deleted, whether or not one of its name
-    /// was made since.
+    /// [`Code::RepositoryNotFound`](braid_types::Code::RepositoryNotFound) if it was deleted, even if another
+    /// of the same name was created since.
     pub async fn stage_in(
         &self,
         repository: &RepositoryRecord,
@@ -40,13 +40,14 @@ impl Catalog {
         self.staging.stage(&repository.name, Some(repository.id), branch, operations, by).await
     }
 
-    /// Carries out changes independently of each other, as many calls of [`stage_in`](Self::stage_in) would; answers in their order.
-    /// There may be no more than [`limits::LINK_EACH_CALLS`](braid_types::limits::LINK_EACH_CALLS).
+    /// Applies changes independently, as separate calls of [`stage_in`](Self::stage_in) would, and returns
+    /// the results in order. Takes at most [`limits::LINK_EACH_CALLS`](braid_types::limits::LINK_EACH_CALLS)
+    /// changes.
     pub async fn stage_each(&self, changes: Vec<StagedChange>) -> Vec<Result<Vec<Applied>>> {
         self.staging.stage_each(changes).await
     }
 
-    /// Carries out operations on up to 1,000 branches in one transaction: all or none. Answers in the order of the
+    /// Applies operations to up to 1,000 branches atomically. Returns the results in the order of the
     /// operations.
     ///
     /// # Errors

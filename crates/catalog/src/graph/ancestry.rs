@@ -1,4 +1,4 @@
-//! The ancestors of a commit, of which only those are read that are not packed.
+//! The ancestors of a commit. Only unpacked ones are read.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -11,13 +11,13 @@ use super::Commits;
 /// A commit and its ancestors.
 #[derive(Debug, Default)]
 pub(crate) struct Ancestry {
-    /// Those that are not packed.
+    /// Unpacked ancestors.
     pub(crate) unpacked: BTreeSet<Rank>,
-    /// Packed ones, from which all other packed ones are reachable.
+    /// Packed ancestors from which all other packed ones are reachable.
     pub(crate) frontier: Vec<Position>,
 }
 
-/// Walks visit commits by falling rank.
+/// Returns a commit's rank. Walks visit commits by descending rank.
 pub(crate) fn rank(id: CommitId, commit: &Commit) -> Rank {
     (commit.generation, commit.time.seconds, Reverse(id))
 }

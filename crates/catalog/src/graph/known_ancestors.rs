@@ -1,4 +1,4 @@
-//! What a head reaches while it moves on, commit by commit: what was found out for one head holds for the next.
+//! Incremental ancestor set of an advancing head. Results for one head stay valid for the next.
 
 use std::collections::HashSet;
 
@@ -7,46 +7,46 @@ use braid_types::{CommitId, Result};
 use super::queue::Queue;
 use super::{Commits, Walk};
 
-/// A head and its ancestors, as far as they were read: all of them down to some generation.
+/// A head and its ancestors, complete down to some generation.
 #[derive(Debug)]
 pub(crate) struct KnownAncestors {
     head: CommitId,
-    /// Ancestors whose parents were not looked at.
+    /// Ancestors whose parents have not been read yet.
     edge: Queue,
     known: HashSet<CommitId>,
 }
 
 impl KnownAncestors {
-    /// The ancestors of `head`, of which nothing is known yet.
+    /// Creates the set for `head`, with no ancestors read yet.
     pub(crate) async fn new(commits: &dyn Commits, head: CommitId) -> Result<Self> {
         let mut reached = Self { head, edge: Queue::default(), known: HashSet::new() };
         reached.advance(commits, head).await?;
         Ok(reached)
     }
 
-    /// Goes on to a head that has the one before among its ancestors.
+    /// Advances to a descendant of the current head.
     pub(crate) async fn advance(&mut self, commits: &dyn Commits, head: CommitId) -> Result<()> {
         self.head = head;
         self.known.insert(head);
         self.edge.add(commits, head).await
     }
 
-    /// The head.
+    /// Returns the head.
     pub(crate) fn head(&self) -> CommitId {
         self.head
     }
 
-    /// How many ancestors are known.
+    /// Returns the number of known ancestors.
     pub(crate) fn len(&self) -> usize {
         self.known.len()
     }
 
-    /// How many generations are still to be read to get down to this one.
+    /// Returns the number of generations left to read to reach this one.
     pub(crate) fn distance_to(&self, generation: u32) -> u32 {
         self.edge.highest_generation().unwrap_or_default().saturating_sub(generation)
     }
 
-    /// Whether `id` is the head or an ancestor of it.
+    /// Returns whether `id` is the head or an ancestor of it.
     pub(crate) async fn has(&mut self, commits: &dyn Commits, id: CommitId) -> Result<bool> {
         if self.known.contains(&id) {
             return Ok(true);
@@ -62,8 +62,8 @@ impl KnownAncestors {
         Ok(self.known.contains(&id))
     }
 
-    /// The [merge base](mod@super::merge_base) of the head and another commit: of all that the other reaches, the first, by
-    /// falling generation, that the head reaches as well.
+    /// Returns the [merge base](mod@super::merge_base) of the head and `other`: the first commit, by
+    /// descending generation, that is reachable from both.
     pub(crate) async fn base(&mut self, commits: &dyn Commits, other: CommitId) -> Result<Option<CommitId>> {
         let mut walk = Walk::new(commits, other, false).await?;
         while let Some((id, _)) = walk.next(commits).await? {

@@ -1,4 +1,4 @@
-//! Best common ancestors, in the sense of `git merge-base`: one that is no ancestor of another common ancestor.
+//! Best common ancestors, as in `git merge-base`: those that are not an ancestor of another common ancestor.
 
 use std::collections::HashMap;
 
@@ -10,11 +10,11 @@ use super::queue::Queue;
 const LEFT: u8 = 1;
 const RIGHT: u8 = 2;
 
-/// A best common ancestor of two commits. Of several (after a criss-cross merge), the one of the highest generation,
-/// then the latest, then the one of the smallest id. `None` if the commits share no history.
+/// Returns a best common ancestor of two commits, or `None` if they share no history. Ties (after a
+/// criss-cross merge) go to the highest generation, then the latest time, then the smallest id.
 ///
-/// Each side paints what it reaches. Commits are taken by falling generation, so the first one that both sides have
-/// painted is a best one: were it an ancestor of another common one, that one would have been taken before.
+/// Each side marks the commits it reaches. Commits are visited by descending generation, so the first one
+/// marked by both sides is a best one: any common descendant would have been visited earlier.
 pub(crate) async fn merge_base(
     commits: &dyn Commits,
     left: CommitId,
@@ -23,7 +23,7 @@ pub(crate) async fn merge_base(
     merge_base_while(commits, left, right, |_| true).await
 }
 
-/// The same, but also `None` as soon as `goes_on` refuses a commit that is to be visited.
+/// Like `merge_base`, but returns `None` as soon as `goes_on` rejects the next commit to visit.
 pub(crate) async fn merge_base_while(
     commits: &dyn Commits,
     left: CommitId,

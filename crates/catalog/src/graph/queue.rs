@@ -1,4 +1,4 @@
-//! Commits waiting to be visited, each once, the one of the highest generation first.
+//! Priority queue of commits to visit: each once, highest generation first.
 
 use std::collections::{BinaryHeap, HashSet};
 use std::sync::Arc;
@@ -57,7 +57,7 @@ impl Queue {
         self.waiting.pop().map(|waiting| (waiting.rank.2.0, waiting.commit))
     }
 
-    /// The highest generation that waits.
+    /// Returns the highest generation in the queue.
     pub(super) fn highest_generation(&self) -> Option<u32> {
         self.waiting.peek().map(|waiting| waiting.rank.0)
     }

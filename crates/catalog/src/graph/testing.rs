@@ -1,4 +1,4 @@
-//! Small commit graphs for tests, and answers by brute force.
+//! Small commit graphs for tests, with brute-force reference results.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -58,7 +58,7 @@ impl Graph {
         (self.ids[dice.below(self.ids.len())], self.ids[dice.below(self.ids.len())])
     }
 
-    /// The commit and everything that it reaches.
+    /// Returns the commit and all its ancestors.
     pub(crate) fn ancestors(&self, id: CommitId) -> BTreeSet<CommitId> {
         let mut found = BTreeSet::new();
         let mut open = vec![id];
@@ -70,7 +70,7 @@ impl Graph {
         found
     }
 
-    /// Common ancestors that are no ancestor of another one.
+    /// Returns the common ancestors that are not an ancestor of another one.
     pub(crate) fn best_common_ancestors(&self, left: CommitId, right: CommitId) -> BTreeSet<CommitId> {
         let common: BTreeSet<_> =
             self.ancestors(left).intersection(&self.ancestors(right)).copied().collect();
@@ -103,8 +103,8 @@ impl Dice {
     }
 }
 
-/// Graphs of up to 60 commits with branches, merges (criss-cross and fast-forward-like ones among them), several
-/// roots now and then, and clocks that disagree.
+/// Generates graphs of up to 60 commits with branches, merges (including criss-cross and fast-forward-like
+/// ones), occasional extra roots, and clock skew.
 pub(crate) fn random_graphs(count: u64) -> impl Iterator<Item = Graph> {
     (0..count).map(|seed| {
         let mut dice = Dice::new(seed);
@@ -123,7 +123,7 @@ fn random_parents(dice: &mut Dice, number: usize) -> Vec<usize> {
     if number == 0 || dice.below(40) == 0 {
         return Vec::new();
     }
-    // Near parents make long parallel lines, which is where criss-crosses come from.
+    // Nearby parents create long parallel lines, which lead to criss-cross merges.
     let mut near = |reach: usize| number - 1 - dice.below(reach.min(number));
     let mut parents = vec![near(4)];
     let second = near(6);

@@ -1,4 +1,4 @@
-//! History from a commit backwards.
+//! Backward traversal of history from a commit.
 
 use std::sync::Arc;
 
@@ -15,14 +15,14 @@ pub(crate) struct Walk {
 }
 
 impl Walk {
-    /// A walk from `start`; with `first_parent` it does not follow the other parents of merges.
+    /// Starts a walk at `start`. With `first_parent`, it follows only the first parent of merges.
     pub(crate) async fn new(commits: &dyn Commits, start: CommitId, first_parent: bool) -> Result<Self> {
         let mut queue = Queue::default();
         queue.add(commits, start).await?;
         Ok(Self { queue, first_parent })
     }
 
-    /// The next commit.
+    /// Returns the next commit.
     pub(crate) async fn next(&mut self, commits: &dyn Commits) -> Result<Option<(CommitId, Arc<Commit>)>> {
         let Some((id, commit)) = self.queue.take() else {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! Bringing data in and taking repositories out.
+//! Imports, dumps and restores.
 
 pub(crate) mod dump;
 pub(crate) mod import;

@@ -1,8 +1,9 @@
 //! Garbage collection.
 //!
-//! A run *expires* the commits that the rules no longer keep, and *marks*: it brings the ledger up to date, which condemns what has no
-//! references. What has been condemned for a whole quarantine is then *swept*: the run announces that, passes a *barrier* behind which
-//! every writer obeys the [guards](crate::gc_guards), marks once more, and deletes what is still condemned. Each step can be repeated.
+//! A run *expires* the commits that the rules no longer keep, then *marks*: it updates the ledger, which
+//! condemns unreferenced objects. Objects condemned for a whole quarantine are then *swept*: the run
+//! announces the sweep, passes a *barrier* after which every writer obeys the [guards](crate::gc_guards),
+//! marks again, and deletes what is still condemned. Each step is idempotent.
 
 mod barrier;
 mod borrowers;
@@ -18,7 +19,7 @@ mod sweep;
 use crate::operation::exchange::import::ImportStore;
 use crate::operation::maintenance::data::DataStore;
 
-/// Where a collection lists and deletes objects.
+/// The object store in which a collection lists and deletes objects.
 pub trait GcStore: DataStore + ImportStore {}
 
 impl<T: DataStore + ImportStore> GcStore for T {}

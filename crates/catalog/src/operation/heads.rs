@@ -1,4 +1,4 @@
-//! What moves the head of a branch: commits, merges, resets and tags, through one queue.
+//! Ref updates: commits, merges, resets and tags, all through one queue.
 
 pub(crate) mod commit;
 pub(crate) mod commit_set;

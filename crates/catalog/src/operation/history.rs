@@ -1,4 +1,5 @@
-//! Questions about history, and the packs that speed them up. Each answer is the same with packs of all commits, of some, or of none.
+//! History queries, and the packs that speed them up. Results are the same whether all, some or no commits
+//! are packed.
 
 pub(crate) mod blame;
 mod changes;

@@ -1,4 +1,4 @@
-//! Deletion of what nothing refers to, and checks of what is stored.
+//! Deletion of unreferenced data, and integrity checks.
 
 pub(crate) mod clean_up;
 pub(crate) mod copies;

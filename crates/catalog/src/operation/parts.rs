@@ -1,7 +1,7 @@
-//! Trees and diffs made in parts: workers compute them, and this process puts them together.
+//! Distributed computation of trees and diffs: workers compute parts, and this process combines them.
 //!
-//! Every part is computed from the ranges and the key-value store as they are at one timestamp, so it does not matter who does it, nor
-//! how often. What no worker computes, this process does.
+//! Every part is computed from the ranges and the key-value store at one timestamp, so any process can
+//! compute it, any number of times. This process computes the parts that no worker does.
 
 mod cuts;
 mod diff;
@@ -30,7 +30,7 @@ impl Context {
     /// Computes a part of a tree or of a diff for another process.
     ///
     /// # Errors
-    /// [`Code::UnsupportedFormat`] if that process has another version of Braid; those of the stores.
+    /// [`Code::UnsupportedFormat`] if that process runs another version of Braid; store errors.
     pub async fn compute_part(&self, task: Bytes) -> Result<Bytes> {
         let task = PartTask::decode(task)?;
         let ranges = self.parts.storage.ranges(&task.namespace).await?;
@@ -44,7 +44,7 @@ impl Context {
         }
     }
 
-    /// Folds a branch's sealed layers with the help of workers; `None` if it is too little for that.
+    /// Folds a branch's sealed layers on workers; `None` if the fold is too small for that.
     pub(crate) async fn fold_in_parts(
         &self,
         ranges: &Arc<dyn RangeStore>,
@@ -57,7 +57,7 @@ impl Context {
         if cuts.is_empty() {
             return Ok(None);
         }
-        // Workers read at this state, too.
+        // Workers read at this snapshot too.
         snapshot.pin();
         let work = TreeWork::Fold { branch: branch.encode(), timestamp: snapshot.timestamp() };
         let base = Stack::sealed(branch).base;
@@ -67,7 +67,7 @@ impl Context {
         }
     }
 
-    /// Merges with the help of workers; `None` if it is too little for that. `choices` are those of the merge.
+    /// Merges on workers; `None` if the merge is too small for that. `choices` are those of the merge.
     pub(crate) async fn merge_in_parts(
         &self,
         ranges: &Arc<dyn RangeStore>,
@@ -86,7 +86,7 @@ impl Context {
         self.in_parts(workers, ranges, repository, (dest, work), cuts).await.map(Some)
     }
 
-    /// The workers, if there are enough to share work among them.
+    /// Returns the workers, if there are enough to split the work.
     fn able_workers(&self) -> Option<&Arc<dyn PartWorkers>> {
         self.part_workers().filter(|workers| workers.parts() > 1)
     }
@@ -107,7 +107,7 @@ impl Context {
         Ok(braid_tree::assemble(ranges, self.pool(), &format, base, parts.collect()).await?)
     }
 
-    /// A part, from a worker if one computes it.
+    /// Computes a part, on a worker if possible.
     fn part(
         &self,
         (workers, task): (Arc<dyn PartWorkers>, Bytes),
@@ -151,13 +151,13 @@ impl Context {
     }
 }
 
-/// Whether a part's task is to compare trees.
+/// Returns whether a part's task is a diff.
 #[cfg(test)]
 pub(crate) fn is_diff(task: &Bytes) -> bool {
     PartTask::decode(task.clone()).is_ok_and(|task| matches!(task.work, Work::Diff { .. }))
 }
 
-/// What the layers of a view change within bounds.
+/// Returns the changes of a view's layers within bounds.
 pub(crate) fn layer_changes(view: &View, snapshot: &Arc<dyn Snapshot>, bounds: &Bounds) -> Changes {
     let until = bounds.until.clone();
     let changes = view.changes(snapshot, bounds.from.as_deref().unwrap_or_default());
@@ -167,14 +167,14 @@ pub(crate) fn layer_changes(view: &View, snapshot: &Arc<dyn Snapshot>, bounds: &
     };
     let checked = changes.take_while(is_within).map(|change| {
         let change = change?;
-        // A move looks at a few of its paths only.
+        // A move checks only a few of its paths.
         check_moved_path(&change.key)?;
         Ok(change)
     });
     checked.boxed()
 }
 
-/// Refuses a path that is longer than one may become by moves.
+/// Rejects a path that exceeds the length limit for moved paths.
 pub(crate) fn check_moved_path(path: &[u8]) -> Result<()> {
     let most = limits::MOVED_PATH_BYTES;
     if path.len() <= most {
@@ -185,7 +185,7 @@ pub(crate) fn check_moved_path(path: &[u8]) -> Result<()> {
     Err(Error::new(Code::InvalidPath, shown, message))
 }
 
-/// Bounds that have all keys together, cut at these.
+/// Splits the whole key space into bounds at these keys.
 fn between(cuts: Vec<Bytes>) -> impl Iterator<Item = Bounds> {
     let froms = std::iter::once(None).chain(cuts.clone().into_iter().map(Some));
     let untils = cuts.into_iter().map(Some).chain([None]);

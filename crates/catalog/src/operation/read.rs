@@ -1,4 +1,4 @@
-//! Operations that change nothing.
+//! Read-only operations.
 
 pub(crate) mod diff;
 pub(crate) mod differences;

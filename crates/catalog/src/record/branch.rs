@@ -10,8 +10,8 @@ use super::layer::{Layer, SealedLayer, StoredLayer};
 use super::{staged, value};
 
 const WHAT: &str = "branch record";
-/// The format of records whose layers are all staged ones, and of those with others. The second is kept apart so that a
-/// version that knows staged layers alone refuses such a record by name.
+/// Record formats: one for branches with only staged layers, one for the rest. They are separate so that a
+/// version that knows only staged layers rejects the second as unsupported.
 const STAGED_ONLY: u8 = 1;
 const STRUCTURAL: u8 = 2;
 
@@ -30,21 +30,21 @@ pub struct BranchRecord {
     pub last_layer: u64,
     /// The layer that takes writes.
     pub open: OpenLayer,
-    /// Whether lists leave it out that do not ask for such branches.
+    /// Whether it is listed only on request.
     pub hidden: bool,
 }
 
 /// The layer that takes writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OpenLayer {
-    /// Where its entries are.
+    /// The token under which its entries are stored.
     pub token: StagingToken,
     /// Lanes of its fence.
     pub lanes: u16,
 }
 
 impl OpenLayer {
-    /// The fence that writers pass and sealers hold.
+    /// Returns the fence, which writers pass and seals hold.
     pub(crate) fn fence(&self) -> Fence {
         Fence::new(staged::fence_prefix(&self.token), self.lanes)
     }
@@ -71,12 +71,12 @@ struct StoredBranch {
 }
 
 impl BranchRecord {
-    /// Every staging token.
+    /// Returns all staging tokens.
     pub(crate) fn tokens(&self) -> Vec<StagingToken> {
         std::iter::once(self.open.token).chain(sealed_tokens(&self.sealed)).collect()
     }
 
-    /// The trees of its grafts.
+    /// Returns the trees of its grafts.
     pub(crate) fn grafts(&self) -> impl Iterator<Item = MetarangeId> {
         self.sealed.iter().filter_map(|sealed| match &sealed.layer {
             Layer::Grafted { tree, .. } => Some(*tree),
@@ -119,7 +119,7 @@ impl BranchRecord {
     }
 }
 
-/// Where sealed layers keep entries of their own.
+/// Returns the staging tokens of sealed layers.
 pub(crate) fn sealed_tokens(sealed: &[SealedLayer]) -> impl Iterator<Item = StagingToken> {
     sealed.iter().filter_map(|sealed| sealed.layer.token())
 }
@@ -128,12 +128,12 @@ pub(crate) fn key(repository: &RepositoryId, name: &BranchName) -> Bytes {
     key_of(repository, name.as_str())
 }
 
-/// Where a branch of this name would be, whether or not it is one.
+/// Returns the key for a branch of this name, which need not be valid.
 pub(crate) fn key_of(repository: &RepositoryId, name: &str) -> Bytes {
     key::key(Table::Branch, &[repository.as_bytes(), name.as_bytes()])
 }
 
-/// The branches of a repository whose names begin with `prefix`.
+/// Returns the key range of a repository's branches whose names begin with `prefix`.
 pub(crate) fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Branch, &[repository.as_bytes(), prefix.as_bytes()]))
 }

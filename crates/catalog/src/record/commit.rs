@@ -43,7 +43,7 @@ pub(crate) fn encode(commit: &Commit) -> Bytes {
     })
 }
 
-/// The commit stored under `id`. Its hash is computed again: a commit that is not what its id says is not served.
+/// Decodes the commit stored under `id`, and verifies that its hash matches.
 pub(crate) fn decode(id: &CommitId, bytes: &[u8]) -> Result<Commit> {
     let stored: StoredCommit = value::decode(bytes, WHAT)?;
     let parents = stored.parents.iter().map(|parent| value::commit_id(parent, WHAT));
@@ -68,12 +68,13 @@ pub(crate) fn key(repository: &RepositoryId, id: &CommitId) -> Bytes {
     key::key(Table::Commit, &[repository.as_bytes(), id.as_bytes()])
 }
 
-/// All commits of a repository.
+/// Returns the key range of all commits of a repository.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Commit, &[repository.as_bytes()]))
 }
 
-/// The commits whose ids begin with the hexadecimal digits `prefix`, or nothing if it cannot begin an id.
+/// Returns the key range of the commits whose ids begin with the hexadecimal digits `prefix`; `None` if no id
+/// can begin with it.
 pub(crate) fn prefix_range(repository: &RepositoryId, prefix: &str) -> Option<KeyRange> {
     let digit = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
     if prefix.is_empty() || prefix.len() > 64 || !prefix.bytes().all(digit) {

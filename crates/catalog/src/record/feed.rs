@@ -10,7 +10,7 @@ use prost::Message;
 use super::key::{self, Table};
 use super::value::Row;
 
-/// A kind of row. Where it has no name, that is empty; where no number, 0.
+/// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
 #[derive(Debug, Clone, Copy)]
 #[repr(u8)]
 pub(crate) enum FeedKey {
@@ -38,7 +38,7 @@ impl FeedKey {
         )
     }
 
-    /// The rows of a name with greater numbers.
+    /// Returns the key range of a name's rows after `number`.
     pub(crate) fn after(self, repository: &RepositoryId, name: &str, number: u64) -> KeyRange {
         KeyRange::new(self.key(repository, name, number + 1), self.key(repository, name, u64::MAX))
     }
@@ -48,7 +48,7 @@ impl FeedKey {
     }
 }
 
-/// All rows of a repository.
+/// Returns the key range of all rows of a repository.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes()]))
 }
@@ -58,7 +58,7 @@ pub(crate) struct FeedHead {
     /// The offset of the next event.
     #[prost(uint64, tag = "1")]
     pub(crate) end: u64,
-    /// How many changes of refs the feed has taken.
+    /// Number of ref changes in the feed.
     #[prost(uint64, tag = "2")]
     pub(crate) ref_changes: u64,
 }
@@ -69,14 +69,14 @@ pub(crate) struct SegmentRecord {
     pub(crate) first: u64,
     #[prost(uint64, tag = "2")]
     pub(crate) end: u64,
-    /// Of its newest event, in Unix seconds.
+    /// Time of its newest event, in Unix seconds.
     #[prost(int64, tag = "3")]
     pub(crate) time: i64,
     #[prost(message, required, tag = "4")]
     pub(crate) footer: Part,
 }
 
-/// That a branch's layers up to one were committed or dropped.
+/// Records that a branch's layers, up to a given one, were committed or dropped.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct LayerEnd {
     #[prost(uint64, tag = "1")]

@@ -1,4 +1,4 @@
-//! What garbage collections know of a repository: `g | repository id | kind | subject`. Times are Unix seconds.
+//! Garbage collection state of a repository: `g | repository id | kind | subject`. Times are Unix seconds.
 
 use braid_gc::Manifest;
 use braid_kv::KeyRange;
@@ -18,11 +18,11 @@ pub(crate) enum GcKey {
     Expiry = b'e',
     /// File id → [`Condemnation`], while files are being deleted.
     Condemnation = b'f',
-    /// Beginning of addresses elsewhere that the repository may refer to → [`Deadline`] of the link that is under way.
+    /// External address prefix that the repository may refer to → [`Deadline`] of the link in progress.
     Borrowed = b'h',
     /// Present once the `Borrowed` rows cover the repository's whole history.
     BorrowedComplete = b'i',
-    /// Partition with uploads → [`Deadline`] after which it gets no more.
+    /// Partition with uploads → [`Deadline`] after which it receives no more.
     Partition = b'p',
     /// [`GcRecord`].
     State = b's',
@@ -38,13 +38,13 @@ impl GcKey {
     }
 }
 
-/// The subject in a key.
+/// Parses the subject of a key.
 pub(crate) fn subject<'a, T: TryFrom<&'a [u8]>>(key: &'a [u8]) -> Result<T> {
     let subject = key.get(size_of::<RepositoryId>() + 2..).and_then(|subject| subject.try_into().ok());
     subject.ok_or_else(|| value::corrupt(GcRecord::WHAT, "its key is malformed"))
 }
 
-/// All rows of a repository.
+/// Returns the key range of all rows of a repository.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Gc, &[repository.as_bytes()]))
 }
@@ -60,7 +60,7 @@ pub(crate) struct GcRecord {
     pub(crate) last_run: Option<GcRun>,
 }
 
-/// That a commit has expired.
+/// Records that a commit has expired.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub(crate) struct Expiry {
     #[prost(int64, tag = "1")]
@@ -70,10 +70,10 @@ pub(crate) struct Expiry {
     pub(crate) is_final: bool,
 }
 
-/// That a file is about to be deleted.
+/// Records that a file is about to be deleted.
 #[derive(Clone, Copy, PartialEq, Message)]
 pub(crate) struct Condemnation {
-    /// Set once the deletion has begun: the time by which it is over.
+    /// The deadline of the deletion, set once it has begun.
     #[prost(int64, optional, tag = "1")]
     pub(crate) deleted_by: Option<i64>,
 }

@@ -28,10 +28,10 @@ pub(crate) struct GcRun {
     pub(crate) deletes_per_second: Option<u32>,
     #[prost(bool, tag = "4")]
     pub(crate) full: bool,
-    /// Where it deletes data.
+    /// The locations in which it deletes data.
     #[prost(string, repeated, tag = "5")]
     pub(crate) places: Vec<String>,
-    /// A random number of the attempt that has the lease.
+    /// A random number that identifies the attempt holding the lease.
     #[prost(fixed64, tag = "6")]
     pub(crate) holder: u64,
     #[prost(int64, tag = "7")]

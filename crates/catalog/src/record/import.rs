@@ -1,6 +1,6 @@
-//! Imports: `j | repository id | import id` → what is to be imported, how far that is, and who does it.
+//! Imports: `j | repository id | import id` → sources, progress and lease.
 //!
-//! Whoever runs an import has its lease, which is part of the row: a run whose number is not the row's newest may not write it.
+//! The lease is part of the row. Only the run with the row's latest number may write it.
 
 mod stored;
 
@@ -19,14 +19,15 @@ use crate::request_context::RequestContext;
 
 const WHAT: &str = "import record";
 
-/// What is imported, and where it goes.
+/// A source of an import, and its destination.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ImportSource {
-    /// All objects whose addresses begin with a URI. The part of an address after the URI's last `/` is put after the destination.
+    /// All objects whose addresses begin with a URI. The part of an address after the URI's last `/` is
+    /// appended to the destination.
     Prefix {
         /// `s3://bucket/prefix`; the prefix may be empty and may end in the middle of a name.
         uri: String,
-        /// A directory, which ends in `/`, or everything. What it has before is replaced.
+        /// A directory, which ends in `/`, or the root. Its previous content is replaced.
         destination: PathPrefix,
     },
     /// One object.
@@ -38,21 +39,21 @@ pub enum ImportSource {
     },
 }
 
-/// How far an import is.
+/// The state of an import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ImportState {
     /// Objects are being listed, or the result is being published.
     Running,
-    /// The branch has what was imported.
+    /// The import was published to the branch.
     Finished {
-        /// The tree of the imported objects by their new paths; `None` if there were none.
+        /// The tree of the imported objects, keyed by destination path; `None` if there were none.
         tree: Option<MetarangeId>,
-        /// The commit that was made, if one was to be.
+        /// The new commit, if one was requested.
         commit: Option<CommitId>,
-        /// How many objects the destinations had before; `None` if that was not counted, as in earlier versions.
+        /// Number of objects that the destinations had before; `None` if not counted, as in earlier versions.
         replaced: Option<u64>,
     },
-    /// It ended without a change.
+    /// It failed without changing anything.
     Failed(Error),
     /// It was cancelled before it changed anything.
     Cancelled,
@@ -65,31 +66,31 @@ pub struct ImportRecord {
     pub id: ImportId,
     /// The branch.
     pub branch: BranchName,
-    /// What is imported.
+    /// The sources.
     pub sources: Vec<ImportSource>,
-    /// Text of the commit to be made; without one the objects are left uncommitted.
+    /// Text of the commit to create; with `None`, the objects stay uncommitted.
     pub commit: Option<CommitText>,
-    /// Whether a prefix under which there are no objects may empty its destination.
+    /// Whether a prefix without objects may empty its destination.
     pub allow_empty: bool,
-    /// Who asked for it.
+    /// The request that started it.
     pub by: RequestContext,
-    /// When that was.
+    /// The time of that request.
     pub started: Time,
-    /// When anything was last heard of it.
+    /// The time of its last update.
     pub updated: Time,
-    /// How many objects were found so far, and in the end how many the branch was given. It begins anew when another node takes the
-    /// import over.
+    /// Number of objects found so far, and finally the number imported. Restarts when another node takes over
+    /// the import.
     pub objects: u64,
-    /// Why the last run broke off, while another is to follow.
+    /// The error of the last run, while a retry is pending.
     pub trouble: Option<Error>,
-    /// How far it is.
+    /// Its state.
     pub state: ImportState,
-    /// Who runs it.
+    /// The lease of the current run.
     pub(crate) lease: Option<LeaseRecord>,
 }
 
 impl ImportRecord {
-    /// The sources that may hold uploads of a repository, as beginnings of addresses.
+    /// Returns the address prefixes of the sources that may hold a repository's uploads.
     pub(crate) fn collectable_sources(&self) -> Vec<&str> {
         let sources = self.sources.iter().filter_map(|source| match source {
             ImportSource::Prefix { uri, .. } => Some(uri.as_str()),
@@ -98,7 +99,7 @@ impl ImportRecord {
         sources.collect()
     }
 
-    /// Whether it is still to be done.
+    /// Returns whether it has not ended yet.
     pub fn is_running(&self) -> bool {
         self.state == ImportState::Running
     }
@@ -108,7 +109,7 @@ pub(crate) fn key(repository: &RepositoryId, id: &ImportId) -> Bytes {
     key::key(Table::Import, &[repository.as_bytes(), id.as_bytes()])
 }
 
-/// The repository and the id in a key.
+/// Parses the repository id and the import id from a key.
 pub(crate) fn parse_key(key: &[u8]) -> Result<(RepositoryId, ImportId)> {
     let parsed = || {
         let (repository, id) = key::rest(key, Table::Import, &[])?.split_first_chunk::<16>()?;
@@ -117,7 +118,7 @@ pub(crate) fn parse_key(key: &[u8]) -> Result<(RepositoryId, ImportId)> {
     parsed().ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))
 }
 
-/// The imports of a repository, or all.
+/// Returns the key range of one repository's imports, or of all.
 pub(crate) fn range(repository: Option<&RepositoryId>) -> KeyRange {
     KeyRange::prefix(&match repository {
         Some(id) => key::key(Table::Import, &[id.as_bytes()]),

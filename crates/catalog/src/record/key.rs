@@ -1,4 +1,4 @@
-//! Building and taking apart keys.
+//! Building and parsing keys.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -32,7 +32,7 @@ pub(super) enum Table {
     Attributes = b'z',
 }
 
-/// The key `table | fields`, the fields one after another.
+/// Builds the key `table | fields` by concatenation.
 pub(super) fn key(table: Table, fields: &[&[u8]]) -> Bytes {
     let length = fields.iter().map(|field| field.len()).sum::<usize>() + 1;
     let mut key = BytesMut::with_capacity(length);
@@ -43,7 +43,7 @@ pub(super) fn key(table: Table, fields: &[&[u8]]) -> Bytes {
     key.freeze()
 }
 
-/// What follows the table tag and `prefix` in a key.
+/// Returns the part of a key after the table tag and `prefix`.
 pub(super) fn rest<'a>(key: &'a [u8], table: Table, prefix: &[u8]) -> Option<&'a [u8]> {
     key.strip_prefix(&[table as u8])?.strip_prefix(prefix)
 }

@@ -5,7 +5,7 @@ use prost::Message;
 
 use super::value;
 
-/// One step of a branch's uncommitted change: what it means to the layers below it.
+/// One step of a branch's uncommitted change, applied to the layers below it.
 ///
 /// Prefixes of `Moved` are whole directories, which end in `/`, and neither contains the other.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,11 +19,12 @@ pub enum Layer {
         /// Its new name.
         to: PathPrefix,
     },
-    /// Nothing below is seen under the prefix. The empty one is everything.
+    /// Hides everything below it under the prefix. The empty prefix covers all paths.
     Erased(PathPrefix),
-    /// Under `prefix` is exactly what the tree has there, by its full paths.
+    /// Replaces the content under `prefix` with the tree's entries under the same prefix.
     Grafted {
-        /// The directory. A reset takes any prefix, and the empty one is everything: the layers that were below it, folded.
+        /// The directory. A reset may use any prefix. The empty prefix covers all paths: the tree then holds
+        /// the folded layers that were below.
         prefix: PathPrefix,
         /// The tree.
         tree: MetarangeId,
@@ -31,7 +32,7 @@ pub enum Layer {
 }
 
 impl Layer {
-    /// Where its entries are, if it has any of its own.
+    /// Returns its staging token, if it has entries of its own.
     pub(crate) fn token(&self) -> Option<StagingToken> {
         match self {
             Self::Staged(token) => Some(*token),
@@ -47,13 +48,13 @@ impl Layer {
 /// An immutable layer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SealedLayer {
-    /// Its own id: no two layers ever have the same.
+    /// Its globally unique id.
     pub id: LayerId,
-    /// What it is.
+    /// The layer.
     pub layer: Layer,
 }
 
-/// One of a layer's kinds is set.
+/// Exactly one of the layer kinds is set.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct StoredLayer {
     #[prost(bytes = "vec", tag = "1")]

@@ -1,6 +1,6 @@
-//! Leases: `l | task` → who holds it, under which number, until when.
+//! Leases: `l | task` → holder, fencing number and expiry.
 //!
-//! The row stays when a lease ends: its number only grows.
+//! The row stays when a lease ends, so that its number only grows.
 
 use braid_types::{Random, Result, Time};
 use bytes::Bytes;
@@ -11,7 +11,7 @@ use super::value::{self, StoredTime};
 
 const WHAT: &str = "lease record";
 
-/// A process, among those that take leases.
+/// The identity of a process as a lease holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Holder([u8; 16]);
 
@@ -21,13 +21,13 @@ impl Holder {
     }
 }
 
-/// A lease as it was last given.
+/// The most recent grant of a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LeaseRecord {
     pub(crate) holder: Holder,
-    /// One more than that of whoever had the lease before.
+    /// The fencing number: one more than the previous holder's.
     pub(crate) fence: u64,
-    /// From then on others may take it.
+    /// The time from which others may take it.
     pub(crate) expires: Time,
 }
 
@@ -58,7 +58,7 @@ impl LeaseRecord {
     }
 }
 
-/// The key of a task's lease.
+/// Returns the key of a task's lease.
 pub(crate) fn key(task: &str) -> Bytes {
     key::key(Table::Lease, &[task.as_bytes()])
 }

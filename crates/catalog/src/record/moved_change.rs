@@ -1,10 +1,12 @@
 //! Change log of staged entries whose token is gone: `p | repository id | branch | 00 | stamp | token | lane | n` → the row as it was
 //! under the [token](super::path_change).
 //!
-//! The stamp, lane and number are big endian, so a scan finds the changes of a branch in the order of their stamps, and those
-//! of one transaction in the order of their numbers. Names of branches hold no NUL: none is the beginning of another's key.
+//! The stamp, lane and number are big endian, so a scan returns a branch's changes in stamp order, and those
+//! of one transaction in number order. Branch names contain no NUL, so one branch's key is never a prefix of
+//! another's.
 //!
-//! Only rows that are not in the feed are here: those that it has yet to take, and those of versions without a feed.
+//! Only rows that are not in the feed are stored here: pending ones, and those written by versions without a
+//! feed.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_types::{BranchName, RepositoryId, Result, StagingToken};
@@ -15,14 +17,14 @@ use super::{branch, value};
 
 const WHAT: &str = "moved change record";
 
-/// Whose change log a row is moved to.
+/// The branch whose change log a row is moved to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Owner {
     pub(crate) repository: RepositoryId,
     pub(crate) branch: BranchName,
 }
 
-/// Where in its token a row was.
+/// A row's original position under its token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Origin {
     pub(crate) token: StagingToken,
@@ -31,7 +33,7 @@ pub(crate) struct Origin {
 }
 
 impl Owner {
-    /// The owner that a branch's key names.
+    /// Parses the owner from a branch's key.
     pub(crate) fn of_branch(key: &[u8]) -> Result<Self> {
         let id = key::rest(key, Table::Branch, &[])
             .and_then(|rest| rest.get(..16))
@@ -40,20 +42,20 @@ impl Owner {
         Ok(Self { branch: branch::parse_key(&repository, key)?, repository })
     }
 
-    /// The key of a row with this stamp.
+    /// Returns the key of a row with this stamp.
     pub(crate) fn key(&self, stamp: Timestamp, origin: Origin) -> Bytes {
         let (repository, branch) = (self.repository.as_bytes(), self.branch.as_str().as_bytes());
         key::key(Table::PathChange, &[repository, branch, &[0], &origin.fields(stamp)])
     }
 
-    /// Every moved row of the branches of this name, by stamp.
+    /// Returns the key range of all moved rows of branches with this name, ordered by stamp.
     #[cfg(test)]
     pub(crate) fn range(&self) -> KeyRange {
         let (repository, branch) = (self.repository.as_bytes(), self.branch.as_str().as_bytes());
         KeyRange::prefix(&key::key(Table::PathChange, &[repository, branch, &[0]]))
     }
 
-    /// The stamp in a key made by [`Owner::key`], and where the row was.
+    /// Parses the stamp and the origin from a key built by [`Owner::key`].
     #[cfg(test)]
     pub(crate) fn parse_key(&self, key: &[u8]) -> Result<(Timestamp, Origin)> {
         Origin::parse(key.strip_prefix(&self.range().start[..]))
@@ -61,7 +63,7 @@ impl Owner {
 }
 
 impl Origin {
-    /// The end of a key: `stamp | token | lane | n`.
+    /// Returns the key suffix `stamp | token | lane | n`.
     pub(super) fn fields(self, stamp: Timestamp) -> Vec<u8> {
         [
             &u64::from(stamp).to_be_bytes()[..],
@@ -88,7 +90,7 @@ impl Origin {
     }
 }
 
-/// Every moved row of a repository, by branch and stamp.
+/// Returns the key range of a repository's moved rows, ordered by branch and stamp.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::PathChange, &[repository.as_bytes()]))
 }

@@ -13,10 +13,10 @@ use super::value;
 pub(crate) struct PacksRecord {
     #[prost(message, required, tag = "1")]
     pub(crate) manifest: Manifest,
-    /// The timestamp of a state of the store whose commits are all packed.
+    /// The timestamp of a snapshot whose commits are all packed.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) complete_at: Option<u64>,
-    /// The changes of refs that the feed had taken then.
+    /// Number of ref changes in the feed at that time.
     #[prost(uint64, tag = "3")]
     pub(crate) ref_changes: u64,
 }

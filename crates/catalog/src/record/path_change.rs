@@ -1,8 +1,8 @@
-//! Change log of staged entries: `s | token | 2 | lane | n` → what one operation did to one path.
+//! Change log of staged entries: `s | token | 2 | lane | n` → one operation's change of one path.
 //!
-//! `lane` and `n` (big endian) are those that the transaction was given by the token's fence: within a lane the numbers
-//! have no gaps. Rows are written in the transaction that does the work. Two changes of one path are ordered by their
-//! stamps, whichever lanes they took, and within one transaction by their numbers.
+//! `lane` and `n` (big endian) are assigned by the token's fence; within a lane the numbers have no gaps.
+//! Rows are written in the transaction that makes the change. Two changes of one path are ordered by their
+//! stamps, regardless of lane, and within one transaction by their numbers.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_tree::{TreeId, Value};
@@ -18,18 +18,18 @@ use crate::request_context::RequestContext;
 const WHAT: &str = "change record";
 const CHANGE: u8 = 2;
 
-/// What a path maps to, as far as staged layers tell.
+/// The state of a path according to the staged layers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum PathState {
-    /// A layer puts this.
+    /// A layer puts this value.
     Put(Value),
-    /// A layer deletes the path, or leaves nothing of where it is.
+    /// A layer deletes the path, or a prefix that contains it.
     Deleted,
-    /// No staged layer mentions the path: it is what this tree has.
+    /// No staged layer mentions the path, so its value is in this tree.
     Committed {
         /// The tree.
         tree: TreeId,
-        /// The path's name there, where a move gave it another one.
+        /// The path in that tree, if a move renamed it.
         at: Option<Bytes>,
     },
 }
@@ -37,11 +37,11 @@ pub(crate) enum PathState {
 /// One change of one path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PathChange {
-    /// The state that the transaction read.
+    /// The transaction's read timestamp.
     pub(crate) stamp: Timestamp,
-    /// When, by the clock of the process.
+    /// The time of the change, by the process's clock.
     pub(crate) time: Time,
-    /// Who asked for it.
+    /// The request that made the change.
     pub(crate) by: RequestContext,
     pub(crate) path: Bytes,
     pub(crate) old: PathState,
@@ -80,12 +80,12 @@ struct StoredState {
 }
 
 impl PathState {
-    /// The state that a staged entry stands for.
+    /// Converts a staged entry to a state.
     pub(crate) fn staged(value: Option<Value>) -> Self {
         value.map_or(Self::Deleted, Self::Put)
     }
 
-    /// What a path is below all staged layers, by its trace.
+    /// Returns a path's state below all staged layers, from its trace.
     pub(crate) fn below(path: &[u8], bottom: Option<(TreeId, Bytes)>) -> Self {
         match bottom {
             None => Self::Deleted,
@@ -93,7 +93,7 @@ impl PathState {
         }
     }
 
-    /// The staged entry that stands for it, if one does.
+    /// Encodes the state as a staged entry, if it is one.
     pub(crate) fn encode_staged(&self) -> Option<Bytes> {
         match self {
             Self::Put(value) => Some(staged::encode_put(value)),
@@ -155,18 +155,18 @@ pub(crate) fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[CHANGE], &lane.to_be_bytes(), &number.to_be_bytes()])
 }
 
-/// The path of a stored change.
+/// Decodes the path of a stored change.
 pub(crate) fn path(bytes: &[u8]) -> Result<Bytes> {
     let stored: StoredChange = value::decode(bytes, WHAT)?;
     Ok(stored.path)
 }
 
-/// Every change of a token, by lane and number.
+/// Returns the key range of a token's changes, ordered by lane and number.
 pub(crate) fn range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes(), &[CHANGE]]))
 }
 
-/// The lane and number in a key made by [`key()`].
+/// Parses the lane and number from a key built by [`key()`].
 pub(crate) fn parse_key(token: &StagingToken, key: &[u8]) -> Result<(u16, u64)> {
     let fields =
         key::rest(key, Table::Staging, token.as_bytes()).and_then(|rest| rest.strip_prefix(&[CHANGE]));

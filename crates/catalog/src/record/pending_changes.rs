@@ -1,6 +1,7 @@
-//! Staged changes that are not in the feed yet: `y | repository id | stamp | token | lane | n` → whose they are, and how many.
+//! Staged changes that are not in the feed yet: `y | repository id | stamp | token | lane | n` → their branch
+//! and their number.
 //!
-//! A row stands for consecutive rows of a [token's log](super::path_change), and is written in their transaction.
+//! A row covers consecutive rows of a [token's log](super::path_change), and is written in their transaction.
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_types::{RepositoryId, Result};
@@ -40,7 +41,7 @@ pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::PendingChanges, &[repository.as_bytes()]))
 }
 
-/// The rows with this stamp or a later one.
+/// Returns the key range of the rows with this stamp or a later one.
 pub(crate) fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
     range(repository)
         .after(&key::key(Table::PendingChanges, &[repository.as_bytes(), &u64::from(stamp).to_be_bytes()]))

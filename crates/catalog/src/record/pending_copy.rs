@@ -1,4 +1,5 @@
-//! Files of committed trees that are in the fast store and not durable yet: `d | repository id | when | random` → which.
+//! Files of committed trees that are in the fast store and not durable yet: `d | repository id | time |
+//! random` → the files.
 
 use braid_kv::KeyRange;
 use braid_tree::FileId;
@@ -13,12 +14,12 @@ const WHAT: &str = "pending copy";
 const RANGE: u8 = b'r';
 const METARANGE: u8 = b'm';
 
-/// What a publish left to be copied.
+/// The files of one publish that still have to be copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PendingCopy {
     /// The storage namespace that the files are in.
     pub(crate) namespace: String,
-    /// When they were published.
+    /// The publish time.
     pub(crate) published: Time,
     /// The commits that were published with them.
     pub(crate) commits: Vec<CommitId>,
@@ -33,13 +34,13 @@ struct StoredPendingCopy {
     published: Option<StoredTime>,
     #[prost(bytes = "vec", repeated, tag = "3")]
     commits: Vec<Vec<u8>>,
-    /// Each a letter and an id.
+    /// Each file is encoded as a letter and an id.
     #[prost(bytes = "vec", repeated, tag = "4")]
     files: Vec<Vec<u8>>,
 }
 
 impl PendingCopy {
-    /// The key of a new row; `random` keeps apart what was published at one moment.
+    /// Returns the key of a new row. `random` distinguishes rows published at the same time.
     pub(crate) fn key(&self, repository: &RepositoryId, random: [u8; 8]) -> Bytes {
         let seconds = self.published.seconds.max(0).to_be_bytes();
         key::key(Table::PendingCopy, &[repository.as_bytes(), &seconds, &random])
@@ -79,7 +80,7 @@ impl PendingCopy {
     }
 }
 
-/// What is pending in one repository, or in all, the oldest of each first.
+/// Returns the key range of one repository's pending copies, or of all; oldest first within each repository.
 pub(crate) fn range(repository: Option<&RepositoryId>) -> KeyRange {
     let repository = repository.map(|id| &id.as_bytes()[..]).unwrap_or_default();
     KeyRange::prefix(&key::key(Table::PendingCopy, &[repository]))

@@ -1,6 +1,6 @@
-//! What is to be cleaned up: `i | t | token` and `i | r | repository id` → when it was dropped; `i | f | token` → when the
-//! token's content was destroyed; `i | u | repository id` → when a restore last gave a sign of life. A token's record also says
-//! whose it was, and how much of its change log has been moved out.
+//! Pending deletions: `i | t | token` and `i | r | repository id` → the time of the drop; `i | f | token` →
+//! the time at which the token's content was destroyed; `i | u | repository id` → a restore's last heartbeat.
+//! A token's record also holds its branch, and the progress of moving its change log.
 
 use braid_kv::KeyRange;
 use braid_types::{RepositoryId, Result, StagingToken, Time};
@@ -16,25 +16,25 @@ const REPOSITORY: u8 = b'r';
 const RESTORE: u8 = b'u';
 const FENCE: u8 = b'f';
 
-/// Data that nothing refers to any more, and that is to be deleted.
+/// Unreferenced data that awaits deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PendingDeletion {
-    /// A staging token: what was staged under it is to be destroyed.
+    /// A staging token whose entries must be destroyed.
     Token(StagingToken),
     /// A staging token of which only the fence is left: it outlives every writer that saw it open.
     Fence(StagingToken),
-    /// A repository: its refs and commits are to be deleted, its tokens dropped.
+    /// A repository whose refs and commits must be deleted, and whose tokens must be dropped.
     Repository(RepositoryId),
-    /// A repository that is being restored and cannot be seen yet: if it is given up, it is to be deleted.
+    /// A repository that is being restored and is not visible yet. It is deleted if the restore is aborted.
     Restore(RepositoryId),
 }
 
-/// What is known of a dropped staging token.
+/// The record of a dropped staging token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct DroppedToken {
-    /// When it was dropped.
+    /// The time of the drop.
     pub(crate) at: Time,
-    /// The key of the branch that it belonged to; `None` when the change log goes with its repository.
+    /// The key of the branch that it belonged to; `None` if the change log is deleted with its repository.
     pub(crate) branch: Option<Bytes>,
     /// The key of the last row of the change log that was moved out. Rows are moved in the order of their keys.
     pub(crate) moved: Option<Bytes>,
@@ -51,7 +51,7 @@ struct StoredDropped {
 }
 
 impl DroppedToken {
-    /// A token that the branch under this key has no more.
+    /// Creates the record for a token dropped from the branch with this key.
     pub(crate) fn of(branch: &Bytes, at: Time) -> Self {
         Self { at, branch: Some(branch.clone()), moved: None }
     }
@@ -102,7 +102,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Time> {
     Ok(value::time(stored.at))
 }
 
-/// Everything that is to be cleaned up.
+/// Returns the key range of all pending deletions.
 pub(crate) fn range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::PendingDeletion, &[]))
 }

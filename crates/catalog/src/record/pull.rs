@@ -1,5 +1,5 @@
-//! Pull requests: `u | repository id | pull request id` → what is to be merged where, and what became of it. The ids are in the key
-//! as text, so that a listing can begin anywhere in one.
+//! Pull requests: `u | repository id | pull request id` → source, destination and state. Ids are stored as
+//! text in the key, so that a listing can start at any id prefix.
 
 use braid_kv::KeyRange;
 use braid_types::{BranchName, CommitId, PullId, RepositoryId, Result, Time};
@@ -11,21 +11,21 @@ use super::value::{self, StoredTime};
 
 const WHAT: &str = "pull request record";
 
-/// What became of a pull request.
+/// The state of a pull request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PullState {
     /// It can be merged.
     Open,
-    /// It was closed without being merged. It can be opened again.
+    /// It was closed without being merged. It can be reopened.
     Closed {
-        /// When.
+        /// The time of closing.
         at: Time,
     },
-    /// It was merged, for good.
+    /// It was merged. This state is final.
     Merged {
-        /// When.
+        /// The time of the merge.
         at: Time,
-        /// The commit that the merge made.
+        /// The merge commit.
         commit: CommitId,
     },
 }
@@ -35,19 +35,19 @@ pub enum PullState {
 pub struct PullRecord {
     /// Its id.
     pub id: PullId,
-    /// What it is called.
+    /// Its title.
     pub title: String,
-    /// What is said of it.
+    /// Its description.
     pub description: String,
-    /// Who made it.
+    /// Its author.
     pub author: String,
-    /// The branch that is to be merged. It may have been deleted.
+    /// The branch to merge. It may have been deleted.
     pub source: BranchName,
-    /// The branch that it is to be merged into. It may have been deleted.
+    /// The branch to merge into. It may have been deleted.
     pub destination: BranchName,
-    /// When it was made.
+    /// Its creation time.
     pub created: Time,
-    /// What became of it.
+    /// Its state.
     pub state: PullState,
 }
 
@@ -65,10 +65,10 @@ struct StoredPull {
     destination: String,
     #[prost(message, optional, tag = "6")]
     created: Option<StoredTime>,
-    /// When it was closed or merged; absent while it is open.
+    /// The time at which it was closed or merged; absent while it is open.
     #[prost(message, optional, tag = "7")]
     closed: Option<StoredTime>,
-    /// The merge commit of one that was merged.
+    /// The merge commit, if it was merged.
     #[prost(bytes = "vec", tag = "8")]
     merged: Vec<u8>,
 }
@@ -118,12 +118,12 @@ pub(crate) fn key(repository: &RepositoryId, id: PullId) -> Bytes {
     key_of(repository, &id.to_string())
 }
 
-/// Where a pull request of this id would be, whether or not it is one.
+/// Returns the key for a pull request of this id, which need not be valid.
 pub(crate) fn key_of(repository: &RepositoryId, id: &str) -> Bytes {
     key::key(Table::Pull, &[repository.as_bytes(), id.as_bytes()])
 }
 
-/// The pull requests of a repository whose ids begin with `prefix`.
+/// Returns the key range of a repository's pull requests whose ids begin with `prefix`.
 pub(crate) fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key_of(repository, prefix))
 }

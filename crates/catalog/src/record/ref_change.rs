@@ -1,8 +1,8 @@
-//! Change log of refs: `w | repository id | stamp | n` → what one operation did to one ref.
+//! Change log of refs: `w | repository id | stamp | n` → one operation's change of one ref.
 //!
-//! The stamp (big endian) is the state that the transaction read, so two changes of one ref are in order. `n` is the change's
-//! place in its transaction (2 bytes, big endian), and random: that keeps apart transactions that read one state.
-//! A row is deleted when the feed takes it.
+//! The stamp (big endian) is the transaction's read timestamp, so two changes of one ref are ordered. `n` is
+//! the change's index in its transaction (2 bytes, big endian) plus random bytes, which distinguish
+//! transactions with the same stamp. A row is deleted when it is sequenced into the feed.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::request_context::RequestContext;
 
 const WHAT: &str = "ref change record";
 
-/// What happened to a ref.
+/// The kind of a ref change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub(crate) enum RefEvent {
@@ -28,20 +28,20 @@ pub(crate) enum RefEvent {
     BranchCreated = 3,
     /// The head moved: a commit, merge, revert or cherry-pick, or a hard reset.
     BranchMoved = 4,
-    /// Everything uncommitted was dropped.
+    /// All uncommitted changes were dropped.
     BranchReset = 5,
     BranchDeleted = 6,
     TagCreated = 7,
     TagDeleted = 8,
-    /// A layer was put on top of what is uncommitted: a directory moved, a prefix erased, a tree grafted.
+    /// A structural layer was pushed: a directory move, a prefix deletion or a graft.
     BranchRestructured = 9,
-    /// Something was set of it.
+    /// A setting of the repository changed.
     RepositoryChanged = 10,
     BranchAttributesChanged = 11,
     CommitAttributesChanged = 12,
 }
 
-/// What is said of one ref; for a repository as a whole, its name.
+/// The details of a ref change. A change of the whole repository carries the repository's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RefMove {
     pub(crate) event: RefEvent,
@@ -50,20 +50,20 @@ pub(crate) struct RefMove {
     pub(crate) old: Option<CommitId>,
     /// The commit after.
     pub(crate) new: Option<CommitId>,
-    /// The layer, where one was put on a branch.
+    /// The layer that was pushed, if any.
     pub(crate) layer: Option<Layer>,
-    /// The number of that layer, or of the last one that a commit took in.
+    /// The number of that layer, or of the last one that a commit included.
     pub(crate) layer_number: Option<u64>,
-    /// All attributes, where they changed.
+    /// All attributes, if they changed.
     pub(crate) attributes: BTreeMap<String, String>,
 }
 
 /// One change of one ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RefChange {
-    /// When, by the clock of the process.
+    /// The time of the change, by the process's clock.
     pub(crate) time: Time,
-    /// Who asked for it.
+    /// The request that made the change.
     pub(crate) by: RequestContext,
     pub(crate) what: RefMove,
 }
@@ -108,7 +108,7 @@ impl RefMove {
         }
     }
 
-    /// What is said of a layer that is put on a branch with this head.
+    /// Describes a layer pushed onto a branch with this head.
     pub(crate) fn restructured(branch: &BranchName, head: CommitId, layer: Layer) -> Self {
         let what = Self::new(RefEvent::BranchRestructured, branch.as_str(), Some(head), Some(head));
         Self { layer: Some(layer), ..what }
@@ -159,17 +159,17 @@ pub(crate) fn key(repository: &RepositoryId, stamp: Timestamp, place: u16, rando
     key::key(Table::RefChange, &[repository.as_bytes(), &stamp, &place, &random])
 }
 
-/// Every change of a repository's refs, by stamp.
+/// Returns the key range of a repository's ref changes, ordered by stamp.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::RefChange, &[repository.as_bytes()]))
 }
 
-/// The changes with this stamp or a later one.
+/// Returns the key range of the changes with this stamp or a later one.
 pub(crate) fn since(repository: &RepositoryId, stamp: Timestamp) -> KeyRange {
     KeyRange::new(key(repository, stamp, 0, [0; 6]), range(repository).end)
 }
 
-/// The stamp in a key.
+/// Parses the stamp from a key.
 pub(crate) fn stamp(repository: &RepositoryId, key: &[u8]) -> Result<Timestamp> {
     let stamp = key::rest(key, Table::RefChange, repository.as_bytes()).and_then(<[u8]>::first_chunk);
     stamp

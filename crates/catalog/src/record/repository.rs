@@ -1,7 +1,8 @@
-//! Repositories: `r | name` → the repository; `n | storage namespace` → who holds it; `f | id` → the fence of its state.
+//! Repositories: `r | name` → the repository; `n | storage namespace` → its holder; `f | id` → the fence of
+//! its state.
 //!
-//! Whoever makes a branch or a tag passes the fence; whoever deletes the repository holds it. So no ref comes to be in
-//! a repository that is gone.
+//! Creating a branch or a tag passes the fence, and deleting the repository holds it, so no ref is created in
+//! a deleted repository.
 
 use std::sync::Arc;
 
@@ -15,29 +16,30 @@ use super::value::{self, StoredTime};
 use crate::protection::Protection;
 
 const WHAT: &str = "repository record";
-/// The format of a repository that versions without garbage collection and options would damage. They refuse it by name.
+/// Format for repositories that versions without garbage collection and options would damage. Those versions
+/// reject it as unsupported.
 const EXTENDED: u8 = 2;
 
-/// What is known of a repository.
+/// The record of a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RepositoryRecord {
-    /// Its own id, never used again.
+    /// Its id, which is never reused.
     pub id: RepositoryId,
     /// Its name.
     pub name: RepositoryName,
-    /// Where its data lives.
+    /// The location of its data.
     pub storage_namespace: Arc<str>,
-    /// The branch that is there from the start and cannot be deleted.
+    /// The default branch, which cannot be deleted.
     pub default_branch: BranchName,
-    /// When it was created.
+    /// Its creation time.
     pub created: Time,
-    /// Whether it takes writes.
+    /// Whether it accepts writes.
     pub state: RepositoryState,
-    /// Which rules its trees are built by; see [`braid_tree::TreeFormat::version`].
+    /// The format version of its trees; see [`braid_tree::TreeFormat::version`].
     pub format_version: u32,
     /// Lanes of the fence of its state.
     pub fence_lanes: u16,
-    /// Which of its branches take no direct changes.
+    /// Its branch protection rules.
     pub protection: Protection,
     /// Grows whenever a garbage collection makes planned commits unsafe to publish; 0 before the first one.
     pub gc_epoch: u64,
@@ -47,14 +49,14 @@ pub struct RepositoryRecord {
     pub options: RepositoryOptions,
 }
 
-/// Whether a repository takes writes.
+/// Whether a repository accepts writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RepositoryState {
-    /// It does.
+    /// It accepts writes.
     Active,
-    /// It does not.
+    /// It rejects writes.
     ReadOnly,
-    /// Its data is being deleted: nothing can be done with it but to go on with that.
+    /// Its data is being deleted. The only allowed operation is to continue the deletion.
     Deleting,
 }
 
@@ -89,7 +91,7 @@ struct StoredRepository {
 }
 
 impl RepositoryRecord {
-    /// The fence of the repository's state.
+    /// Returns the fence of the repository's state.
     pub(crate) fn fence(&self) -> Fence {
         Fence::new(key::key(Table::RepositoryFence, &[self.id.as_bytes()]), self.fence_lanes)
     }
@@ -100,7 +102,7 @@ impl RepositoryRecord {
             storage_namespace: self.storage_namespace.to_string(),
             default_branch: self.default_branch.to_string(),
             created: Some(self.created.into()),
-            // Versions that do not know of deletions write nothing to it either.
+            // This also keeps versions that predate deletions from writing to it.
             read_only: self.state != RepositoryState::Active,
             format_version: self.format_version,
             fence_lanes: u32::from(self.fence_lanes),
@@ -150,12 +152,12 @@ pub(crate) fn key(name: &RepositoryName) -> Bytes {
     key_of(name.as_str())
 }
 
-/// Where a repository of this name would be, whether or not it is one.
+/// Returns the key for a repository of this name, which need not be valid.
 pub(crate) fn key_of(name: &str) -> Bytes {
     key::key(Table::Repository, &[name.as_bytes()])
 }
 
-/// The repositories whose names begin with `prefix`.
+/// Returns the key range of the repositories whose names begin with `prefix`.
 pub(crate) fn range(prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Repository, &[prefix.as_bytes()]))
 }
@@ -165,12 +167,12 @@ pub(crate) fn parse_key(key: &[u8]) -> Result<RepositoryName> {
     RepositoryName::new(name.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?)
 }
 
-/// The key under which a storage namespace is held; its value is the holder's id.
+/// Returns the key that claims a storage namespace. Its value is the holder's id.
 pub(crate) fn namespace_key(namespace: &str) -> Bytes {
     key::key(Table::Namespace, &[namespace.as_bytes()])
 }
 
-/// The stripes of a deleted repository's fence.
+/// Returns the key range of a deleted repository's fence stripes.
 pub(crate) fn fence_range(id: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::RepositoryFence, &[id.as_bytes()]))
 }

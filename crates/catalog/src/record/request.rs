@@ -1,6 +1,7 @@
-//! Results of requests: `q | principal | 00 | request id` → what the request was and how it was answered.
+//! Results of requests: `q | principal | 00 | request id` → the request's fingerprint and result.
 //!
-//! The result is written in the transaction that does the work. So a retry finds it exactly if the work was done.
+//! The result is written in the transaction that does the work, so a retry finds it if and only if the work
+//! was done.
 
 use braid_kv::KeyRange;
 use braid_tree::Value;
@@ -13,24 +14,24 @@ use super::value::{self, StoredTime};
 
 const WHAT: &str = "request record";
 
-/// What a finished request answered.
+/// The stored result of a completed request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Answer {
-    /// Nothing but that it was done.
+    /// Success, without a value.
     Done,
-    /// The commit that it made.
+    /// The commit that it created.
     Commit(CommitId),
-    /// For each member of a set, the commit that it made or named. A set has members.
+    /// For each member of a set, the commit that it created or named. Never empty.
     Commits(Vec<CommitId>),
-    /// The pull request that it made.
+    /// The pull request that it created.
     Pull(PullId),
-    /// For each operation of a batch, whether there was something at its path.
+    /// For each operation of a batch, whether its path existed.
     Existed(Vec<bool>),
-    /// The same of a batch that copied, and the entries that its copies put.
+    /// The result of a batch with copies.
     Copied {
-        /// For each operation, whether there was something at its path.
+        /// For each operation, whether its path existed.
         existed: Vec<bool>,
-        /// For each copy what it put, in order. There is at least one.
+        /// The entry that each copy put, in order. Never empty.
         copies: Vec<Value>,
     },
 }
@@ -38,11 +39,11 @@ pub(crate) enum Answer {
 /// A finished request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RequestRecord {
-    /// Hash of what was asked.
+    /// Hash of the request's content.
     pub(crate) fingerprint: [u8; 32],
-    /// What was answered.
+    /// The result.
     pub(crate) answer: Answer,
-    /// Until when the record is kept.
+    /// The record's expiry time.
     pub(crate) expires: Time,
 }
 
@@ -113,12 +114,13 @@ impl RequestRecord {
     }
 }
 
-/// The key of `principal`'s request. Principals hold no NUL, so none is the beginning of another's key.
+/// Returns the key of `principal`'s request. Principals contain no NUL, so one principal's key is never a
+/// prefix of another's.
 pub(crate) fn key(principal: &str, request: &RequestId) -> Bytes {
     key::key(Table::Request, &[principal.as_bytes(), &[0], request.as_str().as_bytes()])
 }
 
-/// Every request record.
+/// Returns the key range of all request records.
 pub(crate) fn range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::Request, &[]))
 }

@@ -1,4 +1,4 @@
-//! What was set of a repository: `o | repository id | which` → the setting.
+//! Repository settings: `o | repository id | kind` → the setting.
 
 use std::collections::BTreeMap;
 
@@ -12,22 +12,22 @@ use super::value::{self, StoredMap};
 
 const WHAT: &str = "repository setting";
 
-/// One kind of setting; the number is what its key ends in.
+/// A kind of setting. The discriminant is the last byte of its key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Setting {
-    /// Keys and values of the users'.
+    /// User-defined keys and values.
     Metadata = b'm',
-    /// For how long commits are kept.
+    /// Retention rules for commits.
     Retention = b'r',
 }
 
-/// For how long commits are kept that no branch needs.
+/// Retention periods for commits that no branch needs.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RetentionRules {
-    /// On branches without a rule of their own, in days.
+    /// The period for branches without a rule of their own, in days.
     pub default_days: u32,
-    /// On the others.
+    /// The periods of individual branches, in days.
     pub branches: BTreeMap<BranchName, u32>,
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn key(repository: &RepositoryId, setting: Setting) -> Bytes {
     key::key(Table::Setting, &[repository.as_bytes(), &[setting as u8]])
 }
 
-/// All settings of a repository.
+/// Returns the key range of a repository's settings.
 pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Setting, &[repository.as_bytes()]))
 }

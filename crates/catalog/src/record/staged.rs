@@ -32,7 +32,7 @@ pub(crate) fn encode_tombstone() -> Bytes {
     Bytes::from_static(&[TOMBSTONE])
 }
 
-/// The value that was put, or `None` for a tombstone.
+/// Decodes a staged entry: the value that was put, or `None` for a tombstone.
 pub(crate) fn decode(bytes: &Bytes) -> Result<Option<Value>> {
     match bytes.first() {
         Some(&TOMBSTONE) if bytes.len() == 1 => Ok(None),
@@ -52,40 +52,41 @@ pub(crate) fn key(token: &StagingToken, path: &[u8]) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[ENTRY], path])
 }
 
-/// Every staged entry of a token.
+/// Returns the key range of a token's staged entries.
 pub(crate) fn range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key(token, &[]))
 }
 
-/// The staged entries of a token whose paths are `from` or after it, and before `until` if that is given.
+/// Returns the key range of a token's staged entries from the path `from` up to, but excluding, `until`, if
+/// given.
 pub(crate) fn range_between(token: &StagingToken, from: &[u8], until: Option<&[u8]>) -> KeyRange {
     let end = until.map_or_else(|| range(token).end, |until| key(token, until));
     KeyRange::new(key(token, from), end)
 }
 
-/// The path in a key made by [`key()`].
+/// Parses the path from a key built by [`key()`].
 pub(crate) fn parse_key(token: &StagingToken, key: &Bytes) -> Result<Bytes> {
     let path = key::rest(key, Table::Staging, token.as_bytes()).and_then(|rest| rest.strip_prefix(&[ENTRY]));
     let path = path.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))?;
     Ok(key.slice_ref(path))
 }
 
-/// Where the stripes of a token's fence lie.
+/// Returns the key prefix of a token's fence stripes.
 pub(crate) fn fence_prefix(token: &StagingToken) -> Bytes {
     key::key(Table::Staging, &[token.as_bytes(), &[FENCE]])
 }
 
-/// Where a token's fence lies.
+/// Returns the key range of a token's fence.
 pub(crate) fn fence_range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&fence_prefix(token))
 }
 
-/// Everything under a token.
+/// Returns the key range of everything under a token.
 pub(crate) fn whole_range(token: &StagingToken) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Staging, &[token.as_bytes()]))
 }
 
-/// Everything under a token but its fence.
+/// Returns the key range of everything under a token except its fence.
 pub(crate) fn content_range(token: &StagingToken) -> KeyRange {
     KeyRange::new(fence_range(token).end, whole_range(token).end)
 }

@@ -29,12 +29,12 @@ pub(crate) fn key(repository: &RepositoryId, name: &TagName) -> Bytes {
     key_of(repository, name.as_str())
 }
 
-/// Where a tag of this name would be, whether or not it is one.
+/// Returns the key for a tag of this name, which need not be valid.
 pub(crate) fn key_of(repository: &RepositoryId, name: &str) -> Bytes {
     key::key(Table::Tag, &[repository.as_bytes(), name.as_bytes()])
 }
 
-/// The tags of a repository whose names begin with `prefix`.
+/// Returns the key range of a repository's tags whose names begin with `prefix`.
 pub(crate) fn range(repository: &RepositoryId, prefix: &str) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Tag, &[repository.as_bytes(), prefix.as_bytes()]))
 }

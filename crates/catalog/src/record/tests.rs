@@ -253,7 +253,8 @@ fn moved_changes_are_in_the_order_of_their_stamps_branch_by_branch() {
     assert!(main.parse_key(b"p").is_err());
 }
 
-/// Written before there were structural layers: they read as ever, and are written so as long as they hold none.
+/// Records that predate structural layers are still readable, and branches without such layers are still
+/// written that way.
 #[test]
 fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
     let stored = hex::decode(concat!(
@@ -300,7 +301,7 @@ fn no_principal_is_the_beginning_of_another_ones_keys() {
 
 #[test]
 fn a_repository_of_format_1_opens_and_keeps_its_format_until_it_needs_another() {
-    // From the store of the version before options.
+    // Written by the version before options.
     let stored = hex::decode(concat!(
         "010a100e4569f6cb899f51f8964e3312d4dd77121e73333a2f2f62726169642e6c6f63616c2f6c616b652d",
         "32656230653464311a046d61696e220c0894c8b9d90610abc2e1eb0230013840"

@@ -1,8 +1,8 @@
-//! Uploads in parts that are under way: `m | repository id | branch | 00 | path | 00 | upload id` → where the data goes,
-//! and what was said of it. Branches' names and the ids of uploads hold no NUL.
+//! Multipart uploads: `m | repository id | branch | 00 | path | 00 | upload id` → the data's address and
+//! metadata. Branch names and upload ids contain no NUL.
 //!
-//! The row is what proves that the upload was asked for, and what its end is found by: it stays, marked as completed, until
-//! retries of the completion are over.
+//! The row proves that the upload was requested, and records its completion. It stays, marked as completed,
+//! until the completion can no longer be retried.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use super::value::{self, StoredMap, StoredTime};
 
 const WHAT: &str = "upload record";
 
-/// Where an upload is listed.
+/// The key of an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadPlace {
     /// The repository.
@@ -25,11 +25,11 @@ pub struct UploadPlace {
     pub branch: BranchName,
     /// The object's path.
     pub path: ObjectPath,
-    /// The upload's id, which the object store gave.
+    /// The upload's id, assigned by the object store.
     pub upload: String,
 }
 
-/// An upload in parts.
+/// A multipart upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UploadRecord {
     /// The storage namespace that the data is in.
@@ -38,22 +38,22 @@ pub struct UploadRecord {
     pub address: String,
     /// MIME type; may be empty.
     pub content_type: String,
-    /// The user's own keys and values.
+    /// User-defined keys and values.
     pub metadata: BTreeMap<String, String>,
-    /// When it began.
+    /// Its start time.
     pub started: Time,
-    /// What it became; `None` while parts may come.
+    /// The resulting object; `None` while it accepts parts.
     pub completed: Option<CompletedUpload>,
 }
 
-/// The object that an upload became.
+/// The object of a completed upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompletedUpload {
     /// Entity tag, without quotes.
     pub etag: String,
     /// Size in bytes.
     pub size: u64,
-    /// When it was completed.
+    /// The completion time.
     pub mtime: Time,
 }
 
@@ -143,23 +143,23 @@ impl UploadPlace {
     }
 }
 
-/// The uploads of a repository.
+/// Returns the key range of a repository's uploads.
 pub(crate) fn range_in(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Upload, &[repository.as_bytes()]))
 }
 
-/// All uploads.
+/// Returns the key range of all uploads.
 pub(crate) fn range() -> KeyRange {
     KeyRange::prefix(&key::key(Table::Upload, &[]))
 }
 
-/// The uploads to paths of a branch that begin with `prefix`.
+/// Returns the key range of the uploads to a branch's paths that begin with `prefix`.
 pub(crate) fn range_of(repository: &RepositoryId, branch: &BranchName, prefix: &str) -> KeyRange {
     let branch = branch.as_str().as_bytes();
     KeyRange::prefix(&key::key(Table::Upload, &[repository.as_bytes(), branch, &[0], prefix.as_bytes()]))
 }
 
-/// What is behind every upload to `path`, and to no path after it.
+/// Returns a key after all uploads to `path` and before those to any later path.
 pub(crate) fn end_of(repository: &RepositoryId, branch: &BranchName, path: &str) -> Bytes {
     let branch = branch.as_str().as_bytes();
     key::key(Table::Upload, &[repository.as_bytes(), branch, &[0], path.as_bytes(), &[0, 0xff]])

@@ -8,7 +8,7 @@ use prost::Message;
 
 const FORMAT: u8 = 1;
 
-/// A record that is stored as it is used.
+/// A record whose in-memory type is also its stored message.
 pub(crate) trait Row: Message + Default {
     /// Its name in errors.
     const WHAT: &str;
@@ -22,12 +22,12 @@ pub(crate) trait Row: Message + Default {
     }
 }
 
-/// The value of `message`.
+/// Encodes `message` as a value.
 pub(super) fn encode(message: &impl Message) -> Bytes {
     encode_as(FORMAT, message)
 }
 
-/// The value of `message` in a format of its kind's own.
+/// Encodes `message` with a format byte specific to its kind.
 pub(super) fn encode_as(format: u8, message: &impl Message) -> Bytes {
     let mut value = BytesMut::with_capacity(message.encoded_len() + 1);
     value.put_u8(format);
@@ -35,12 +35,12 @@ pub(super) fn encode_as(format: u8, message: &impl Message) -> Bytes {
     value.freeze()
 }
 
-/// The message in `value`; `what` names the record in errors.
+/// Decodes the message in `value`. `what` names the record in errors.
 pub(super) fn decode<M: Message + Default>(value: &[u8], what: &str) -> Result<M> {
     decode_up_to(FORMAT, value, what)
 }
 
-/// The message in `value`, of a kind whose formats up to `newest` are one message.
+/// Decodes the message in `value`, accepting all formats up to `newest`.
 pub(super) fn decode_up_to<M: Message + Default>(newest: u8, value: &[u8], what: &str) -> Result<M> {
     match value.split_first() {
         Some((format, message)) if (FORMAT..=newest).contains(format) => {
@@ -54,7 +54,7 @@ pub(super) fn decode_up_to<M: Message + Default>(newest: u8, value: &[u8], what:
     }
 }
 
-/// The error of a record that cannot be what Braid wrote.
+/// Returns the error for a corrupt record.
 pub(super) fn corrupt(what: &str, reason: &str) -> Error {
     Error::new(Code::Corrupt, what, format!("the stored {what} cannot be read: {reason}"))
 }
@@ -80,17 +80,17 @@ impl From<StoredTime> for Time {
     }
 }
 
-/// The time in a field that every writer sets.
+/// Decodes a time field that every writer sets.
 pub(super) fn time(field: Option<StoredTime>) -> Time {
     field.map(Time::from).unwrap_or_default()
 }
 
-/// The bytes of an optional tree: none for the empty one.
+/// Encodes an optional tree; the empty tree has no bytes.
 pub(super) fn tree_bytes(tree: Option<MetarangeId>) -> Vec<u8> {
     tree.map(|id| id.as_bytes().to_vec()).unwrap_or_default()
 }
 
-/// The tree in a field written by [`tree_bytes`].
+/// Decodes a field written by [`tree_bytes`].
 pub(super) fn tree(bytes: &[u8], what: &str) -> Result<Option<MetarangeId>> {
     if bytes.is_empty() {
         return Ok(None);
@@ -98,12 +98,12 @@ pub(super) fn tree(bytes: &[u8], what: &str) -> Result<Option<MetarangeId>> {
     MetarangeId::from_slice(bytes).map(Some).ok_or_else(|| corrupt(what, "a metarange id has 32 bytes"))
 }
 
-/// The commit id in a field.
+/// Decodes a commit id field.
 pub(super) fn commit_id(bytes: &[u8], what: &str) -> Result<CommitId> {
     CommitId::from_slice(bytes).ok_or_else(|| corrupt(what, "a commit id has 32 bytes"))
 }
 
-/// The staging token in a field.
+/// Decodes a staging token field.
 pub(super) fn token(bytes: &[u8], what: &str) -> Result<StagingToken> {
     StagingToken::from_slice(bytes).ok_or_else(|| corrupt(what, "a staging token has 16 bytes"))
 }

@@ -14,7 +14,7 @@ pub(crate) struct WebhookRecord {
     pub(crate) repository: String,
     #[prost(string, tag = "2")]
     pub(crate) name: String,
-    /// Random: tells it from others of its name.
+    /// A random id that distinguishes it from other webhooks of the same name.
     #[prost(string, tag = "3")]
     pub(crate) id: String,
     #[prost(string, tag = "4")]
@@ -27,7 +27,7 @@ pub(crate) struct WebhookRecord {
     pub(crate) list_branches: bool,
     #[prost(uint32, optional, tag = "8")]
     pub(crate) attempts: Option<u32>,
-    /// Where delivery resumes.
+    /// The position at which delivery resumes.
     #[prost(string, tag = "9")]
     pub(crate) from: String,
     #[prost(string, optional, tag = "10")]
@@ -62,7 +62,7 @@ pub(crate) fn key(repository: &RepositoryId, name: &ConsumerName) -> Bytes {
     key::key(Table::Webhook, &[repository.as_bytes(), name.as_str().as_bytes()])
 }
 
-/// The webhooks of one repository, or of all.
+/// Returns the key range of one repository's webhooks, or of all.
 pub(crate) fn range(repository: Option<&RepositoryId>) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Webhook, &[repository.map_or(&[], |id| id.as_bytes())]))
 }

@@ -1,4 +1,4 @@
-//! Who asked for a change, as change logs keep it: principal and request id.
+//! The author of a change as stored in change logs: principal and request id.
 
 use prost::Message;
 
@@ -18,7 +18,7 @@ impl From<&RequestContext> for StoredWho {
     }
 }
 
-/// The field of a record called `what`.
+/// Decodes the field. `what` names the record in errors.
 pub(super) fn read(stored: Option<StoredWho>, what: &str) -> braid_types::Result<RequestContext> {
     let stored = stored.ok_or_else(|| super::value::corrupt(what, "it does not say by whom"))?;
     Ok(RequestContext { principal: stored.principal, request: braid_types::RequestId::new(stored.request)? })

@@ -15,7 +15,7 @@ pub(super) fn pairs(text: &str) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Sets `name=value`, and removes what is only named.
+/// Builds an edit that sets each `name=value` and removes each bare name.
 fn change(text: &str) -> AttributeEdit {
     AttributeEdit {
         set: pairs(text),

@@ -20,7 +20,7 @@ pub(super) enum Backend {
 }
 
 impl Backend {
-    /// The one that the variable names.
+    /// Returns the backend that the variable names.
     pub(super) fn chosen() -> Self {
         match std::env::var(CHOICE).as_deref() {
             Err(_) | Ok("memory") => Self::Memory,
@@ -30,7 +30,7 @@ impl Backend {
         }
     }
 
-    /// An empty store.
+    /// Opens an empty store.
     pub(super) async fn open(self, clock: Arc<dyn Clock>) -> Arc<dyn Kv> {
         match self {
             Self::Memory => Arc::new(Memory::new(MemorySettings::default(), clock)),
@@ -46,7 +46,7 @@ impl Backend {
         }
     }
 
-    /// How many cases a property is tried with: where a step is a round trip, fewer.
+    /// Returns the number of cases for a property test, reduced where each step is a round trip.
     pub(super) fn cases(cases: u32) -> u32 {
         match Self::chosen() {
             Self::Memory => cases,
@@ -56,7 +56,7 @@ impl Backend {
     }
 }
 
-/// Runs every test of this binary that uses a store in a process of its own, where another backend is chosen.
+/// Reruns this binary's store tests on another backend, in a separate process.
 fn run_everything_on(backend: &str) {
     if std::env::var_os(CHOICE).is_some() {
         return;

@@ -12,11 +12,11 @@ use crate::*;
 
 const WRITERS: usize = 64;
 
-/// What writers have done so far.
+/// The writers' progress.
 struct Writers {
     stop: AtomicBool,
     written: Vec<AtomicU64>,
-    /// Told after each write.
+    /// Notified after each write.
     wrote: Notify,
 }
 
@@ -25,7 +25,7 @@ impl Writers {
         self.written.iter().map(|written| written.load(Ordering::SeqCst))
     }
 
-    /// Waits until each of them has written so much more than `before`.
+    /// Waits until each writer has made `more` writes since `before`.
     async fn go_on(&self, before: &[u64], more: u64) {
         loop {
             let wrote = self.wrote.notified();
@@ -36,8 +36,8 @@ impl Writers {
         }
     }
 
-    /// Writes until it is to stop. A transaction on two branches shares no lane with another one of its node, and those of
-    /// one node take every lane there is.
+    /// Writes until stopped. A transaction on two branches shares no lane with another of its node, so one
+    /// node's transactions use all lanes.
     async fn write(self: Arc<Self>, node: Catalog, lake: Arc<Lake>, writer: usize) {
         let written = &self.written[writer];
         while !self.stop.load(Ordering::SeqCst) {
@@ -72,7 +72,8 @@ async fn a_sealer_gets_its_turn_at_once_among_64_busy_writers_of_two_nodes() {
     for round in 0..3 {
         let (transactions, holds) = counted();
         lake.seal("main").await;
-        // No writer makes a sealer begin again, or ask again for what it has: the record, then each stripe.
+        // No writer forces the seal to restart or to take a lock twice: it locks the record, then each
+        // stripe.
         assert_eq!(counted(), (transactions + 1, holds + 1 + lanes), "{round}");
         assert_eq!(lake.record_of("main").await.sealed.len(), round + 1);
         let before: Vec<u64> = writers.each().collect();

@@ -41,7 +41,7 @@ impl Lake {
         self.changes(&token).await
     }
 
-    /// What happened to the refs, in order: event, name, and whether there was a commit before and after.
+    /// Returns the ref changes in order: event, name, and whether there was a commit before and after.
     pub(super) async fn ref_changes(&self) -> Vec<RefChange> {
         let snapshot = self.catalog.snapshot().await.unwrap();
         let repository = self.catalog.repository(&repo()).await.unwrap();
@@ -51,7 +51,7 @@ impl Lake {
     }
 }
 
-/// A change as `path: old -> new`.
+/// Formats a change as `path: old -> new`.
 pub(super) fn told(change: &PathChange) -> String {
     let state = |state: &PathState| match state {
         PathState::Put(value) => value.entry().unwrap().checksum,
@@ -81,7 +81,7 @@ async fn every_put_and_delete_leaves_a_row_that_says_what_was_there() {
     let changes = lake.open_changes("main").await;
     assert_eq!((&changes[3].by, changes[3].time), (&by, lake.catalog.now()));
 
-    // A refused or a repeated request leaves none.
+    // A rejected or repeated request logs nothing.
     lake.stage("main", &[put("b", "1"), put_if_absent("a", "4")]).await.unwrap_err();
     lake.catalog.stage(&repo(), &branch("main"), &operations, &by).await.unwrap();
     assert_eq!(lake.open_changes("main").await.len(), 4);

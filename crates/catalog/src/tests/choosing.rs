@@ -78,7 +78,8 @@ async fn a_cherry_pick_and_a_revert_resolve_conflicts_as_well() {
     let picked = content([("a/1", "main"), ("a/2", "main"), ("b", "side"), ("c", "side")]);
     assert_eq!(lake.content("main").await, picked);
 
-    // What `main` changed first has changed again since: only `a/1` and `a/2` are as that commit left them.
+    // The paths of `main`'s first change have changed again since: only `a/1` and `a/2` are as that commit
+    // left them.
     let revert = lake.pick_request("main", "main~1");
     assert_eq!(listed(lake.catalog.revert_conflicts(&repo(), &revert).await.unwrap()).await, ["b"]);
     let kept = PickRequest { choices: choices(&[("b", Dest)]), ..revert };

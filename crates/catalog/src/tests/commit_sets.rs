@@ -181,8 +181,8 @@ async fn what_was_staged_on_two_branches_at_once_is_committed_at_once() {
     }
 }
 
-/// Sets `dev` and `other` beside a merge into `main`. Once the set is planned, another process stages `x` on both branches and does
-/// `then`, after which the set has to be planned again.
+/// Runs a set that commits `dev` and `other` and merges into `main`. Once it is planned, another process
+/// stages `x` on both branches and runs `then`, which forces a replan.
 async fn set_against_staging_on_both<F>(then: impl FnOnce(Lake) -> F + Send + 'static) -> Lake
 where
     F: Future<Output = ()> + Send + 'static,
@@ -265,7 +265,7 @@ async fn a_set_waits_in_the_queues_of_its_branches_and_holds_nobody_for_good() {
     set.unwrap();
     assert!(merged.iter().all(Result::is_ok), "{merged:?}");
     assert_eq!(lake.content("main").await.len(), 5);
-    // One whose caller goes away while it waits lets the others go on.
+    // A set that is cancelled while waiting does not block the others.
     let at = BranchAddress::new(&repo(), &branch("dev"));
     let slots = lake.catalog.heads.reserve([&at]).await.unwrap();
     let gone = [commit(&lake, "other"), merge(&lake, "main", "dev")];

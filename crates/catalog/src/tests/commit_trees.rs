@@ -47,7 +47,7 @@ async fn a_tree_is_committed_as_it_is() {
     assert_eq!(commit.metadata["k"], "v");
     assert_eq!(lake.content("main").await, content([("a", "1"), ("b", "1")]));
     assert_eq!(lake.catalog.commit_tree(&repo(), &commit_of(tree), &by).await.unwrap(), id, "a retry");
-    // The same tree again is a commit of its own.
+    // Committing the same tree again creates another commit.
     lake.world.clock.advance(std::time::Duration::from_secs(1));
     let again = commit_tree(&lake, tree).await.unwrap();
     assert_eq!(lake.branch_head("main").await, again);

@@ -1,4 +1,4 @@
-//! Two processes' worth of writers, committers, mergers and readers on one branch.
+//! Concurrent writers, committers, mergers and readers of two processes on one branch.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use braid_types::{Code, Error};
 
 use super::lake::*;
 
-/// Errors that a busy branch may give to one that was not first.
+/// Returns whether an error is expected after a lost race on a busy branch.
 fn is_expected(error: &Error) -> bool {
     use Code::{Busy, Conflict, DirtyBranch, NothingToCommit, NothingToMerge};
     matches!(error.code(), Busy | Conflict | DirtyBranch | NothingToCommit | NothingToMerge)

@@ -131,7 +131,7 @@ async fn put_y_if_x_absent_and_put_x_if_y_absent_are_not_both_done() {
 
 #[tokio::test]
 async fn an_answer_that_there_was_nothing_to_delete_is_relied_on() {
-    // In some of the rounds the two are in lanes of their own, and do not meet by chance.
+    // In some rounds the two use different lanes, so they do not conflict by accident.
     for round in 0..4 {
         let lake = Lake::new().await;
         for _ in 0..round {
@@ -199,7 +199,7 @@ async fn transactions_that_want_lanes_of_the_same_branches_do_not_wait_in_a_circ
     let lake = Lake::new().await;
     lake.branch("side", "main").await;
     let (mut main, mut side) = (all_lanes(&lake, "main").await, all_lanes(&lake, "side").await);
-    // Only the last ones come free, when both transactions have lined up for their first.
+    // Release only the last lanes, once both transactions are waiting for their first.
     let (last_main, last_side) = (main.pop(), side.pop());
     let release = async {
         for _ in 0..1_000 {

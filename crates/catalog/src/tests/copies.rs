@@ -81,7 +81,7 @@ async fn a_copy_sees_what_the_operations_before_it_made_on_any_branch() {
     assert_eq!(lake.content("main").await, content([("from-side", "2"), ("again", "2")]));
     assert_eq!(lake.content("side").await, content([("new", "2"), ("back", "2")]));
 
-    // What was deleted before is not there to be copied, and nothing of the rest is done.
+    // A path deleted by an earlier operation cannot be copied, so the whole request fails.
     let operations = vec![operation("side", delete("new")), operation("main", copy("side", "new", "late"))];
     let refused = lake.apply(vec![], operations).await.unwrap_err();
     assert_eq!((refused.code(), refused.subject()), (Code::ObjectNotFound, "new"));
@@ -98,7 +98,7 @@ async fn metadata_is_kept_or_replaced_and_the_limits_hold() {
     assert_eq!(applied, [Applied::Copied(colored.clone())]);
     lake.stage("main", &[copy("", "y", "z")]).await.unwrap();
     assert_eq!(lake.entry("main", "z").await, colored, "one that is kept");
-    // An object is given other metadata by copying it to where it is.
+    // Copying an object onto itself replaces its metadata.
     lake.stage("main", &[with_metadata(copy("", "z", "z"), "color", "blue")]).await.unwrap();
     assert_eq!(lake.entry("main", "z").await.metadata["color"], "blue");
 
@@ -146,7 +146,7 @@ async fn what_a_copy_needs_and_does_not_find_is_named() {
 
 #[tokio::test]
 async fn a_source_that_changes_meanwhile_is_copied_as_it_is_at_the_end() {
-    // In some of the rounds the two are in lanes of their own, and do not meet by chance.
+    // In some rounds the two use different lanes, so they do not conflict by accident.
     for round in 0..4 {
         for (source, reference) in [("main", ""), ("side", "side"), ("side", "side@"), ("side", "v1")] {
             let lake = Lake::new().await;

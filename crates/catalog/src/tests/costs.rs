@@ -1,4 +1,4 @@
-//! What operations cost, in reads of the stores.
+//! The cost of operations, in store reads.
 
 use std::sync::atomic::Ordering;
 
@@ -42,7 +42,7 @@ async fn a_point_read_of_committed_data_opens_a_metarange_an_index_and_a_block_a
         take(&lake);
         assert_eq!(lake.get(at, "050").await.as_deref(), Some("1"));
         let cost = take(&lake);
-        // Of the range its index and one block; this store opens the range for each.
+        // The range's index and one block are read; this store opens the range for each.
         assert_eq!((cost.scans, cost.metaranges, cost.ranges), (0, 1, 2), "{at}");
         assert!(cost.gets <= 4, "{at}: {} gets", cost.gets);
     }
@@ -95,7 +95,7 @@ async fn what_was_seen_of_a_branch_may_be_old() {
     let lake = filled().await;
     let other = lake.restarted();
     lake.put("main", "050", "2").await;
-    // The other process seals layers that this one has seen, and makes a branch of the same name anew.
+    // The other process seals layers that this one has seen, and recreates a branch of the same name.
     other.commit("main").await;
     assert_eq!(lake.get("main", "050").await.as_deref(), Some("2"));
     other.put("main", "050", "3").await;
@@ -151,7 +151,7 @@ async fn a_chain_of_merges_is_published_in_one_transaction() {
     for count in [1, 8, 64] {
         let lake = filled().await;
         let sides = lake.sides(count).await;
-        // Their commits are known, as are the branch's.
+        // Their commits are cached, as are the branch's.
         let commits = || lake.world.counters.commits.swap(0, Ordering::Relaxed);
         commits();
         take(&lake);
@@ -176,7 +176,7 @@ async fn uncommitted_differences_by_directory_read_only_what_is_staged() {
     assert!(cost.ranges <= 4, "an index and a block for each staged path: {}", cost.ranges);
 }
 
-/// A structural change writes every stripe of the fence, the branch, one row of the log and the answer.
+/// A structural change writes every stripe of the fence, the branch, one row of the log and the result.
 #[tokio::test]
 async fn a_structural_change_writes_as_much_whatever_it_covers() {
     for count in [33, 1000] {

@@ -1,4 +1,4 @@
-//! A process that dies between any two calls of its stores loses nothing, and the next one goes on.
+//! Crashes between any two store calls: nothing is lost, and the next process continues.
 
 use braid_types::{Code, Error};
 
@@ -7,7 +7,7 @@ use super::conditions::{absent, operation};
 use super::lake::*;
 use crate::*;
 
-/// Whether a caller must take the answer for "it may have happened".
+/// Returns whether the caller must assume that the change may have happened.
 fn may_have_happened(result: &Result<(), Error>) -> bool {
     match result {
         Ok(()) => true,
@@ -48,7 +48,7 @@ async fn a_commit_may_die_at_every_step() {
         );
         assert!(committed || answer.is_err(), "after {steps} steps it claimed what it did not do");
 
-        // The retry of the same request answers once and for all.
+        // A retry of the same request returns the final result.
         let id = next.catalog.commit(&repo(), &request, &by).await.unwrap();
         assert_eq!(next.content("main@").await, expected);
         assert_eq!(next.branch_head("main").await, id);
@@ -227,7 +227,7 @@ async fn an_apply_may_die_at_every_step() {
     assert!(died > 5, "an apply has more than {died} steps");
 }
 
-/// A structural change, and what it should make of the branch.
+/// A structural change and its expected effect on the branch.
 struct Structural {
     change: Change,
     expected: Content,

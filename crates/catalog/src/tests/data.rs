@@ -1,4 +1,4 @@
-//! Deleting what a repository keeps in its storage namespace.
+//! Deletion of the data in a repository's storage namespace.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use super::lake::*;
 use crate::*;
 
-/// Sizes of objects by their addresses. Pages have two.
+/// Sizes of objects by their addresses. Listings have two objects per page.
 #[derive(Default)]
 struct Objects(Mutex<BTreeMap<String, u64>>);
 
@@ -103,7 +103,7 @@ async fn a_deletion_that_broke_off_goes_on() {
     while deletion.next().await.unwrap().unwrap().objects == 0 {}
     drop(deletion);
     assert_eq!(objects.0.lock().len(), 4);
-    // Nobody reads what is half gone.
+    // Partly deleted data cannot be read.
     let error = lake.catalog.branch(&repo(), &branch("main")).await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryNotFound);
     assert!(error.message().contains("being deleted"), "{error}");
@@ -129,7 +129,7 @@ async fn data_that_another_repository_uses_stays() {
     let commit = lake.commit_request("main", "linked");
     lake.catalog.commit(&other(), &commit, &lake.by()).await.unwrap();
     refused().await;
-    // In history it is used as well.
+    // A use in history counts too.
     let delete = StagedOperation::Delete { path: path("linked"), condition: Condition::Always };
     let repository = lake.catalog.repository(&other()).await.unwrap();
     lake.catalog.stage_in(&repository, &branch("main"), &[delete], &lake.by()).await.unwrap();
@@ -143,7 +143,7 @@ async fn data_that_another_repository_uses_stays() {
 async fn data_that_is_linked_while_others_are_searched_stays() {
     let (lake, objects, namespace) = filled().await;
     let restarted = lake.restarted();
-    // Just before the mark: what was searched before did not have it.
+    // Link just before the mark, so that the first search misses it.
     lake.world.interrupt(move || async move { link(&restarted, format!("{namespace}/data/3")).await });
     assert_eq!(delete_data(&lake, &objects).await.unwrap_err().code(), Code::PreconditionFailed);
     assert_eq!(objects.0.lock().len(), 6);

@@ -1,4 +1,4 @@
-//! The change feed: what it tells, and in which order.
+//! The change feed: its events and their order.
 
 mod model;
 mod sealing;

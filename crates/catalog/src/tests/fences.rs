@@ -1,4 +1,4 @@
-//! What the fence forbids, step by step.
+//! Interleavings that the fence prevents, step by step.
 
 use braid_kv::Outcome;
 use braid_tree::Value;
@@ -22,7 +22,7 @@ pub(super) async fn paused_writer(lake: &Lake, on: &str) -> Box<dyn braid_kv::Tr
         async || lake.catalog.begin_staging(std::slice::from_ref(&at), &Ahead::default()).await.unwrap();
     let mut staging = match begin().await {
         Attempt::Done(staging) => staging,
-        // What was last seen of the branch is of one that had its name before.
+        // The hint belongs to an earlier branch of the same name.
         Attempt::LostRace(_) => begin().await.into_result().unwrap(),
     };
     let (path, old) = (bytes::Bytes::from_static(b"a"), PathState::Committed { tree: None, at: None });
@@ -107,7 +107,8 @@ async fn writers_go_on_while_a_commit_folds() {
     assert_eq!(lake.uncommitted("main").await, ["+c"]);
 }
 
-/// A plan that merges `side`, which has a commit of its own, into `on`, and how it was published after `meanwhile`.
+/// Plans a merge of `side`, which has a commit of its own, into `on`, runs `meanwhile`, and returns the
+/// outcome of publishing.
 async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lake)) -> PublishOutcome {
     let (uploads, by) = (Uploads::default(), lake.by());
     let repository = lake.catalog.repository(&repo()).await.unwrap();
@@ -119,7 +120,7 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     plan.publish(&[(by.of("merge", &[]), Answer::Commit(made))]).await.unwrap()
 }
 
-/// The same with a commit of what is staged on `on`.
+/// Like `published_after`, for a commit of the staged changes of `on`.
 pub(super) async fn committed_after(
     lake: &Lake,
     on: &str,

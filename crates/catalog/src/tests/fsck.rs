@@ -1,4 +1,4 @@
-//! What is wrong with what is stored is told, with its place; what is sound is not.
+//! Integrity checks: faults are reported with their location, and intact data is not reported.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -52,7 +52,7 @@ async fn write(lake: &Lake, key: Bytes, value: Option<Bytes>) {
     assert!(matches!(txn.commit().await, Outcome::Committed(_)));
 }
 
-/// Stores something else under a commit's id, or nothing.
+/// Overwrites or deletes the record under a commit's id.
 async fn write_commit(lake: &Lake, id: &CommitId, value: Option<Bytes>) {
     write(lake, commit::key(&repository(lake).await, id), value).await;
 }

@@ -1,4 +1,4 @@
-//! Garbage collection: what goes, and when.
+//! Garbage collection: the deleted objects and the timing.
 
 mod beside;
 mod bucket;

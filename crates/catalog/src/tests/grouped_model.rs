@@ -1,4 +1,4 @@
-//! Random requests with conditions, many at once, against plain maps that take them one after another.
+//! Random concurrent requests with conditions, against plain maps that apply them sequentially.
 
 use futures::future::join_all;
 use proptest::prelude::*;
@@ -90,7 +90,7 @@ impl Op {
         }
     }
 
-    /// What it answers and does to a plain map; none if its condition does not hold.
+    /// Applies it to a plain map and returns the outcome; `None` if its condition fails.
     fn apply(&self, content: &mut Content) -> Option<Applied> {
         match *self {
             Self::Put(at, value, rule) => rule.holds(content, at).then(|| {
@@ -109,7 +109,7 @@ impl Op {
 
 type Model = [Content; 2];
 
-/// All of it or nothing.
+/// Applies all operations atomically.
 fn apply_all(model: &mut Model, ops: &[(usize, Op)]) -> Option<Vec<Applied>> {
     let mut tried = model.clone();
     let applied = ops.iter().map(|(on, op)| op.apply(&mut tried[*on])).collect::<Option<Vec<_>>>()?;

@@ -10,10 +10,10 @@ use super::lake::*;
 use crate::*;
 
 impl Lake {
-    /// Stages each of the jobs in a request of its own, all at once; the answers in their order.
+    /// Stages each job as a separate, concurrent request, and returns the results in order.
     async fn stage_at_once(&self, jobs: &[Vec<StagedOperation>]) -> Vec<Result<Vec<Applied>, Error>> {
         let each = join_all(jobs.iter().map(|job| self.stage("main", job)));
-        // All of them line up before anything else runs, however many they are.
+        // All of them are queued before anything else runs, however many there are.
         tokio::task::unconstrained(each).await
     }
 
@@ -133,7 +133,7 @@ async fn a_caller_that_goes_away_takes_nobody_along() {
     assert!(futures::poll!(&mut leading).is_pending());
     assert!(futures::poll!(&mut waiting).is_pending());
     drop((leading, waiting));
-    // Whether or not the task had begun with them: nobody who comes later is kept waiting.
+    // Later requests are not blocked, whether or not the task had started on the earlier ones.
     lake.catalog.stage(&repo, &main, &[put("b", "1")], &by[2]).await.unwrap();
     assert_eq!(lake.get("main", "b").await.as_deref(), Some("1"));
 }

@@ -1,4 +1,4 @@
-//! What goes wrong without a guard: each test here takes one away, in the store under the catalog.
+//! Failures that the guards prevent. Each test disables one guard in the store under the catalog.
 
 use braid_types::CommitId;
 
@@ -7,7 +7,7 @@ use crate::record;
 use crate::*;
 
 impl Lake {
-    /// A commit that is made even if nothing changed.
+    /// Commits even if nothing changed.
     async fn empty_commit(&self, message: &str, by: &RequestContext) -> CommitId {
         let request = CommitRequest { allow_empty: true, ..self.commit_request("main", message) };
         self.catalog.commit(&repo(), &request, by).await.unwrap()
@@ -18,8 +18,8 @@ impl Lake {
         (record::branch::key(&repository.id, &branch(on)), self.record_of(on).await.encode())
     }
 
-    /// Commits `mine` while another process commits `theirs` between the plan and the publish, which reads what
-    /// `pretend` makes of the branch.
+    /// Commits `mine` while another process commits `theirs` between planning and publishing. With `pretend`,
+    /// the publish reads a faked branch record.
     async fn race(&self, pretend: bool) -> Vec<String> {
         self.put("main", "mine", "1").await;
         self.seal("main").await;
@@ -32,7 +32,7 @@ impl Lake {
             }
         });
         let request = self.commit_request("main", "mine");
-        // A second one finds nothing left to commit where the other took all.
+        // A second commit finds nothing to do if the other took everything.
         let _ = self.catalog.commit(&repo(), &request, &self.by()).await;
         self.world.pretend_nothing();
         self.messages().await

@@ -1,4 +1,4 @@
-//! Hooks: asked once before a commit, told once after it, whatever its publish goes through.
+//! Hooks: called once before a commit and once after it, however often its publish is retried.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use super::lake::*;
 use crate::*;
 
-/// A hook that remembers what it was asked and told, and refuses what it is to refuse.
+/// A hook that records its calls, and rejects the changes that it is set to reject.
 #[derive(Default)]
 struct Recorder {
     calls: Mutex<Vec<String>>,
@@ -111,7 +111,7 @@ async fn a_change_whose_reply_was_lost_is_told_of_once_and_a_repeated_request_no
     assert_eq!(lake.catalog.merge(&repo(), &request, &by).await.unwrap(), made);
     assert!(recorder.take().is_empty());
 
-    // What comes to nothing is asked about, and not told of.
+    // A failed commit runs only the hook before it.
     let empty = lake.try_commit("main").await.unwrap_err();
     assert_eq!(empty.code(), Code::NothingToCommit);
     assert_eq!(recorder.take(), ["? commit to lake/main"]);
@@ -139,7 +139,7 @@ async fn a_refusal_names_the_hook_and_leaves_the_others_of_its_chain_alone() {
     assert!(merged[0].is_ok() && merged[2].is_ok());
     assert_eq!(lake.content("main").await, content([("s0", "1"), ("s2", "1")]));
 
-    // A refused commit leaves what is staged where it is.
+    // A rejected commit leaves the staged changes in place.
     lake.put("main", "a", "1").await;
     let commit = lake.commit_request("main", "no");
     let refused = lake.catalog.commit(&repo(), &commit, &lake.by()).await.unwrap_err();

@@ -21,7 +21,7 @@ type Hook = Box<dyn FnOnce() + Send>;
 struct Bucket {
     objects: BTreeMap<String, String>,
     page: usize,
-    /// Every page but those that find nothing costs one.
+    /// Each non-empty page takes one permit.
     pages: Semaphore,
     served: AtomicU64,
     /// Runs when everything was listed.
@@ -39,7 +39,7 @@ impl Bucket {
         }
     }
 
-    /// `s3://bucket/DIRECTORY/NAME` in so many directories of so many objects each.
+    /// Creates `directories` directories of `each` objects, named `s3://bucket/DIRECTORY/NAME`.
     fn filled(directories: usize, each: usize) -> Self {
         let names = (0..directories).flat_map(|at| (0..each).map(move |of| (at, of)));
         Self::of(names.map(|(at, of)| (format!("s3://bucket/in/{at:02}/{of:03}"), format!("{at}-{of}"))))
@@ -121,7 +121,7 @@ impl Lake {
     }
 }
 
-/// What a branch with `before` holds after an import.
+/// Returns the expected content of a branch with `before` after an import.
 fn imported(before: &Content, sources: &[ImportSource], bucket: &Bucket) -> Content {
     let mut after = before.clone();
     for source in sources {
@@ -171,7 +171,7 @@ async fn thousands_of_objects_replace_a_directory_in_one_commit() {
     assert_eq!(found.address_type, braid_types::AddressType::Full);
 }
 
-/// Some bucket, some content and some sources; the same for the same seed.
+/// Generates a bucket and sources from a seed.
 fn some(seed: u64) -> (Bucket, Vec<ImportSource>) {
     let random: &dyn Random = &SeededRandom::new(seed);
     let one_of = |count: usize| usize::from(u16::from_be_bytes(random.bytes())) % count;
@@ -322,7 +322,7 @@ async fn an_import_that_was_published_cannot_be_cancelled_and_one_that_was_cance
         lake.run(id, &bucket).await.unwrap();
         assert_eq!(lake.catalog.cancel_import(&repo(), id).await.unwrap_err().code(), Code::ImportOver);
 
-        // Cancelled when nothing but the publishing transaction can find that out: the last look was just before.
+        // Cancel just after the last check, so that only the publishing transaction can notice.
         let before = lake.content("main").await;
         let other = import_of(vec![directory("s3://bucket/in/00/", "b/")], is_committed);
         let id = lake.start(&other, &bucket).await.unwrap();

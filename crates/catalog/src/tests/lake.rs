@@ -1,4 +1,4 @@
-//! A repository `lake` as tests use it: short calls, and what must come of them.
+//! The test repository `lake`, with shorthand calls that assert their results.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use braid_types::{
 use super::world::World;
 use crate::*;
 
-/// What a path holds in tests: a word that becomes the entry's checksum.
+/// Test content: each path maps to a word that becomes the entry's checksum.
 pub(super) type Content = BTreeMap<String, String>;
 
 pub(super) struct Lake {
@@ -75,14 +75,14 @@ impl Lake {
         Self::over(World::new().await).await
     }
 
-    /// The same, where directories of more than one entry are not small.
+    /// Like `new`, but directories of more than one entry are not small.
     pub(super) async fn with_layers() -> Self {
         let mut world = World::new().await;
         world.small_directory = 1;
         Self::over(world).await
     }
 
-    /// The same, where it is written down how far an import is as often as can be.
+    /// Like `new`, but import progress is stored as often as possible.
     pub(super) async fn with_fast_imports() -> Self {
         let mut world = World::new().await;
         world.import_beat = Duration::from_millis(1);
@@ -179,7 +179,7 @@ impl Lake {
         }
     }
 
-    /// The content at a path, by a point read.
+    /// Returns the content at a path, by a point read.
     pub(super) async fn get(&self, at: &str, path_text: &str) -> Option<String> {
         match self.catalog.stat(&repo(), &expr(at), &path(path_text)).await {
             Ok(object) => Some(object.entry.checksum),
@@ -188,13 +188,13 @@ impl Lake {
         }
     }
 
-    /// The same at a path that moves may have made long.
+    /// Like `get`, for a path that moves may have made long.
     pub(super) async fn get_existing(&self, at: &str, path_text: &str) -> Option<String> {
         let path = ObjectPath::existing(path_text).unwrap();
         Some(self.catalog.stat(&repo(), &expr(at), &path).await.ok()?.entry.checksum)
     }
 
-    /// All content, by a listing.
+    /// Returns all content, by a listing.
     pub(super) async fn content(&self, at: &str) -> Content {
         self.try_content(at).await.unwrap()
     }
@@ -221,7 +221,7 @@ impl Lake {
         }
     }
 
-    /// Cleans up, for as long as no other node is to do it.
+    /// Runs the clean-up, which no other node may hold.
     pub(super) async fn clean_up(&self) -> CleanUpReport {
         self.catalog.clean_up().await.unwrap().expect("no other node has the lease")
     }
@@ -248,7 +248,7 @@ impl Lake {
         self.catalog.move_object(&repo(), &branch(on), paths, overwrite, &self.by()).await
     }
 
-    /// Deletes everything under a prefix; says whether there was anything.
+    /// Deletes everything under a prefix. Returns whether there was anything.
     pub(super) async fn erase(&self, on: &str, under: &str) -> bool {
         self.catalog.delete_prefix(&repo(), &branch(on), &prefix(under), &self.by()).await.unwrap()
     }
@@ -266,7 +266,7 @@ impl Lake {
         self.catalog.branch(&repo(), &branch(name)).await.unwrap().head
     }
 
-    /// Seals the open layer and leaves it at that: a commit that died.
+    /// Only seals the open layer, like a commit that crashed.
     pub(super) async fn seal(&self, on: &str) {
         let repository = self.catalog.repository(&repo()).await.unwrap();
         self.catalog.seal(&repository, &branch(on)).await.unwrap();

@@ -109,7 +109,7 @@ async fn a_fence_outlives_its_token_by_the_retention_and_still_stops_a_late_writ
     assert_eq!(rows(&lake, &staged::content_range(&token)).await, 0);
     assert!(rows(&lake, &staged::fence_range(&token)).await > 0);
     assert!(matches!(writer.commit().await, braid_kv::Outcome::Conflict(_)));
-    // As a replica that lagged behind brings rows back.
+    // Simulate a lagging replica that brings rows back.
     let mut returned = lake.catalog.begin().await.unwrap();
     returned.put(staged::key(&token, b"b"), "late".into());
     assert!(matches!(returned.commit().await, braid_kv::Outcome::Committed(_)));
@@ -152,7 +152,7 @@ async fn a_node_hands_its_tasks_to_workers_and_does_them_again_when_all_are_lost
     assert_eq!(node.clean_up_under(paused).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(commits(&lake).await, 2, "a run of the node that was paused does nothing more");
 
-    // The worker is lost, and so are the coordinators that would say so.
+    // The worker is lost, and so are the coordinators that would report it.
     for _ in 0..2 {
         assert_eq!(node.clean_up().await.unwrap(), None);
         lake.world.clock.advance(lifetime());

@@ -4,7 +4,7 @@ use braid_types::Code;
 use super::lake::*;
 use crate::*;
 
-/// `main` and `side` part at a commit with a, b, c; `side` changed a, deleted b, added s; `main` added m.
+/// `main` and `side` diverge at a commit with a, b, c; `side` changed a, deleted b, added s; `main` added m.
 async fn parted() -> Lake {
     let lake = Lake::new().await;
     for at in ["a", "b", "c"] {
@@ -107,7 +107,7 @@ async fn a_dirty_branch_is_not_merged_into() {
     lake.seal("main").await;
     let error = lake.try_merge("side", "main", Strategy::Refuse).await.unwrap_err();
     assert_eq!(error.code(), Code::DirtyBranch);
-    // What is uncommitted on the source stays there.
+    // The source's uncommitted changes stay there.
     lake.commit("main").await;
     lake.put("side", "unseen", "1").await;
     lake.merge("side", "main").await;

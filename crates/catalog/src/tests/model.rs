@@ -11,7 +11,7 @@ use super::lake::*;
 use crate::{Applied, PickRequest, ResetScope};
 
 const BRANCHES: [&str; 3] = ["main", "b1", "b2"];
-/// Directories, what is in them, and what is none.
+/// Directories, subdirectories, and prefixes that are not directories.
 const PREFIXES: [&str; 8] = ["0/", "1/", "2/", "new/", "new/in/", "0/in/", "1", ""];
 
 #[derive(Debug, Clone)]
@@ -55,7 +55,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     proptest::collection::vec(step, 1..60)
 }
 
-/// What each branch should have: committed and with staged changes. Commits are remembered by id.
+/// The expected content of each branch, committed and with staged changes. Commits are stored by id.
 #[derive(Default)]
 struct Model {
     committed: [Content; 3],
@@ -280,7 +280,7 @@ async fn revert(lake: &Lake, model: &mut Model, on: usize) {
 }
 
 impl Model {
-    /// Says whether there was anything.
+    /// Deletes a prefix. Returns whether there was anything.
     fn erase(&mut self, on: usize, prefix: &str) -> bool {
         let before = self.working[on].len();
         self.working[on].retain(|path, _| !path.starts_with(prefix));

@@ -1,4 +1,5 @@
-//! The change log of a staging token outlives the token: it is moved out before what is under the token is destroyed.
+//! The change log of a staging token outlives the token: it is moved out before the token's content is
+//! destroyed.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Packs change the cost of answers about history, and nothing else.
+//! Packs change only the cost of history queries, not their results.
 
 mod model;
 

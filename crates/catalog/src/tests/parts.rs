@@ -1,4 +1,4 @@
-//! Trees that workers make in parts.
+//! Trees that workers build in parts.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,10 +16,10 @@ use crate::{Catalog, Choices, MergeRequest, MergeSide, PartWorkers, StagedOperat
 /// Other processes on the same stores, of which some fail.
 pub(super) struct Helpers {
     catalog: Catalog,
-    /// One task in so many fails.
+    /// One in this many tasks fails.
     one_fails_in: u64,
     tasks: AtomicU64,
-    /// Those that compare trees.
+    /// Number of diff tasks.
     diffs: AtomicU64,
 }
 
@@ -53,7 +53,7 @@ impl PartWorkers for Helpers {
 }
 
 impl Lake {
-    /// The same, where every tree that can be is made in parts, and workers compute all but one part in `one_fails_in`.
+    /// A lake that builds trees in parts whenever possible. Workers fail one part in `one_fails_in`.
     pub(super) async fn with_part_workers(one_fails_in: u64) -> (Self, Arc<Helpers>) {
         let mut world = World::new().await;
         (world.small_directory, world.part_entries, world.part_bytes) = (1, 1, 1);
@@ -75,7 +75,7 @@ impl Lake {
     }
 }
 
-/// Commits and a merge; the last id stands for all trees.
+/// Runs commits and a merge. The returned id covers all trees.
 async fn commit_and_merge(lake: &Lake) -> CommitId {
     lake.put_numbered("main", 0..200, "old").await;
     lake.commit("main").await;
@@ -97,7 +97,8 @@ async fn trees_are_the_same_whoever_makes_them() {
     }
 }
 
-/// Both branches changed some paths. Gives how they differ, also from what is staged, and a merge by choices.
+/// Changes some paths on both branches. Returns their diffs, also against staged changes, and a merge with
+/// choices.
 async fn compare_and_choose(lake: &Lake) -> ([Vec<String>; 3], CommitId) {
     lake.put_numbered("main", 0..200, "old").await;
     lake.commit("main").await;

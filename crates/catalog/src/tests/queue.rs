@@ -1,4 +1,4 @@
-//! The queue of a branch: chains of commits and merges, each answered for itself.
+//! The queue of a branch: batches of commits and merges, each with its own result.
 
 use std::sync::atomic::Ordering;
 
@@ -29,7 +29,7 @@ impl Lake {
             let (request, by) = (self.merge_request(source, "main", Strategy::Refuse), self.by());
             async move { self.catalog.merge(&repo(), &request, &by).await }
         };
-        // All of them line up before anything else runs.
+        // All of them are queued before anything else runs.
         tokio::task::unconstrained(join_all(sources.iter().map(merge))).await
     }
 
@@ -136,7 +136,7 @@ async fn commits_merges_picks_and_resets_are_done_in_the_order_they_come() {
     assert_eq!(parent(&done.3.unwrap()).await, reverted);
     assert_eq!(done.4.unwrap(), merged, "two commits before the cherry-pick's");
     assert_eq!(parent(&done.5.unwrap()).await, merged);
-    // What was reverted is `main~1` of when its turn came: the commit before the merge.
+    // `main~1` was resolved when the revert ran: it is the commit before the merge.
     assert_eq!(lake.content(&reverted.to_hex()).await, content([("s0", "1")]));
     assert_eq!(lake.content("main").await, content([("own", "1"), ("s0", "1")]));
 }
@@ -174,7 +174,7 @@ async fn a_publish_that_is_under_way_runs_on_when_its_caller_goes_away() {
     caller.abort();
     assert!(caller.await.unwrap_err().is_cancelled());
     go_on.send(()).unwrap();
-    // Whoever comes next waits for it.
+    // The next request waits for it.
     let next = lake.try_merge("s0", "main", Strategy::Refuse).await.unwrap_err();
     assert_eq!(next.code(), Code::NothingToMerge);
     assert_eq!(lake.content("main").await, content([("s0", "1")]));
@@ -279,7 +279,7 @@ async fn a_commit_that_only_met_a_seal_publishes_again_and_folds_nothing_again()
 async fn a_lost_reply_is_resolved_by_the_request_and_not_by_merging_again() {
     let lake = Lake::new().await;
     let sides = lake.sides(3).await;
-    // The chain's transaction is carried out, but its reply is lost; what follows works again.
+    // The batch's transaction commits, but its response is lost; later calls succeed.
     lake.world.lose_replies(1);
     let merged = lake.merge_at_once(&sides).await;
     let merged: Vec<_> = merged.into_iter().map(Result::unwrap).collect();
@@ -292,8 +292,8 @@ async fn a_delayed_commit_that_lands_after_its_request_was_found_without_a_resul
     let lake = Lake::new().await;
     lake.put("main", "a", "1").await;
     lake.seal("main").await;
-    // The fate of the publishing transaction is not known, and it has not been carried out. It is at the worst moment: the next
-    // try has found no result, and is about to commit.
+    // The publishing transaction has an unknown outcome and has not been applied yet. It is applied at the
+    // worst moment: the retry has found no result, and is about to commit.
     lake.world.delay_next_commit();
     let (request, by) = (lake.commit_request("main", "m"), lake.by());
     let id = lake.catalog.commit(&repo(), &request, &by).await.unwrap();
@@ -341,7 +341,7 @@ async fn a_hard_reset_whose_reply_was_lost_is_not_done_again_over_what_came_afte
         let (to, by) = (expr(&newest.to_hex()), other.by());
         other.catalog.hard_reset(&repo(), &branch("main"), &to, &by).await.unwrap();
     };
-    // The reset is carried out, its reply is lost, and before the next try another process moves the branch back.
+    // The reset is applied, its response is lost, and another process moves the branch back before the retry.
     lake.world.lose_replies(1);
     lake.world.interrupt(move || async move { world.interrupt_begin(move || back) });
     let (to, by) = (expr("main~1"), lake.by());

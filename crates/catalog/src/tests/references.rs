@@ -93,7 +93,7 @@ async fn a_namespace_and_a_name_are_taken_once_and_free_after_deletion() {
     assert_eq!(lake.get("main", "b").await.as_deref(), Some("2"));
 }
 
-/// Deletes the repository and makes another one of its name elsewhere.
+/// Deletes the repository and creates another of the same name elsewhere.
 async fn make_anew(lake: &Lake) {
     lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
@@ -288,7 +288,7 @@ async fn log_shows_what_was_asked_for() {
 #[tokio::test]
 async fn no_branch_comes_to_be_in_a_repository_that_is_being_deleted() {
     let lake = Lake::new().await;
-    // The creator has passed the fence and not yet committed when the repository goes.
+    // The creator has passed the fence but not yet committed when the repository is deleted.
     let repository = lake.catalog.repository(&repo()).await.unwrap();
     let mut txn = lake.catalog.begin().await.unwrap();
     repository.fence().shared(&mut *txn, 0).await.unwrap();

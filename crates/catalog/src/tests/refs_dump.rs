@@ -63,7 +63,7 @@ async fn restored_by(lake: &Lake, request: RestoreRequest, by: &RequestContext) 
     panic!("a restore ends with what was restored");
 }
 
-/// Deletes the repository, and makes an empty one in its place.
+/// Deletes the repository, and creates an empty one in its place.
 pub(super) async fn made_again(lake: &Lake) {
     lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
     let create = CreateRepository {
@@ -96,7 +96,7 @@ async fn lake() -> Lake {
     lake
 }
 
-/// All that can be seen of a repository's history.
+/// Returns a repository's whole visible history.
 async fn seen(lake: &Lake) -> (Vec<BranchInfo>, Vec<TagInfo>, Vec<(CommitId, Commit)>) {
     let page = PageRequest::default();
     let branches = lake.catalog.list_branches(&repo(), "", &page).await.unwrap().items;
@@ -122,7 +122,7 @@ async fn rows(lake: &Lake) -> usize {
     let everything = KeyRange::new(bytes::Bytes::from_static(b"\0"), bytes::Bytes::from_static(b"\xff"));
     let snapshot = lake.world.kv.snapshot().await.unwrap();
     let rows = snapshot.scan(&everything, ScanOptions::first(1_000_000).keys_only()).await.unwrap();
-    // Results of requests stay for a day, stripes of fences and dropped tokens for a while, leases for good.
+    // Results of requests stay for a day, fence stripes and dropped tokens for a while, leases forever.
     let stays = |key: &[u8]| b"qfsl".contains(&key[0]) || key.starts_with(b"it") || key.starts_with(b"if");
     rows.iter().filter(|(key, _)| !stays(key)).count()
 }
@@ -331,7 +331,7 @@ fn records_are_byte_for_byte_those_of_lakefs() {
         b"\x22\x0b\x08\x80\xa0\xf8\xfa\x05\x10\x95\x9a\xef\x3a",
         b"\x2a",
         &text(&"ee".repeat(32)),
-        // An entry of a map leaves out what is empty in prost; lakeFS reads either form.
+        // prost omits empty fields of a map entry; lakeFS reads either form.
         b"\x32\x03\x0a\x01a\x32\x06\x0a\x01k\x12\x01v",
         b"\x3a",
         &text(&parent.to_hex()),

@@ -1,4 +1,4 @@
-//! Retries with one request id do the work once and answer as the first did.
+//! Retries with the same request id do the work once and return the first result.
 
 use std::sync::atomic::Ordering;
 

@@ -1,4 +1,4 @@
-//! How much there is and what differs, whole and directory by directory, against plain maps.
+//! Usage and diffs, in total and by directory, against plain maps.
 
 use braid_tree::Usage;
 use braid_types::{Code, PathPrefix};
@@ -19,7 +19,8 @@ fn changes() -> impl Strategy<Value = Vec<Change>> {
     proptest::collection::vec((0..PATHS.len(), proptest::option::weighted(0.7, 1..4usize)), 0..12)
 }
 
-/// Where `left` and `main` part, the head of `left`, the head of `main`, and `main` with what is staged, in two layers.
+/// The merge base of `left` and `main`, the head of `left`, the head of `main`, and `main` with two layers of
+/// staged changes.
 struct States {
     lake: Lake,
     base: Content,
@@ -80,7 +81,7 @@ fn sum(content: &Content, prefix: &str) -> Usage {
     under.map(one).fold(Usage::default(), Usage::plus)
 }
 
-/// What a path is listed as.
+/// Returns the item that a path is listed as.
 fn rolled<'a>(path: &'a str, prefix: &str, delimiter: &str) -> &'a str {
     match path[prefix.len()..].find(delimiter) {
         Some(at) if !delimiter.is_empty() => &path[..prefix.len() + at + delimiter.len()],

@@ -1,4 +1,4 @@
-//! Search, and what its indexes cost.
+//! Search, and the cost of its indexes.
 
 use std::sync::atomic::Ordering;
 

@@ -78,7 +78,7 @@ async fn rules_are_replaced_only_as_they_were_seen() {
     assert_eq!(error.code(), Code::PreconditionFailed);
     assert_eq!(lake.catalog.repository(&repo()).await.unwrap().protection, rules(&["a"]));
     set(&["b"], &rules(&["a"])).await.unwrap();
-    // A retry of what was done is answered as it was then.
+    // A retry of a completed request returns the original result.
     let by = lake.by();
     let again = rules(&["b"]).revision();
     for _ in 0..2 {
@@ -217,7 +217,7 @@ async fn another_branch_becomes_the_default_one() {
     let delete = async |name: &str| lake.catalog.delete_branch(&repo(), &branch(name), &lake.by()).await;
     assert_eq!(delete("release-1.2").await.unwrap_err().code(), Code::DefaultBranch);
     delete("main").await.unwrap();
-    // A retry of what was done is answered as it was then.
+    // A retry of a completed request returns the original result.
     lake.branch("main", "release-1.2").await;
     let by = lake.by();
     lake.catalog.set_default_branch(&repo(), &branch("main"), &by).await.unwrap();

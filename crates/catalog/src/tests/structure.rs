@@ -168,7 +168,7 @@ async fn one_object_is_moved_with_what_it_maps_to() {
     assert_eq!(lake.get("main", "y").await.as_deref(), Some("1"));
 }
 
-/// A retry answers as the first try did, whatever was done since.
+/// A retry returns the original result, regardless of later changes.
 #[tokio::test]
 async fn retried_requests_do_their_work_once() {
     for count in [3, 50] {
@@ -203,7 +203,7 @@ async fn retried_requests_do_their_work_once() {
     }
 }
 
-/// Moves make paths longer than a put may.
+/// Moves can create longer paths than a put allows.
 #[tokio::test]
 async fn long_paths_are_readable_movable_and_deletable_up_to_a_cap() {
     let lake = Lake::with_layers().await;
@@ -213,7 +213,7 @@ async fn long_paths_are_readable_movable_and_deletable_up_to_a_cap() {
     for inner in ["b/", "c/", "d/"] {
         let to = format!("{inner}{long}");
         lake.rename("main", &directory, &to).await;
-        // What was moved is moved on as a part of another directory.
+        // Move the moved directory again, as part of another one.
         directory = inner.to_owned();
         let at = lake.content("main").await.into_keys().next().unwrap();
         assert_eq!(lake.get_existing("main", &at).await.as_deref(), Some("1"));
@@ -229,7 +229,7 @@ async fn long_paths_are_readable_movable_and_deletable_up_to_a_cap() {
     assert_eq!(lake.stage("main", &[gone]).await.unwrap(), [Applied::Deleted]);
     lake.put("main", "d/00", "1").await;
     lake.put("main", "d/01", "1").await;
-    // This one is too long as well, and not among those that were looked at.
+    // This path is too long as well, but is not among those that were checked.
     lake.rename("main", "d/", &format!("e/{long}")).await;
     let error = lake.try_commit("main").await.unwrap_err();
     assert_eq!(error.code(), Code::InvalidPath);

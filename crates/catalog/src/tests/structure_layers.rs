@@ -1,4 +1,4 @@
-//! Structural layers as a branch keeps them: what they are told as, when they are refused, how they are folded.
+//! Structural layers of a branch: their logging, rejection and folding.
 
 use braid_types::Code;
 
@@ -6,7 +6,7 @@ use super::lake::*;
 use crate::record::ref_change::RefEvent;
 use crate::*;
 
-/// `main` with a committed directory `a/` of 5, where that is not small.
+/// `main` with a committed directory `a/` of 5 entries, which does not count as small.
 async fn layered() -> Lake {
     let lake = Lake::with_layers().await;
     lake.fill("main", "a/", 5).await;
@@ -44,7 +44,7 @@ async fn each_structural_change_is_one_layer_and_one_row_of_the_log() {
     assert_eq!(lake.branch_head("main").await, first);
 }
 
-/// Where a path was before a put is told by the tree and the name that it has there.
+/// The value that a put replaces is logged as a tree and the path in it.
 #[tokio::test]
 async fn what_a_put_replaces_is_told_by_where_it_lies_below_the_layers() {
     let lake = layered().await;
@@ -116,7 +116,7 @@ async fn a_stack_has_64_layers_at_most_and_is_folded_without_a_commit() {
     let next = lake.catalog.next_to_flatten().await;
     assert!(lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap());
     assert!(!lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap(), "it is flat now");
-    // What was moved there and back is as the head has it, so nothing is left of the layers.
+    // A directory moved away and back equals the head, so no layers remain.
     assert_eq!(layers(&lake).await, []);
     assert_eq!(lake.content("main").await, before);
     assert_eq!(lake.uncommitted("main").await, ["+a/x"]);
@@ -166,7 +166,7 @@ async fn a_layer_with_very_many_entries_is_folded() {
     assert!(lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap());
     assert!(matches!(&layers(&lake).await[..], [Layer::Grafted { .. }]));
     assert_eq!(lake.content("main").await.len(), 210);
-    // One that a move sealed is as heavy.
+    // A layer that a move sealed counts too.
     lake.fill("main", "c/", 250).await;
     lake.rename("main", "c/", "d/").await;
     assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());

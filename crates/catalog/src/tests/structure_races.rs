@@ -1,4 +1,4 @@
-//! Structural changes beside other writers, step by step.
+//! Structural changes with concurrent writers, step by step.
 
 use braid_kv::Outcome;
 use braid_types::Code;
@@ -114,7 +114,7 @@ async fn a_prefix_deleted_written_and_deleted_again_while_an_older_commit_folds_
     assert_eq!(lake.try_commit("main").await.unwrap_err().code(), Code::NothingToCommit);
 }
 
-/// The layers look as they did, on the same head and tree: only their ids tell that they are others.
+/// The layers look the same, on the same head and tree: only their ids differ.
 #[tokio::test]
 async fn a_commit_does_not_take_a_later_deletion_for_the_one_that_it_folded() {
     let lake = two(50).await;

@@ -21,7 +21,7 @@ use crate::{Catalog, Components, PackSizes, Settings};
 
 pub(super) use self::ranges::TestRanges;
 
-/// What outlives a catalog.
+/// The state that outlives a catalog.
 #[derive(Clone)]
 pub(super) struct World {
     pub(super) kv: Arc<dyn Kv>,
@@ -29,34 +29,34 @@ pub(super) struct World {
     pub(super) clock: Arc<ManualClock>,
     pub(super) fuse: Arc<Fuse>,
     pub(super) counters: Arc<Counters>,
-    /// Runs once, just before the next transaction commits: what another process does at the worst moment.
+    /// Runs once, just before the next transaction commits, to simulate another process at the worst moment.
     interruption: Arc<Mutex<Option<Interruption>>>,
     /// Runs once, just before the next transaction begins.
     before_begin: Arc<Mutex<Option<BeforeBegin>>>,
-    /// Rows that transactions read in place of what is there.
+    /// Fake rows that transactions read instead of the stored ones.
     pretended: Arc<Mutex<HashMap<Bytes, Bytes>>>,
     /// Whether results of requests are written.
     keeps_requests: Arc<AtomicBool>,
     /// Whether the store can destroy ranges.
     pub(super) destroys: Arc<AtomicBool>,
-    /// Of so many commits that are carried out the reply is lost.
+    /// Number of upcoming commits that are applied but lose their response.
     lost_replies: Arc<AtomicU64>,
     delay: Arc<Mutex<Delay>>,
     seed: Arc<AtomicU64>,
-    /// What catalogs take for a small directory.
+    /// The catalogs' threshold for a small directory.
     pub(super) small_directory: usize,
-    /// Of what size parts are that workers compute.
+    /// The size of the parts that workers compute.
     pub(super) part_entries: u64,
     pub(super) part_bytes: u64,
-    /// How often catalogs write down how far an import is.
+    /// The interval at which catalogs store import progress.
     pub(super) import_beat: Duration,
-    /// How many commits catalogs read before they look for packs.
+    /// Number of commits that catalogs read before they look for packs.
     pub(super) short_walk: u32,
 }
 
 type Interruption = Box<dyn FnOnce() -> BoxFuture<'static, ()> + Send>;
 
-/// A commit whose reply is lost before it is carried out.
+/// A commit whose response is lost before it is applied.
 #[derive(Default)]
 enum Delay {
     #[default]
@@ -75,7 +75,7 @@ pub(super) struct Counters {
     pub(super) ranges: AtomicU64,
     pub(super) puts: AtomicU64,
     pub(super) commits: AtomicU64,
-    /// Rows that scans gave.
+    /// Rows that scans returned.
     pub(super) rows: AtomicU64,
     /// Pessimistic transactions that began, and the keys that they held.
     pub(super) exclusive: AtomicU64,
@@ -84,7 +84,7 @@ pub(super) struct Counters {
     pub(super) mutations: AtomicU64,
 }
 
-/// Burns one step at each call of a store; burnt down, every call fails: the process is "dead".
+/// Counts down one step per store call. At zero every call fails, as if the process had crashed.
 pub(super) struct Fuse {
     left: AtomicI64,
 }
@@ -107,7 +107,7 @@ impl Fuse {
         self.left.load(Ordering::SeqCst) <= 0
     }
 
-    /// Whether this step is the last one before death.
+    /// Burns a step, and reports whether it is the last one before the crash.
     fn burn(&self) -> Step {
         match self.left.fetch_sub(1, Ordering::SeqCst) {
             1 => Step::Last,
@@ -120,7 +120,7 @@ impl Fuse {
 #[derive(PartialEq)]
 enum Step {
     Alive,
-    /// Done, but the caller never hears of it.
+    /// The call takes effect, but the caller gets no response.
     Last,
     Dead,
 }
@@ -163,7 +163,7 @@ impl World {
         }
     }
 
-    /// Lets `interruption` happen just before the next transaction commits.
+    /// Runs `interruption` just before the next transaction commits.
     pub(super) fn interrupt<F>(&self, interruption: impl FnOnce() -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,
@@ -171,7 +171,7 @@ impl World {
         *self.interruption.lock() = Some(Box::new(|| Box::pin(interruption())));
     }
 
-    /// Lets `interruption` happen just before the next transaction begins.
+    /// Runs `interruption` just before the next transaction begins.
     pub(super) fn interrupt_begin<F>(&self, interruption: impl FnOnce() -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,
@@ -180,7 +180,8 @@ impl World {
         *self.before_begin.lock() = Some((modes, Box::new(|| Box::pin(interruption()))));
     }
 
-    /// Lets `interruption` happen just before the next transaction begins that locks nothing, as that which publishes a commit.
+    /// Runs `interruption` just before the next optimistic transaction begins, such as one that publishes a
+    /// commit.
     pub(super) fn interrupt_optimistic<F>(&self, interruption: impl FnOnce() -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,
@@ -188,7 +189,7 @@ impl World {
         *self.before_begin.lock() = Some((&[Mode::Optimistic], Box::new(|| Box::pin(interruption()))));
     }
 
-    /// Lets transactions read this row, whatever is there.
+    /// Makes transactions read this row instead of the stored one.
     pub(super) fn pretend(&self, key: Bytes, row: Bytes) {
         self.pretended.lock().insert(key, row);
     }
@@ -197,17 +198,18 @@ impl World {
         self.pretended.lock().clear();
     }
 
-    /// Whether transactions write the results of requests.
+    /// Sets whether transactions write the results of requests.
     pub(super) fn keep_requests(&self, keep: bool) {
         self.keeps_requests.store(keep, Ordering::SeqCst);
     }
 
-    /// Loses the replies of the next commits, which are carried out.
+    /// Applies the next `count` commits but loses their responses.
     pub(super) fn lose_replies(&self, count: u64) {
         self.lost_replies.store(count, Ordering::SeqCst);
     }
 
-    /// Gives up the next commit as one whose fate is not known, and hands it to the store just before the one after it.
+    /// Reports an unknown outcome for the next commit, and sends it to the store just before the following
+    /// one.
     pub(super) fn delay_next_commit(&self) {
         *self.delay.lock() = Delay::Next;
     }
@@ -247,7 +249,7 @@ impl World {
     }
 }
 
-/// What happens just before the next transaction that begins in one of these modes.
+/// An interruption that runs just before the next transaction in one of these modes begins.
 type BeforeBegin = (&'static [Mode], Interruption);
 
 struct TestKv {
@@ -439,7 +441,7 @@ impl Transaction for TestTransaction {
                 *self.world.delay.lock() = Delay::Waiting(self.inner);
                 return Outcome::Unknown("the request is delayed".into());
             }
-            // It may be too late for it.
+            // The delayed commit may fail by now.
             Delay::Waiting(late) => drop(late.commit().await),
         }
         match self.world.fuse.burn() {

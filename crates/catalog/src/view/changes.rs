@@ -1,7 +1,8 @@
-//! What layers change of the tree below them, as a stream in order of paths.
+//! The changes that layers make to the tree below them, as a stream in path order.
 //!
-//! In a piece whose staged layers lie on that tree they are the changes, whatever it has there. Elsewhere, where paths were
-//! moved, erased or grafted, what is seen is compared with what the tree has.
+//! In an interval whose staged layers lie directly on that tree, the staged entries are the changes, whatever
+//! the tree holds. Where paths were moved, erased or grafted, the visible entries are compared with the
+//! tree's.
 
 use std::cmp::Ordering;
 use std::pin::Pin;
@@ -22,7 +23,8 @@ use super::{Layers, View};
 pub(crate) type Changes = Pin<Box<dyn Stream<Item = Result<Change, TreeError>> + Send>>;
 
 impl View {
-    /// What the layers change, together, of the tree below them, from the path `from` on. Some may change nothing.
+    /// Returns the layers' combined changes to the tree below them, starting at the path `from`. Some may be
+    /// no-ops.
     pub(crate) fn changes(&self, snapshot: &Arc<dyn Snapshot>, from: &[u8]) -> Changes {
         let (view, snapshot, from) = (self.clone(), Arc::clone(snapshot), Bytes::copy_from_slice(from));
         Box::pin(try_stream! {
@@ -47,7 +49,7 @@ impl View {
     }
 }
 
-/// A piece beside what the tree below all layers has at its paths.
+/// Compares an interval with the same paths in the tree below all layers.
 struct Compared {
     base: TreePiece,
     seen: Composed,

@@ -1,4 +1,4 @@
-//! A whole stack as one ordered cursor: piece after piece, each entered when something of it is asked for.
+//! An ordered cursor over a whole stack. It opens each interval lazily.
 
 use std::sync::Arc;
 
@@ -11,28 +11,28 @@ use super::Layers;
 use super::overlay::{Overlay, TreePiece};
 use super::path_interval::PathInterval;
 
-/// All that a reader of a stack sees.
+/// A cursor over all visible entries of a stack.
 pub(crate) struct Composed {
     pieces: Arc<[PathInterval]>,
     sources: Sources,
     wanted: Wanted,
-    /// The piece in which it stands, or before which.
+    /// The index of the current or next interval.
     at: usize,
     entered: Option<Overlay>,
-    /// Where it goes on in the piece once that is entered; `None` is its beginning.
+    /// The start position in that interval once it is opened; `None` for its beginning.
     from: Option<Bytes>,
 }
 
-/// What pieces are read from.
+/// The sources from which intervals are read.
 struct Sources {
     snapshot: Arc<dyn Snapshot>,
     ranges: Arc<dyn RangeStore>,
-    /// Cursors of trees that no piece uses just now: they know what they have read.
+    /// Tree cursors that no interval is using, kept for the data that they have cached.
     idle: Vec<(TreeId, TreeCursor)>,
 }
 
 impl Composed {
-    /// A cursor over `pieces`, which are in order.
+    /// Creates a cursor over `pieces`, which must be in order.
     pub(crate) fn new(
         snapshot: Arc<dyn Snapshot>,
         ranges: Arc<dyn RangeStore>,
@@ -49,7 +49,7 @@ impl Composed {
         }
     }
 
-    /// Whether nothing that is wanted is in `piece`, nor after it.
+    /// Returns whether `piece` and all later intervals are outside the requested range.
     fn is_beyond(&self, piece: &PathInterval) -> bool {
         self.wanted.end.as_ref().is_some_and(|end| piece.start() >= *end)
     }

@@ -1,4 +1,4 @@
-//! Cursors over staged layers: what the newest of them says of each path of a piece.
+//! Cursors over the staged layers of an interval. For each path, the newest layer wins.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -11,23 +11,23 @@ use bytes::Bytes;
 use super::path_interval::{LayerInterval, PathInterval};
 use crate::record::staged;
 
-/// Staged entries are read in pages: small ones first, for listings that end soon.
+/// Size of the first page of staged entries. It is small, for listings that end early.
 const FIRST_PAGE: usize = 64;
 const LARGEST_PAGE: usize = 4096;
 
-/// What one layer says of a path: the value that was put, or `None` for a delete.
+/// A path's entry in one layer: the value that was put, or `None` for a delete.
 pub(crate) type Staged = (Bytes, Option<Value>);
 
-/// The staged entries of one layer in a piece, in order of paths. All paths are as they are on top, but where the store is
-/// read.
+/// The staged entries of one layer in an interval, in path order. Paths are as readers see them, except in
+/// reads of the store.
 struct LayerCursor {
     snapshot: Arc<dyn Snapshot>,
     token: StagingToken,
     shift: LayerInterval,
     buffered: VecDeque<Staged>,
-    /// The greatest path that was taken or passed over since the last page began.
+    /// The greatest path that was returned or skipped since the last page began.
     passed: Option<Bytes>,
-    /// Where the next page begins; `None` when the layer has been read to its end.
+    /// The start of the next page; `None` when the layer has been read to its end.
     next_page: Option<Bytes>,
     page: usize,
 }
@@ -95,14 +95,14 @@ impl LayerCursor {
     }
 }
 
-/// Several layers as one: for each path of a piece that any of them mentions, what the newest says.
+/// A merged cursor over several layers, which yields the newest entry for each path in an interval.
 pub(crate) struct Layers {
     /// The newest first.
     cursors: Vec<LayerCursor>,
 }
 
 impl Layers {
-    /// The staged layers of a piece.
+    /// Creates a cursor over the staged layers of an interval.
     pub(crate) fn new(snapshot: &Arc<dyn Snapshot>, piece: &PathInterval) -> Self {
         let cursor = |(token, shift)| LayerCursor::new(Arc::clone(snapshot), token, shift);
         Self { cursors: piece.staged().map(cursor).collect() }
@@ -115,7 +115,7 @@ impl Layers {
         }
     }
 
-    /// The path that [`Layers::next`] will give.
+    /// Returns the path that [`Layers::next`] will return.
     pub(crate) async fn peek(&mut self) -> Result<Option<Bytes>> {
         let mut least: Option<Bytes> = None;
         for cursor in &mut self.cursors {
@@ -128,7 +128,7 @@ impl Layers {
         Ok(least)
     }
 
-    /// The next path and what the newest layer that mentions it says.
+    /// Returns the next path with its newest entry.
     pub(crate) async fn next(&mut self) -> Result<Option<Staged>> {
         let Some(path) = self.peek().await? else {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! One piece of a stack as an ordered cursor: staged layers over what a tree has there.
+//! An ordered cursor over one interval of a stack: staged layers on top of a tree.
 
 use braid_tree::{Cursor, Record, TreeCursor, TreeError, TreeId, Wanted};
 use bytes::Bytes;
@@ -6,24 +6,24 @@ use bytes::Bytes;
 use super::Layers;
 use super::path_interval::LayerInterval;
 
-/// The records of a tree in a piece, under the paths that they have on top.
+/// The records of a tree in an interval, under the paths that readers see.
 pub(crate) struct TreePiece {
     pub(crate) tree: TreeId,
     cursor: TreeCursor,
     shift: LayerInterval,
 }
 
-/// The tree's records with the layers' puts in place and without what they delete.
+/// The tree's records with the layers' puts and deletes applied.
 pub(crate) struct Overlay {
     layers: Layers,
-    /// Nothing lies below the layers if there is none.
+    /// The tree below the layers, if any.
     tree: Option<TreePiece>,
     /// The tree's next record, read ahead to be compared with the layers'.
     ahead: Option<Record>,
 }
 
 impl TreePiece {
-    /// A cursor of a tree, of which only the stretch of `shift` is read.
+    /// Wraps a tree's cursor so that it reads only the interval `shift`.
     pub(crate) fn new(tree: TreeId, cursor: TreeCursor, shift: LayerInterval) -> Self {
         Self { tree, cursor, shift }
     }

@@ -1,4 +1,5 @@
-//! Path intervals: all paths, cut so that those of one interval go through the same layers with the same translations.
+//! Path intervals: a partition of all paths such that those of one interval go through the same layers with
+//! the same translations.
 
 use braid_tree::{TreeId, prefix_end};
 use braid_types::StagingToken;
@@ -6,58 +7,58 @@ use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::record::Layer;
 
-/// An interval of paths that go through the same layers: those that begin with `at`, from `lo` on and before `hi`, both
-/// without `at`. In each layer it is an interval as well, with another prefix in place of `at`.
+/// An interval of paths that go through the same layers: those with the prefix `at` whose remainder is in
+/// `lo..hi`. In each layer it maps to an interval with another prefix in place of `at`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct PathInterval {
     at: Bytes,
     lo: Bytes,
     hi: Option<Bytes>,
-    /// Staged layers, the newest first, each with what stands for `at` there.
+    /// Staged layers, newest first, each with the prefix that replaces `at` there.
     staged: Vec<(StagingToken, Bytes)>,
-    /// The tree below them, if there is one, and what stands for `at` there.
+    /// The tree below them, if any, with the prefix that replaces `at` there.
     bottom: Option<(TreeId, Bytes)>,
 }
 
 /// An interval of paths in one layer, and its translation to the paths that readers see.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LayerInterval {
-    /// What the paths begin with on top.
+    /// The paths' prefix as readers see it.
     top: Bytes,
-    /// What they begin with there.
+    /// The paths' prefix in the layer.
     there: Bytes,
-    /// The stretch there: from here on, and before `until`.
+    /// The inclusive start of the interval in the layer; `until` is the exclusive end.
     from: Bytes,
     until: Option<Bytes>,
 }
 
 impl PathInterval {
-    /// The first path that may be in it.
+    /// Returns the inclusive lower bound.
     pub(crate) fn start(&self) -> Bytes {
         joined(&self.at, &self.lo)
     }
 
-    /// The first path after it; `None` if there can be none.
+    /// Returns the exclusive upper bound; `None` if unbounded.
     pub(crate) fn end(&self) -> Option<Bytes> {
         end_of(&self.at, self.hi.as_ref())
     }
 
-    /// The staged layers, the newest first.
+    /// Returns the staged layers, newest first.
     pub(crate) fn staged(&self) -> impl Iterator<Item = (StagingToken, LayerInterval)> {
         self.staged.iter().map(|(token, there)| (*token, self.shift(there)))
     }
 
-    /// The tree below them.
+    /// Returns the tree below the staged layers.
     pub(crate) fn tree(&self) -> Option<(TreeId, LayerInterval)> {
         self.bottom.as_ref().map(|(tree, there)| (*tree, self.shift(there)))
     }
 
-    /// Whether its staged layers lie on `tree`, each path on its own name.
+    /// Returns whether its staged layers lie on `tree` without any translation of paths.
     pub(crate) fn lies_on(&self, tree: TreeId) -> bool {
         self.bottom.as_ref().is_some_and(|(bottom, there)| *bottom == tree && *there == self.at)
     }
 
-    /// The interval as readers see it.
+    /// Returns the interval as readers see it.
     pub(crate) fn as_on_top(&self) -> LayerInterval {
         self.shift(&self.at)
     }
@@ -73,17 +74,17 @@ impl PathInterval {
 }
 
 impl LayerInterval {
-    /// Before what it ends there.
+    /// Returns the exclusive upper bound in the layer.
     pub(crate) fn until(&self) -> Option<&Bytes> {
         self.until.as_ref()
     }
 
-    /// Whether a path there is in the interval.
+    /// Returns whether a path of the layer is in the interval.
     pub(crate) fn has(&self, path: &[u8]) -> bool {
         path >= &self.from[..] && self.until.as_ref().is_none_or(|until| path < &until[..])
     }
 
-    /// The first path there that stands for `key` or one after it.
+    /// Returns the first path in the layer that maps to `key` or later.
     pub(crate) fn down(&self, key: &[u8]) -> Bytes {
         match key.strip_prefix(&self.top[..]) {
             Some(rest) => joined(&self.there, rest).max(self.from.clone()),
@@ -92,7 +93,7 @@ impl LayerInterval {
         }
     }
 
-    /// What a path of the stretch is on top.
+    /// Translates a path of the layer to the path that readers see.
     pub(crate) fn up(&self, key: Bytes) -> Bytes {
         if self.top == self.there {
             return key;
@@ -101,8 +102,8 @@ impl LayerInterval {
     }
 }
 
-/// All paths in order, cut into pieces by layers (the newest first) over a tree. There are at most four pieces more for each
-/// structural layer.
+/// Partitions all paths into ordered intervals, given layers (newest first) over a tree. Each structural
+/// layer adds at most four intervals.
 pub(super) fn cut(layers: &[Layer], base: TreeId) -> Vec<PathInterval> {
     let mut live = vec![Live::everything()];
     let mut ended = Vec::new();
@@ -131,14 +132,14 @@ pub(super) fn cut(layers: &[Layer], base: TreeId) -> Vec<PathInterval> {
     ended
 }
 
-/// A piece whose paths were followed down to some layer.
+/// An interval whose paths have been traced down to some layer.
 #[derive(Debug, Clone)]
 struct Live {
     at: Bytes,
     lo: Bytes,
     hi: Option<Bytes>,
     staged: Vec<(StagingToken, Bytes)>,
-    /// What stands for `at` in that layer.
+    /// The prefix that replaces `at` in that layer.
     here: Bytes,
 }
 
@@ -152,7 +153,7 @@ impl Live {
         self.staged.push((token, self.here.clone()));
     }
 
-    /// All its paths begin with `to` in this layer, and with `from` instead in the one below.
+    /// Replaces the prefix `to`, which all its paths have in this layer, with `from` for the layer below.
     fn translate(&mut self, to: &[u8], from: &[u8]) {
         let rest = self.here.strip_prefix(to).expect("only what is under `to` is translated");
         self.here = joined(from, rest);
@@ -163,7 +164,7 @@ impl Live {
         PathInterval { at, lo, hi, staged, bottom: tree.map(|tree| (tree, here)) }
     }
 
-    /// What of it begins with `prefix` in this layer, and what comes before and after that.
+    /// Splits it into the part under `prefix` in this layer, and the parts before and after that.
     fn split(self, prefix: &[u8]) -> (Option<Self>, Vec<Self>) {
         if self.here.starts_with(prefix) {
             return (Some(self), Vec::new());
@@ -178,7 +179,7 @@ impl Live {
         (inside, before.into_iter().chain(after).collect())
     }
 
-    /// What of it is from `lo` on and before `hi`.
+    /// Returns its intersection with `lo..hi`.
     fn clipped(&self, lo: &[u8], hi: Option<&Bytes>) -> Option<Self> {
         let lo = self.lo.clone().max(Bytes::copy_from_slice(lo));
         let hi = match (&self.hi, hi) {
@@ -189,7 +190,7 @@ impl Live {
         (!is_empty).then(|| Self { lo, hi, ..self.clone() })
     }
 
-    /// The same piece, all of whose paths go on with `inner` after `at`, with that as part of `at`.
+    /// Appends `inner` to `at`. All its paths must continue with `inner` after `at`.
     fn under(self, inner: &[u8]) -> Self {
         let within = |bound: &Bytes| bound.strip_prefix(inner).map(Bytes::copy_from_slice);
         Self {
@@ -202,7 +203,7 @@ impl Live {
     }
 }
 
-/// Takes out what begins with `prefix` in the layer where all of them are.
+/// Removes and returns the parts under `prefix` in the current layer.
 fn extract(live: &mut Vec<Live>, prefix: &[u8]) -> Vec<Live> {
     let mut inside = Vec::new();
     for piece in std::mem::take(live) {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use futures::stream::BoxStream;
 
-/// Something that reads one state of the store.
+/// A reader of one state of the store.
 #[async_trait]
 pub(crate) trait Reads: Send + Sync {
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
@@ -43,7 +43,7 @@ macro_rules! reads {
 reads!(Arc<dyn Snapshot>);
 reads!(Box<dyn Transaction>);
 
-/// Rows that are read in one request.
+/// Number of rows read in one request.
 const PAGE: usize = 1_000;
 
 /// Returns all rows of a range, read page by page.
@@ -64,7 +64,7 @@ pub(crate) fn scan_rows(
     })
 }
 
-/// Returns what `decode` makes of each key and value of a range.
+/// Applies `decode` to each key and value of a range, and returns the results.
 pub(crate) async fn scan_all<T>(
     reads: &dyn Reads,
     range: KeyRange,

@@ -1,12 +1,13 @@
-//! Stacks: layers over a tree, and where a path or a stretch of paths is found in them. No I/O: what structural layers mean
-//! depends on paths alone.
+//! Stacks of layers over a tree, and path lookup in them. No I/O is needed: the effect of structural layers
+//! depends only on paths.
 //!
-//! Going down from the newest layer, a path that is looked for is *translated* at each [`Layer::Moved`]: `to/` is tested
-//! before `from/`, for what was moved to a place hides what was there. Below an [`Layer::Erased`] or a
-//! [`Layer::Grafted`] that covers the path nothing of this stack is seen.
+//! A lookup goes down from the newest layer, and the path is *translated* at each [`Layer::Moved`]. `to/` is
+//! tested before `from/`, because moved paths hide what was at their destination. A [`Layer::Erased`] or a
+//! [`Layer::Grafted`] that covers the path hides the rest of the stack.
 //!
-//! All paths together are the same way cut into [`PathInterval`]s: stretches of paths that go down the same layers with the same
-//! translations. A move shifts a contiguous block of paths to another, so a piece is contiguous in every layer.
+//! In the same way, all paths are partitioned into [`PathInterval`]s, whose paths go through the same layers
+//! with the same translations. A move maps one contiguous block of paths to another, so an interval is
+//! contiguous in every layer.
 
 use std::sync::Arc;
 
@@ -21,37 +22,38 @@ use crate::record::{BranchRecord, Layer};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Stack {
     layers: Arc<[Layer]>,
-    /// The tree below all layers. It is not the branch's where a layer below the others covers everything.
+    /// The tree below all layers. It differs from the branch's if a layer covers all paths.
     pub(crate) base: TreeId,
 }
 
-/// Where one path is looked for.
+/// The places in which one path is looked up.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Trace {
     /// Staged layers that may mention it, the newest first, and the path's name there.
     pub(crate) staged: Vec<(StagingToken, Bytes)>,
-    /// The tree that has it if none of them does, and the path's name there; `None` if there is nothing then.
+    /// The tree to use if none of them does, and the path's name there; `None` if the path is then absent.
     pub(crate) bottom: Option<(TreeId, Bytes)>,
 }
 
 impl Stack {
-    /// What a reader of a branch sees.
+    /// Creates the stack that a reader of a branch sees.
     pub(crate) fn staged(branch: &BranchRecord) -> Self {
         let open = std::iter::once(Layer::Staged(branch.open.token));
         Self::of(open.chain(sealed(branch)), branch.base)
     }
 
-    /// The same without the open layer.
+    /// Like `staged`, without the open layer.
     pub(crate) fn sealed(branch: &BranchRecord) -> Self {
         Self::of(sealed(branch), branch.base)
     }
 
-    /// A tree alone.
+    /// Creates a stack without layers.
     pub(crate) fn committed(tree: TreeId) -> Self {
         Self { layers: Arc::default(), base: tree }
     }
 
-    /// Layers, the newest first, over a tree. The newest layer that leaves nothing to be seen below it is the ground.
+    /// Creates a stack from layers, newest first, over a tree. The newest layer that hides everything below
+    /// it becomes the base.
     pub(super) fn of(layers: impl IntoIterator<Item = Layer>, base: TreeId) -> Self {
         let mut above = Vec::new();
         for layer in layers {
@@ -68,12 +70,12 @@ impl Stack {
         Self { layers: above.into(), base }
     }
 
-    /// Whether the tree is all there is.
+    /// Returns whether the stack has no layers.
     pub(crate) fn is_plain_tree(&self) -> bool {
         self.layers.is_empty()
     }
 
-    /// Where `path` is looked for.
+    /// Returns the places in which `path` is looked up.
     pub(crate) fn trace(&self, path: &[u8]) -> Trace {
         let (mut staged, mut path) = (Vec::new(), Bytes::copy_from_slice(path));
         for layer in &*self.layers {
@@ -98,7 +100,7 @@ impl Stack {
         Trace { staged, bottom: Some((self.base, path)) }
     }
 
-    /// All paths, in order, cut into pieces.
+    /// Partitions all paths into ordered intervals.
     pub(crate) fn pieces(&self) -> Vec<PathInterval> {
         path_interval::cut(&self.layers, self.base)
     }

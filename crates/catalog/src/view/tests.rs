@@ -16,10 +16,10 @@ use proptest::prelude::*;
 use super::*;
 use crate::record::Layer;
 
-/// What a path holds: a number that becomes the entry's size.
+/// Test content: each path maps to a number that becomes the entry's size.
 type Content = BTreeMap<String, u64>;
 
-/// Names that are in each other's way: directories, their insides, and what only looks alike.
+/// Names that interfere: directories, their subdirectories, and lookalikes.
 const DIRECTORIES: [&str; 7] = ["a/", "b/", "a/b/", "a/b/c/", "b/a/", "c/", "ab/"];
 const PREFIXES: [&str; 10] = ["", "a", "a/", "a/b", "a/b/", "b/", "a-", "ab", "c/", "zz"];
 const NAMES: [&str; 5] = ["", "a", "b", "b/", "x"];
@@ -64,7 +64,7 @@ fn erase(content: &mut Content, prefix: &str) {
     content.retain(|path, _| !path.starts_with(prefix));
 }
 
-/// What a step makes of everything below it.
+/// Applies a step to the content below it.
 fn applied(content: &mut Content, step: &Step) {
     match step {
         Step::Staged(changes) => {
@@ -112,7 +112,7 @@ fn value(number: u64) -> Value {
     })
 }
 
-/// A view of a stack, and what it should show.
+/// A view of a stack, and its expected content.
 struct World {
     view: View,
     snapshot: Arc<dyn Snapshot>,
@@ -232,7 +232,7 @@ async fn check(base: Content, steps: Vec<Step>, from: String) {
     check_changes(&world, &from).await;
 }
 
-/// A fold of the changes is the tree that a build of what is seen writes.
+/// Checks that folding the changes yields the same tree as building it from the visible entries.
 async fn check_changes(world: &World, from: &str) {
     let World { view, snapshot, format, pool, .. } = world;
     let changes = view.changes(snapshot, b"");

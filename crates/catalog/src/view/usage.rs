@@ -1,4 +1,4 @@
-//! How much is seen under a prefix, piece by piece.
+//! Usage under a prefix, summed interval by interval.
 
 use std::sync::Arc;
 
@@ -12,14 +12,14 @@ use futures::Stream;
 use super::path_interval::{LayerInterval, PathInterval};
 use super::{Layers, View};
 
-/// The part of a piece that is summed up.
+/// The part of an interval that is summed.
 struct Part<'a> {
     piece: &'a PathInterval,
     from: Bytes,
     until: Option<Bytes>,
 }
 
-/// What is to be known of the paths under a prefix.
+/// The quantity to compute for the paths under a prefix.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Measure {
     /// Their number alone.
@@ -29,12 +29,12 @@ enum Measure {
 }
 
 impl View {
-    /// How much is seen under a prefix.
+    /// Returns the usage under a prefix.
     pub(crate) async fn usage(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Result<Usage> {
         self.sum_up(snapshot, prefix, Measure::Usage).await
     }
 
-    /// How many paths are seen under a prefix.
+    /// Counts the visible paths under a prefix.
     pub(crate) async fn count(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Result<u64> {
         Ok(self.sum_up(snapshot, prefix, Measure::Count).await?.entries)
     }
@@ -84,7 +84,7 @@ impl View {
 }
 
 impl<'a> Part<'a> {
-    /// What of a piece is from `from` on, and before `until`.
+    /// Returns the part of an interval within `from..until`.
     fn of(piece: &'a PathInterval, from: &Bytes, until: Option<&Bytes>) -> Option<Self> {
         let from = piece.start().max(from.clone());
         let until = match (piece.end(), until) {
@@ -95,7 +95,7 @@ impl<'a> Part<'a> {
         (!is_empty).then_some(Self { piece, from, until })
     }
 
-    /// What is staged in it, under the names that the tree below has for the paths.
+    /// Returns its staged changes, under their paths in the tree below.
     fn staged(
         &self,
         snapshot: &Arc<dyn Snapshot>,

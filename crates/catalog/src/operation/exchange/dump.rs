@@ -1,6 +1,8 @@
-//! Dumping references: commits, branches and tags of one state, as files beside the trees, and then the manifest.
+//! Dumps of refs. The commits, branches and tags of one snapshot are written as files beside the trees,
+//! followed by the manifest.
 //!
-//! Nothing in the repository changes, and a dump that breaks off leaves files that nothing names. What is staged is in no dump.
+//! A dump does not change the repository, and an interrupted one leaves only unreferenced files. Staged
+//! changes are not dumped.
 
 use std::sync::Arc;
 
@@ -15,35 +17,35 @@ use crate::load::load_repository;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::refs_dump::{self, RefsManifest};
 
-/// How many records are read between two words of progress.
+/// Number of records read between two progress reports.
 const RECORDS_A_WORD: usize = 500;
 
-/// Most branches with uncommitted changes that are named.
+/// Maximum number of branches with uncommitted changes that are reported by name.
 const NAMED_BRANCHES: usize = 10;
 
-/// What was dumped.
+/// The result of a dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dumped {
     /// The names of its trees.
     pub manifest: RefsManifest,
-    /// How much is in it.
+    /// The numbers of dumped records.
     pub counts: RefsProgress,
-    /// How many branches have uncommitted changes, which are not in it.
+    /// Number of branches with uncommitted changes, which the dump omits.
     pub uncommitted: u64,
     /// Some of those branches.
     pub uncommitted_branches: Vec<BranchName>,
 }
 
-/// What a dump has to say.
+/// An event of a running dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DumpEvent {
-    /// It has come so far.
+    /// A progress report.
     Progress(RefsProgress),
-    /// It is done. This comes last.
+    /// The result. Always the last event.
     Done(Dumped),
 }
 
-/// A dump under way. In memory it has one range that is being written.
+/// A dump in progress. It holds only the range being written in memory.
 pub struct Dump {
     context: Context,
     repository: RepositoryRecord,
@@ -93,7 +95,7 @@ impl Kind {
 }
 
 impl Context {
-    /// Begins to dump a repository's references as they are now.
+    /// Starts a dump of a repository's current refs.
     pub async fn dump(&self, repository: &RepositoryName) -> Result<Dump> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -115,16 +117,17 @@ impl Context {
 }
 
 impl Dump {
-    /// Where the dump is written.
+    /// Returns the storage namespace that the dump is written to.
     pub fn storage_namespace(&self) -> &Arc<str> {
         &self.repository.storage_namespace
     }
 
-    /// Goes on, and says how far it is; `None` after the last word.
+    /// Advances the dump and returns the next event; `None` after the last one.
     ///
     /// # Errors
-    /// [`braid_types::Code::SnapshotExpired`] if it takes longer than a state of the store is kept,
-    /// [`braid_types::Code::Corrupt`] for a damaged record, and those of the stores. After an error there is no going on.
+    /// [`braid_types::Code::SnapshotExpired`] if the dump outlives its snapshot,
+    /// [`braid_types::Code::Corrupt`] for a damaged record, and store errors. Do not call again after an
+    /// error.
     pub async fn next(&mut self) -> Result<Option<DumpEvent>> {
         let Some(part) = self.part.take() else {
             return Ok(None);
@@ -146,8 +149,8 @@ impl Dump {
         })))
     }
 
-    /// Refuses to replace the dump of a history by that of an empty repository, such as one that was made anew after a loss and is still
-    /// to be restored.
+    /// Refuses to replace a dump that has history with that of an empty repository, such as one recreated
+    /// after data loss and not yet restored.
     async fn keep_fuller_dump(&self) -> Result<()> {
         let RepositoryRecord { name, storage_namespace, .. } = &self.repository;
         let Some(found) = self.context.parts.storage.refs_manifest(storage_namespace).await? else {
@@ -163,7 +166,7 @@ impl Dump {
                 );
                 Err(Error::new(Code::DestinationExists, name.as_str(), message))
             }
-            // One that cannot be read is no loss.
+            // An unreadable dump may be replaced.
             _ => Ok(()),
         }
     }
@@ -180,7 +183,7 @@ impl Dump {
         }
     }
 
-    /// Writes some records of a part; what is to be written after them.
+    /// Writes a batch of a part's records, and returns the part to continue with.
     async fn step(&mut self, mut part: Part) -> Result<Option<Part>> {
         let rows = self.snapshot.scan(&self.rows(&part), ScanOptions::first(RECORDS_A_WORD)).await?;
         for (key, value) in &rows {

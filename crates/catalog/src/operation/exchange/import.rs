@@ -1,4 +1,4 @@
-//! Imports: objects that are already in a bucket get paths on a branch, in place. No data is copied.
+//! Imports, which give existing objects in a bucket paths on a branch. No data is copied.
 //!
 //! | word | meaning |
 //! |---|---|
@@ -6,13 +6,15 @@
 //! | run | one process' work on an import, under a lease that is part of the import's record |
 //! | gathered | what the sources hold, as one tree of its own by the new paths |
 //!
-//! An import is asked for ([`Context::start_import`]) and then run ([`Catalog::run_import`](crate::Catalog::run_import)): the sources are listed, in parallel, into a
-//! tree, and that is published in one transaction with the end of the import: all sources or none, and once. The directories that
-//! prefixes go to are exactly what was listed afterwards; paths of single objects are put. Of two sources that give one path the later counts.
-//! A prefix without objects fails the import, unless the caller allows it: it is more often misspelt than empty, and would empty its directory.
+//! An import is requested ([`Context::start_import`]) and then run
+//! ([`Catalog::run_import`](crate::Catalog::run_import)). The sources are listed in parallel into a tree,
+//! which is published in the transaction that ends the import, so it takes effect atomically and once. A
+//! prefix replaces its destination directory; a single object is put at its path. If two sources yield the
+//! same path, the later one wins. An empty prefix fails the import unless the caller allows it: it is usually
+//! a typo, and would empty its directory.
 //!
-//! A run that dies leaves the import to the next one, which lists from the start. Ranges that were written before are the same then
-//! and are not written again: trees are canonical.
+//! If a run crashes, the next one lists from the start. Trees are canonical, so ranges that were already
+//! written are not written again.
 
 mod gather;
 mod listing;
@@ -34,27 +36,27 @@ use crate::record::request::Answer;
 use crate::record::{ImportRecord, ImportSource, ImportState, import};
 use crate::request_context::RequestContext;
 
-/// Where objects are that are to be imported.
+/// An object store to import from.
 #[async_trait]
 pub trait ImportStore: Send + Sync + 'static {
-    /// Refuses a source that is nowhere, or in `namespace`, the repository's own.
+    /// Rejects a source that is unreachable or in `namespace`, the repository's own.
     ///
     /// # Errors
     /// [`Code::InvalidArgument`] names the source and the rule.
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()>;
 
-    /// Objects whose addresses begin with `uri` and are greater than `after`, in order of their bytes. Answers as many as are easily had; none
-    /// if there are no more.
+    /// Lists objects whose addresses begin with `uri` and are greater than `after`, in byte order. Returns
+    /// one page of any size, which is empty at the end.
     async fn list(&self, uri: &str, after: Option<&str>) -> Result<Vec<Importable>>;
 
-    /// One object.
+    /// Looks up one object.
     async fn find(&self, uri: &str) -> Result<Importable>;
 }
 
 /// An object that can be imported.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Importable {
-    /// Its whole address, such as `s3://bucket/key`.
+    /// Its full address, such as `s3://bucket/key`.
     pub address: String,
     /// Its size in bytes.
     pub size: u64,
@@ -62,25 +64,26 @@ pub struct Importable {
     pub etag: String,
     /// Its MIME type; may be empty.
     pub content_type: String,
-    /// When it was written.
+    /// Its modification time.
     pub mtime: Time,
 }
 
-/// What is to be imported.
+/// A request to import objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImportRequest {
     /// The branch.
     pub branch: BranchName,
-    /// What goes where; at least one, at most [`limits::IMPORT_SOURCES`].
+    /// Sources and their destinations; at least one, at most [`limits::IMPORT_SOURCES`].
     pub sources: Vec<ImportSource>,
-    /// Text of the commit to make of it, on a branch without uncommitted changes. Without one it stays uncommitted.
+    /// Text of the commit to create, which requires a branch without uncommitted changes. With `None`, the
+    /// import stays uncommitted.
     pub commit: Option<CommitText>,
-    /// Whether a prefix under which there are no objects may empty its destination.
+    /// Whether a prefix without objects may empty its destination.
     pub allow_empty: bool,
 }
 
 impl Context {
-    /// Writes down that objects are to be imported. Nothing is done before a node runs the import.
+    /// Records an import request. Nothing is imported until a node runs it.
     ///
     /// # Errors
     /// [`Code::InvalidArgument`] if a source cannot be imported, [`Code::LimitExceeded`] if there are too many.
@@ -130,7 +133,7 @@ impl Context {
         }
     }
 
-    /// An import as it is now.
+    /// Returns the current state of an import.
     ///
     /// # Errors
     /// [`Code::ImportNotFound`].
@@ -141,7 +144,7 @@ impl Context {
         ImportRecord::decode(id, &row.ok_or_else(|| no_import(id))?)
     }
 
-    /// Imports of a repository, in no order that means anything. Those that ended are forgotten some days later.
+    /// Lists the imports of a repository, in unspecified order. Ended imports are removed after a few days.
     pub async fn list_imports(
         &self,
         repository: &RepositoryName,
@@ -163,7 +166,7 @@ impl Context {
         Ok(Page { items, next_token })
     }
 
-    /// Ends an import before it changes anything. Cancelling it again does nothing.
+    /// Cancels an import before it changes anything. Cancelling it again does nothing.
     ///
     /// # Errors
     /// [`Code::ImportOver`] if it has finished or failed.
@@ -227,12 +230,12 @@ impl ImportRequest {
             hasher = hasher.strings(&[&commit.committer, &commit.message]).map(&commit.metadata);
             hasher = commit.identify_time(hasher);
         }
-        // Requests from before there was a choice keep their identity.
+        // Requests that predate this option keep their identity.
         if self.allow_empty { hasher.string("allow empty") } else { hasher }
     }
 }
 
-/// The id of the import that a request asks for: a retry asks for the same.
+/// Derives the import's id from the request, so that a retry gets the same one.
 fn id_of(by: &RequestContext) -> ImportId {
     let hash = IdentityHasher::new().strings(&["import", &by.principal, by.request.as_str()]).finish();
     ImportId::from_slice(&hash[..16]).expect("sixteen bytes of a hash are sixteen bytes")

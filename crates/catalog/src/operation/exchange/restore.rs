@@ -1,9 +1,9 @@
-//! Restoring references from a dump: into an empty repository, or into one that is made over the dump's namespace.
+//! Restores of refs from a dump, into an empty repository or a new one over the dump's namespace.
 //!
-//! Everything is written under a repository id that nothing refers to yet, in batches ([`hidden`]); then the commits' parents
-//! are looked for ([`graph`]); and last one small transaction lets the repository's name stand for that id ([`publish`]). So
-//! a restore is seen whole or not at all, however many references there are. One that broke off is done again from the
-//! start, and what it left is cleaned up.
+//! All records are written in batches under an unreferenced repository id ([`hidden`]). Then the commits'
+//! parents are checked ([`graph`]). Finally, one small transaction points the repository's name at that id
+//! ([`publish`]). A restore is therefore atomic, however many refs it has. An interrupted restore starts
+//! over, and its leftovers are cleaned up.
 
 mod empty;
 mod graph;
@@ -31,80 +31,81 @@ use crate::refs_dump::RefsManifest;
 use crate::request::Request;
 use crate::request_context::RequestContext;
 
-/// What to restore, and where.
+/// A request to restore a dump.
 #[derive(Debug, Clone)]
 pub struct RestoreRequest {
-    /// The repository: one that is there and empty, unless it is to be made.
+    /// The repository. It must exist and be empty, unless `create` is set.
     pub repository: RepositoryName,
-    /// Which dump; `None` for the one that the manifest in the storage namespace names.
+    /// The dump; `None` for the one that the manifest in the storage namespace names.
     pub manifest: Option<RefsManifest>,
-    /// How to make the repository; `None` if it is there.
+    /// Options for creating the repository; `None` if it exists.
     pub create: Option<CreateOver>,
 }
 
-/// How to make a repository over a storage namespace with a dump in it.
+/// Options for creating a repository over a storage namespace that holds a dump.
 #[derive(Debug, Clone)]
 pub struct CreateOver {
     /// The namespace, with the trees and the dump.
     pub storage_namespace: String,
     /// One of the dump's branches; `None` for `main` if there is one, or the only branch.
     pub default_branch: Option<BranchName>,
-    /// Take the namespace though another installation of lakeFS or Braid holds it, which must not write there any more.
+    /// Take the namespace even if another installation of lakeFS or Braid holds it. That installation must no
+    /// longer write there.
     pub take_over: bool,
 }
 
-/// What was restored.
+/// The result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Restored {
-    /// The repository as it is now.
+    /// The restored repository.
     pub repository: RepositoryRecord,
-    /// How much is in it.
+    /// The numbers of restored records.
     pub counts: RefsProgress,
 }
 
-/// What a restore has to say.
+/// An event of a running restore.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RestoreEvent {
-    /// It has come so far.
+    /// A progress report.
     Progress(RefsProgress),
-    /// It is done. This comes last.
+    /// The result. Always the last event.
     Done(Restored),
 }
 
-/// A restore under way. In memory it has one file of the dump and one batch of records.
+/// A restore in progress. It holds one file of the dump and one batch of records in memory.
 pub struct Restore {
     request: RestoreRequest,
     by: RequestContext,
     hidden: Hidden,
     source: Source,
-    /// The empty repository that the restored one comes in place of; `None` where there is none yet.
+    /// The empty repository that the restored one replaces; `None` if there is none.
     replaces: Option<RepositoryRecord>,
     stage: Stage,
     progress: RefsProgress,
 }
 
-/// What is to be done next.
+/// The next phase of a restore.
 #[derive(Clone, Copy)]
 enum Stage {
     Commits,
     Branches,
     Tags,
-    /// Parents of the commits behind this one are to be looked for.
+    /// Check the parents of the commits after this one.
     Graph(Option<CommitId>),
     Publish,
-    /// All was done, and is to be said.
+    /// Report the result.
     Done,
     Ended,
 }
 
 impl Context {
-    /// Begins to restore references.
+    /// Starts a restore of refs.
     ///
     /// # Errors
     /// [`Code::RepositoryNotEmpty`](braid_types::Code::RepositoryNotEmpty);
     /// [`Code::DumpNotFound`](braid_types::Code::DumpNotFound);
-    /// [`Code::InvalidDump`](braid_types::Code::InvalidDump) for a dump without the default branch; where a repository is made,
-    /// those of making one.
+    /// [`Code::InvalidDump`](braid_types::Code::InvalidDump) for a dump without the default branch; the
+    /// errors of creating a repository, if one is created.
     pub async fn restore(&self, request: RestoreRequest, by: &RequestContext) -> Result<Restore> {
         let txn = self.begin().await?;
         if asked(&request, by).replay(self, &*txn).await?.is_some() {
@@ -131,7 +132,7 @@ impl Context {
         Ok(Restore { request, by, hidden, source, replaces, stage, progress })
     }
 
-    /// A restore that was done under the same request id.
+    /// Returns the restore that already completed under this request id.
     async fn restored_before(&self, request: RestoreRequest, by: &RequestContext) -> Result<Restore> {
         let repository = load_repository(&self.snapshot().await?, &request.repository).await?;
         let source = Source::open(self, &repository.storage_namespace, request.manifest).await?;
@@ -148,7 +149,7 @@ impl Context {
         Ok(repository)
     }
 
-    /// The repository as it will be, with an id of its own.
+    /// Builds the record of the restored repository, with a new id.
     async fn restored_repository(
         &self,
         request: &RestoreRequest,
@@ -182,18 +183,20 @@ impl Context {
 }
 
 impl Restore {
-    /// Goes on, and says how far it is; `None` after the last word.
+    /// Advances the restore and returns the next event; `None` after the last one.
     ///
     /// # Errors
-    /// [`Code::Corrupt`](braid_types::Code::Corrupt) and [`Code::InvalidDump`](braid_types::Code::InvalidDump) name the file
-    /// and the record; [`Code::RepositoryNotEmpty`](braid_types::Code::RepositoryNotEmpty) if the repository was written to
-    /// meanwhile. After an error there is no going on, and nothing of the restore is seen unless the error says that it may have happened.
+    /// [`Code::Corrupt`](braid_types::Code::Corrupt) and
+    /// [`Code::InvalidDump`](braid_types::Code::InvalidDump) name the file and the record;
+    /// [`Code::RepositoryNotEmpty`](braid_types::Code::RepositoryNotEmpty) if the repository was written to
+    /// meanwhile. Do not call again after an error. A failed restore has no visible effect, unless the error
+    /// reports an unknown outcome.
     pub async fn next(&mut self) -> Result<Option<RestoreEvent>> {
         let stage = std::mem::replace(&mut self.stage, Stage::Ended);
         match self.step(stage).await {
             Ok(stage) => self.stage = stage,
             Err(error) => {
-                // If this fails as well, the clean-up finds it in time.
+                // If this fails too, the clean-up finds it eventually.
                 let _ = self.hidden.give_up().await;
                 return Err(error);
             }
@@ -208,7 +211,7 @@ impl Restore {
         })
     }
 
-    /// Does a little of what is next; what is next then.
+    /// Runs one step and returns the next phase.
     async fn step(&mut self, stage: Stage) -> Result<Stage> {
         Ok(match stage {
             Stage::Commits => match self.restore_commits().await? {

@@ -47,7 +47,7 @@ impl Context {
         .await
     }
 
-    /// The consumers of a repository, by name.
+    /// Returns the consumers of a repository, ordered by name.
     pub async fn consumers(&self, repository: &RepositoryRecord) -> Result<Vec<Consumer>> {
         let end = self.catch_up(repository).await?;
         scan_all(&self.snapshot().await?, FeedKey::Consumer.range(&repository.id), |_, row| {

@@ -1,4 +1,5 @@
-//! The events that follow a merge or the like. They are not stored: each reader gets them from the immutable trees.
+//! Detail events, which follow a merge or similar event. They are not stored: each reader derives them from
+//! the immutable trees.
 
 use braid_tree::{Diff, Difference, Record, TreeError};
 use braid_types::{Event, EventFilter, EventKind, ObjectPath, Position, Result};
@@ -6,13 +7,13 @@ use braid_types::{Event, EventFilter, EventKind, ObjectPath, Position, Result};
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 
-/// Events of a listing or a diff that are read together.
+/// Number of events in one page of a listing or a diff.
 pub(super) const PAGE_EVENTS: usize = 500;
 
 /// The events that follow one stored event.
 pub(super) struct Details {
     diff: Diff,
-    /// What they have in common.
+    /// The fields that these events share.
     template: Event,
     is_listing: bool,
 }
@@ -27,7 +28,7 @@ pub(super) fn has_details(kind: EventKind, filter: &EventFilter) -> bool {
 }
 
 impl Details {
-    /// Begins after the path `after`.
+    /// Opens the details, starting after the path `after`.
     pub(super) async fn open(
         context: &Context,
         repository: &RepositoryRecord,
@@ -46,7 +47,7 @@ impl Details {
         if let (None, Some(id)) = (new, event.commit) {
             new = context.load_commit(&snapshot, repository, &id).await?.metarange;
         }
-        // One begins with the other.
+        // One is a prefix of the other.
         let prefix = prefix.max(&event.path);
         let diff = Diff::new(context.ranges(repository).await?, context.pool(), old, new)
             .under(prefix.as_bytes())
@@ -58,7 +59,8 @@ impl Details {
         })
     }
 
-    /// The next events; none at the end. If a tree is gone, the last one is [`EventKind::FeedIncomplete`].
+    /// Returns the next page, which is empty at the end. If a tree is missing, the last event is
+    /// [`EventKind::FeedIncomplete`].
     pub(super) async fn next_page(&mut self) -> Result<Vec<Event>> {
         let mut page = Vec::new();
         while page.len() < PAGE_EVENTS && self.template.kind != EventKind::FeedIncomplete {

@@ -1,4 +1,4 @@
-//! From logged changes to events that stand on their own.
+//! Conversion of logged changes to self-contained events.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use crate::record::{Layer, RepositoryRecord};
 use crate::request_context::RequestContext;
 use crate::view::Reads;
 
-/// What is needed to complete the events of one repository.
+/// Builds the complete events of one repository.
 pub(super) struct EventMaker<'a> {
     pub(super) context: &'a Context,
     pub(super) repository: &'a RepositoryRecord,
@@ -60,7 +60,7 @@ impl EventMaker<'_> {
         }))
     }
 
-    /// What a path maps to; `None` if its tree is lost, which must not stop the feed.
+    /// Looks up a path's entry; `None` if its tree is lost, which must not stop the feed.
     async fn entry(&self, path: &Bytes, state: PathState) -> Result<Option<Option<Entry>>> {
         let record = match state {
             PathState::Put(value) => Ok(Some(Record { key: path.clone(), value })),

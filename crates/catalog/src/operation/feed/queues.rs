@@ -1,7 +1,8 @@
 //! Reading the changes that are queued for the feed.
 //!
-//! A change's stamp is the state that it read, so its causes have lower stamps and are in every snapshot that has it. The order of stamps
-//! within one snapshot therefore respects cause. What commits late is in a later snapshot, and nothing before it depended on it.
+//! A change's stamp is its read timestamp, so its causes have lower stamps and are in every snapshot that
+//! contains it. Within one snapshot, stamp order therefore respects causality. A change that commits late
+//! appears in a later snapshot, and no earlier change depended on it.
 
 use braid_kv::{ScanOptions, Timestamp};
 use braid_types::{BranchName, RepositoryId, Result};
@@ -16,7 +17,7 @@ use crate::record::pending_changes::{self, PendingChanges};
 use crate::record::ref_change::{self, RefChange};
 use crate::view::Reads;
 
-/// No more is taken at once than about so many bytes.
+/// Approximate maximum size of a batch, in bytes.
 pub(super) const BATCH_BYTES: u64 = 4 << 20;
 
 /// One row of a queue.
@@ -85,7 +86,7 @@ fn origins(first: Origin, count: u64) -> impl Iterator<Item = Origin> {
     (first.number..first.number + count).map(move |number| Origin { number, ..first })
 }
 
-/// Reads the rows that pending rows stand for: under their token, or where the clean-up moved them.
+/// Reads the rows that pending rows refer to, under their token or where the clean-up moved them.
 async fn read_changes(reads: &dyn Reads, id: &RepositoryId, queued: &mut [Queued]) -> Result<()> {
     let mut keys = Vec::new();
     for queued in &*queued {
@@ -108,7 +109,7 @@ async fn read_changes(reads: &dyn Reads, id: &RepositoryId, queued: &mut [Queued
             rows = reads.get_many(&moved).await?;
             keys.extend(moved);
         }
-        // A token is destroyed in all states of the store, also in those before its rows were moved.
+        // Destroying a token affects all snapshots, even those from before its rows were moved.
         *changes = rows
             .into_iter()
             .map(|row| PathChange::decode(&row.ok_or_else(|| lost_race(&pending.branch))?))

@@ -13,10 +13,10 @@ use crate::record::{RepositoryRecord, Row};
 use crate::storage::Folder;
 use crate::view::Reads;
 
-/// Batches that one request reads.
+/// Number of batches read in one request.
 pub(super) const BATCHES: usize = 64;
 
-/// The offset of the oldest event that is kept.
+/// Returns the offset of the oldest retained event.
 pub(super) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
     if let Some(segment) = load_first::<SegmentRecord>(reads, &FeedKey::Segment.range(id)).await? {
         return Ok(segment.first);
@@ -27,7 +27,7 @@ pub(super) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64
     }
 }
 
-/// Refuses a position that this feed never had.
+/// Rejects a position that this feed never had.
 pub(super) async fn check_position(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
@@ -86,7 +86,7 @@ impl Context {
     }
 }
 
-/// Gives staged changes the commit that took them in.
+/// Annotates staged changes with the commit that included them.
 async fn add_commits(reads: &dyn Reads, id: &RepositoryId, first: u64, events: &mut [Event]) -> Result<()> {
     let mut ends: HashMap<String, Option<LayerEnd>> = HashMap::new();
     for (offset, event) in (first..).zip(events) {

@@ -1,7 +1,7 @@
 //! Sealing events into segments, and deleting segments after their retention.
 //!
-//! A segment's bounds are stored before its file is written. Whoever writes the file after a crash, or late, writes the same bytes under the
-//! same name, so no event is in two files.
+//! A segment's bounds are stored before its file is written. A late writer, or a retry after a crash, writes
+//! the same bytes under the same name, so no event is in two files.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::record::{RepositoryRecord, RepositoryState, Row};
 use crate::storage::Folder;
 use crate::view::scan_all;
 
-/// Rows that one transaction deletes.
+/// Number of rows deleted in one transaction.
 const DELETED_ROWS: usize = 10_000;
 const DAY_SECONDS: u64 = 24 * 3600;
 
@@ -28,7 +28,7 @@ impl Context {
     /// Sequences, seals and expires the events of all repositories. Returns `false` if another process has this task.
     ///
     /// # Errors
-    /// The last failure; the other repositories are served all the same.
+    /// The last failure. The other repositories are still processed.
     pub async fn seal_feeds(&self) -> Result<bool> {
         let Some(mut lease) = self.take_lease(Task::Events).await? else { return Ok(false) };
         let (repositories, mut result) = (load_repositories(&self.snapshot().await?).await?, Ok(true));
@@ -71,7 +71,7 @@ impl Sealer<'_> {
         self.write(Some((FeedKey::Segment.key(id, "", segment.end), &segment)), &keys).await.map(|()| true)
     }
 
-    /// The events of the next segment, and the keys of their batches.
+    /// Returns the events of the next segment, and the keys of their batches.
     async fn due(&self) -> Result<Option<(Batch, Vec<Bytes>)>> {
         let (id, settings, snapshot) =
             (&self.repository.id, &self.context.settings, self.context.snapshot().await?);
@@ -126,7 +126,7 @@ impl Sealer<'_> {
         Ok(())
     }
 
-    /// One transaction under the lease.
+    /// Writes and deletes rows in one transaction under the lease.
     async fn write(&mut self, put: Option<(Bytes, &SegmentRecord)>, deleted: &[Bytes]) -> Result<()> {
         self.lease.keep(self.context).await?;
         let mut txn = self.context.begin().await?;

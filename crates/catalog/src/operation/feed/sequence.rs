@@ -1,4 +1,4 @@
-//! Sequencing: giving queued changes their places in the feed.
+//! Sequencing, which assigns queued changes their positions in the feed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,26 +20,26 @@ use crate::record::{RepositoryRecord, Row};
 use crate::tails::{Newest, Tail};
 use crate::view::Reads;
 
-/// Queued rows whose entries are looked up at the same time.
+/// Number of queued rows whose entries are looked up concurrently.
 const LOOKUPS: usize = 16;
-/// Pauses between looks at the queues, which is how changes of other nodes are found. They double from the first to the busy one, and to the
-/// idle one once nothing has changed for a while.
+/// Intervals for polling the queues, which is how changes from other nodes are found. They double from the
+/// first up to the busy one, and up to the idle one once nothing has changed for a while.
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 const BUSY_PAUSE: Duration = Duration::from_millis(4);
 const IDLE_PAUSE: Duration = Duration::from_millis(100);
 const IDLE_AFTER: Duration = Duration::from_secs(5);
 
-/// What one transaction of the sequencer did.
+/// The result of one sequencer transaction.
 pub(super) struct Sequenced {
     pub(super) newest: Newest,
-    /// The state that it read.
+    /// The snapshot that it read.
     pub(super) snapshot: Arc<dyn Snapshot>,
-    /// The last stamp that it took, if it left some. If not, the feed ends exactly at that state.
+    /// The last stamp that it sequenced, if changes remain. Otherwise the feed ends exactly at the snapshot.
     pub(super) stopped_at: Option<Timestamp>,
 }
 
 impl Context {
-    /// Puts all that was acknowledged before the call into the feed. Returns the feed's end.
+    /// Sequences all changes acknowledged before the call. Returns the feed's end.
     pub(crate) async fn catch_up(&self, repository: &RepositoryRecord) -> Result<u64> {
         let mut done = self.sequence(repository).await?;
         let begun = done.snapshot.timestamp();
@@ -81,7 +81,7 @@ impl Context {
         Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }))
     }
 
-    /// Makes events of as many queued rows as fit in a transaction.
+    /// Converts as many queued rows to events as fit in a transaction.
     async fn take(
         &self,
         repository: &RepositoryRecord,
@@ -135,7 +135,7 @@ impl Context {
         finish(txn, repository.name.as_str()).await
     }
 
-    /// Sequences for the readers of a tail, until they are gone.
+    /// Keeps sequencing until a tail has no readers left.
     pub(super) async fn follow(self, repository: RepositoryRecord, tail: Arc<Tail>) {
         let (mut pause, mut quiet, mut end) = (FIRST_PAUSE, Duration::ZERO, 0);
         while !self.tails.retire(&repository.id, &tail) {
@@ -170,7 +170,7 @@ struct Taken {
     bytes: u64,
 }
 
-/// The size of an event's parts that can be large.
+/// Returns the size of an event's potentially large fields.
 fn weight(event: &Event) -> u64 {
     let pairs = |map: &BTreeMap<String, String>| {
         map.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>()

@@ -15,27 +15,28 @@ use crate::context::Context;
 use crate::record::RepositoryRecord;
 use crate::tails::Followed;
 
-/// A watch without events tells its position so often, which also shows that it is alive.
+/// Interval at which an idle watch reports its position, which also serves as a heartbeat.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
 
-/// What to watch.
+/// A request to watch a feed.
 #[derive(Debug, Clone, Default)]
 pub struct WatchRequest {
-    /// Which events.
+    /// The events to return.
     pub filter: EventFilter,
-    /// Where to begin.
+    /// The starting point.
     pub from: WatchFrom,
     /// Begins at this consumer's position instead, if it has one.
     pub consumer: Option<ConsumerName>,
-    /// Ends once the changes before the call have been told.
+    /// Ends once all changes made before the call have been returned.
     pub until_now: bool,
 }
 
 impl Context {
-    /// Returns events in pages, each as soon as it is there. A watch begins with a checkpoint or a snapshot.
+    /// Returns events in pages, each as soon as it is available. A watch begins with a checkpoint or a
+    /// snapshot.
     ///
     /// # Errors
-    /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) where events are past their retention.
+    /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention.
     pub async fn watch(
         &self,
         repository: RepositoryRecord,
@@ -76,7 +77,7 @@ impl Context {
         Ok(first.chain(rest).boxed())
     }
 
-    /// The position that `from` stands for now; none for a snapshot.
+    /// Resolves `from` to a position; `None` for a snapshot.
     pub(super) async fn start_position(
         &self,
         repository: &RepositoryRecord,
@@ -113,7 +114,7 @@ struct Reader {
     end: End,
     /// Events from `position` on.
     stored: VecDeque<Event>,
-    /// What is left of those that follow the event before.
+    /// The remaining details of the previous event.
     details: Option<Details>,
 }
 
@@ -148,7 +149,7 @@ impl Reader {
         Ok(Some(page))
     }
 
-    /// Moves past a stored event. Returns it if it is wanted and was not told before.
+    /// Advances past a stored event. Returns it if it matches the filter and was not returned before.
     async fn pass(&mut self, mut event: Event) -> Result<Option<Event>> {
         let before = self.position.clone();
         self.position = Position::before(&self.repository.id, before.offset + 1);

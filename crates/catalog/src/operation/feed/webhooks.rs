@@ -1,4 +1,4 @@
-//! The state of webhooks. Sending is the caller's: it holds a lease of the webhook meanwhile.
+//! The state of webhooks. The caller sends the events while it holds the webhook's lease.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::record::{RepositoryRecord, Row};
 use crate::request_context::RequestContext;
 use crate::view::scan_all;
 
-/// How long a process keeps a webhook after it last stored its progress.
+/// Time for which a process holds a webhook after it last stored its progress.
 const LEASE: Duration = Duration::from_secs(60);
 
 /// A webhook as it was read.
@@ -122,7 +122,7 @@ impl Context {
         .await
     }
 
-    /// The webhooks of a repository, by name.
+    /// Returns the webhooks of a repository, ordered by name.
     pub async fn webhooks(&self, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
         let end = self.catch_up(repository).await?;
         scan_all(&self.snapshot().await?, webhook::range(Some(&repository.id)), |_, row| {
@@ -138,7 +138,7 @@ impl Context {
         .await
     }
 
-    /// One webhook.
+    /// Returns one webhook.
     pub async fn webhook(&self, repository: &RepositoryName, name: &ConsumerName) -> Result<WebhookHandle> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -148,7 +148,7 @@ impl Context {
         Ok(WebhookHandle { context: self.clone(), webhook: record.webhook()?, record, repository })
     }
 
-    /// The webhooks of all repositories that no process has a lease of.
+    /// Returns the webhooks of all repositories whose lease is free.
     pub async fn idle_webhooks(&self) -> Result<Vec<(RepositoryName, ConsumerName)>> {
         let mut all =
             scan_all(&self.snapshot().await?, webhook::range(None), |_, row| WebhookRecord::from_row(row))
@@ -161,7 +161,7 @@ impl Context {
 }
 
 impl WebhookHandle {
-    /// Tells it from all other webhooks, also later ones of its name.
+    /// Returns an id that is unique even among later webhooks of the same name.
     pub fn id(&self) -> &str {
         &self.record.id
     }
@@ -183,7 +183,7 @@ impl WebhookHandle {
             .map(drop)
     }
 
-    /// Stores the progress, and gives the lease back.
+    /// Stores the progress and releases the lease.
     pub async fn release(&self, from: &WatchFrom) -> Result<()> {
         self.change(|_, record| (record.from, record.leased_until) = (from.to_string(), 0)).await.map(drop)
     }
@@ -206,7 +206,7 @@ impl WebhookHandle {
         Ok(self.record.last_dead_letter == number)
     }
 
-    /// The first dead letter with a greater number, and its number.
+    /// Returns the first dead letter after `number`, with its number.
     pub async fn dead_letter_after(&self, number: u64) -> Result<Option<(u64, DeadLetter)>> {
         let range = FeedKey::DeadLetter.after(&self.repository.id, &self.record.name, number);
         let found = load_first(&self.context.snapshot().await?, &range).await?;
@@ -230,7 +230,7 @@ impl WebhookHandle {
         FeedKey::DeadLetter.key(&self.repository.id, &self.record.name, number)
     }
 
-    /// Changes the record and renews the lease, unless that has passed to another process.
+    /// Updates the record and renews the lease, unless another process has taken it.
     async fn change(
         &self,
         change: impl Fn(&mut dyn Transaction, &mut WebhookRecord),

@@ -10,11 +10,11 @@ use crate::attempt::{Attempt, finish, repeatable, retry};
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::view::scan_all;
 
-/// Branches that are fenced at the same time.
+/// Number of branches fenced concurrently.
 const AT_ONCE: usize = 16;
 
 impl Job<'_> {
-    /// After this, whatever was decided before has been committed, or never will be.
+    /// Ensures that every change decided earlier has either committed or never will.
     pub(super) async fn barrier(&self, is_deleting_files: bool) -> Result<()> {
         self.next_epoch(is_deleting_files).await?;
         let branches = record::branch::range(&self.repository.id, "");
@@ -26,7 +26,7 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// Stops planned commits, and the creation of branches and tags that is under way.
+    /// Aborts planned commits and in-flight creations of branches and tags.
     pub(super) async fn next_epoch(&self, is_deleting_files: bool) -> Result<()> {
         let (name, wait) = (&self.repository.name, self.context.settings.lock_wait);
         retry(self.context, || async {
@@ -43,7 +43,7 @@ impl Job<'_> {
         .await
     }
 
-    /// Stops the transactions that are staging on a branch or moving its head.
+    /// Aborts the transactions that are staging on a branch or moving its head.
     async fn fence_branch(&self, key: &Bytes) -> Result<Attempt<()>> {
         let (mut txn, wait) = (self.context.begin_exclusive().await?, self.context.settings.lock_wait);
         let Some(row) = txn.lock_for_update(key, wait).await? else { return Ok(Attempt::Done(())) };

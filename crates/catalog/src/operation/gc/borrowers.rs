@@ -1,7 +1,8 @@
 //! The data of a repository that others have imported or linked.
 //!
-//! Each repository has a list of the places that it borrows from. Imports and links add to it; what came before the list, or by a restore,
-//! is found by reading the repository once. After that, only repositories that borrow from the collected one are read.
+//! Each repository has a list of the locations that it borrows from. Imports and links add to it. References
+//! that predate the list or come from a restore are found by reading the repository once. After that, only
+//! repositories that borrow from the collected one are read.
 
 use std::collections::{HashMap, HashSet};
 
@@ -18,7 +19,7 @@ use crate::record::gc::{self, Deadline, GcKey};
 use crate::record::{RepositoryRecord, Row};
 use crate::view::scan_rows;
 
-/// What is borrowed. Grows with each search, which reads only new files.
+/// The borrowed data. Grows with each search, which reads only new files.
 #[derive(Default)]
 pub(super) struct Borrowed {
     pub(super) pins: Pins,
@@ -98,7 +99,7 @@ impl Borrowed {
                 .visit_uploads(tree, self.seen.entry(other.id).or_default(), progress, &mut visit)
                 .await?;
         }
-        // A tree that its own collection has just deleted has a successor that was not read.
+        // If the borrower's own collection has just deleted a tree, its successor has not been read.
         if !is_whole
             && (other.is_deleting_files || context.repository(&other.name).await?.gc_epoch != other.gc_epoch)
         {

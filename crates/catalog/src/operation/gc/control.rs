@@ -22,7 +22,7 @@ use crate::view::scan_all;
 const DEFAULT_QUARANTINE_SECONDS: u64 = 24 * 3600;
 
 impl Context {
-    /// Asks for a collection. Nothing is done before a process [runs](Self::run_gc) it.
+    /// Requests a collection. Nothing happens until a process [runs](Self::run_gc) it.
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if one is running.
@@ -82,7 +82,7 @@ impl Context {
         .await
     }
 
-    /// The state of the running collection, or of the last one.
+    /// Returns the state of the running collection, or of the last one.
     pub async fn gc_status(&self, name: &RepositoryName) -> Result<GcStatus> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
@@ -142,7 +142,7 @@ impl Context {
         Ok(finish(txn, repository.name.as_str()).await?.map(|()| restored))
     }
 
-    /// The repositories with a collection that no process is running.
+    /// Returns the repositories with a collection that no process is running.
     pub async fn collections_to_run(&self) -> Result<Vec<RepositoryName>> {
         let runs = scan_all(&self.snapshot().await?, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
         runs.into_iter()

@@ -14,7 +14,7 @@ use crate::record::gc::{GcKey, GcRecord};
 use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::{RepositoryRecord, RepositoryState, Row};
 
-/// Rows that one transaction writes.
+/// Number of rows written in one transaction.
 pub(super) const BATCH_ROWS: usize = 1_000;
 
 pub(super) struct Job<'a> {
@@ -47,7 +47,8 @@ impl<'a> Job<'a> {
         }))
     }
 
-    /// Lets a transaction commit only while this process has the lease. Returns the repository as it is now.
+    /// Makes a transaction conditional on this process holding the lease. Returns the current repository
+    /// record.
     pub(super) async fn join(&self, txn: &mut Box<dyn Transaction>) -> Result<RepositoryRecord> {
         let (key, repository) =
             (gc_run::key(&self.repository.id), reload_repository(txn, &self.repository).await?);
@@ -66,7 +67,7 @@ impl<'a> Job<'a> {
         Ok(repository)
     }
 
-    /// Reads `keys` and makes a change in one transaction. The change may be made twice.
+    /// Reads `keys` and applies a change in one transaction. The change may be applied twice.
     pub(super) async fn change<T>(
         &self,
         keys: &[Bytes],

@@ -1,4 +1,4 @@
-//! Marking: bringing the ledger up to date with the roots, and with the uploads that no tree has.
+//! Marking, which updates the ledger from the roots and from the uploads that are in no tree.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -26,9 +26,9 @@ pub(super) struct Marker<'a> {
     repository: &'a RepositoryRecord,
     pub(super) store: &'a dyn GcStore,
     progress: &'a dyn Progress,
-    /// Where uploads are; the storage namespace first.
+    /// The upload locations, starting with the storage namespace.
     pub(super) places: Arc<[String]>,
-    /// When the work began, in Unix seconds. It is the time of all expiries and condemnations.
+    /// Start time in Unix seconds, used for all expiries and condemnations.
     pub(super) now: i64,
     pub(super) borrowed: Borrowed,
 }
@@ -72,7 +72,7 @@ impl<'a> Marker<'a> {
         roots: &Roots,
         full: bool,
     ) -> Result<Vec<Bytes>> {
-        // The snapshot is read first: it does not last as long as the rest may take.
+        // Read from the snapshot first: it may expire before the rest is done.
         let mut pinned = roots.multipart_uploads().await?;
         let partitions = self.closed_partitions(roots, &pinned).await?;
         roots
@@ -89,7 +89,7 @@ impl<'a> Marker<'a> {
         Ok(partitions.iter().map(|partition| GcKey::Partition.key(&self.repository.id, partition)).collect())
     }
 
-    /// The registered partitions that get no more objects.
+    /// Returns the registered partitions that receive no more objects.
     async fn closed_partitions(&self, roots: &Roots, uploading: &[Address]) -> Result<Vec<Partition>> {
         let range = GcKey::Partition.range(&self.repository.id);
         let all: Vec<(Partition, _)> =
@@ -148,7 +148,7 @@ impl<'a> Marker<'a> {
             let mut page = self.store.list(folder, after.as_deref()).await?;
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.address.clone());
-            // What is older than the repository is an earlier one's, which may yet be restored.
+            // Objects older than the repository belong to an earlier one, which may yet be restored.
             page.retain(|found| found.mtime.seconds >= self.repository.created.seconds);
             for found in page {
                 if !folder.ends_with(TREES) {

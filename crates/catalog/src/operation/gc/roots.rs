@@ -1,4 +1,4 @@
-//! What a repository refers to, in one state of the store.
+//! The roots of a collection: everything that a repository refers to in one snapshot.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -38,7 +38,7 @@ pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result
     .await
 }
 
-/// Files that are not durable yet. Their copying would fail for ever without them.
+/// Loads the files that are not durable yet. If they were deleted, copying them would fail forever.
 pub(super) async fn load_pending(reads: &dyn Reads, id: &RepositoryId) -> Result<HashSet<FileId>> {
     let files =
         scan_all(reads, record::pending_copy::range(Some(id)), |_, row| Ok(PendingCopy::decode(row)?.files))
@@ -106,7 +106,7 @@ impl Roots {
             .collect()
     }
 
-    /// Puts all other commits into quarantine, and returns those that are new there.
+    /// Puts all other commits into quarantine, and returns the newly added ones.
     pub(super) fn expire(&mut self, retained: &HashSet<CommitId>, now: i64) -> Vec<CommitId> {
         let new: Vec<_> = self
             .graph
@@ -118,7 +118,7 @@ impl Roots {
         new
     }
 
-    /// The commits that are in quarantine since `cutoff` or before.
+    /// Returns the commits quarantined at or before `cutoff`.
     pub(super) fn quarantined(&self, cutoff: i64) -> Vec<(CommitId, Expiry)> {
         self.expired
             .iter()
@@ -127,7 +127,7 @@ impl Roots {
             .collect()
     }
 
-    /// The trees of grafts and of recent imports.
+    /// Returns the trees of grafts and of recent imports.
     pub(super) fn uncommitted_trees(&self) -> Vec<MetarangeId> {
         let imported = self.imports.iter().filter_map(|import| match import.state {
             ImportState::Finished { tree, .. } => tree,
@@ -136,7 +136,7 @@ impl Roots {
         self.branches.iter().flat_map(|(_, branch)| branch.grafts()).chain(imported).collect()
     }
 
-    /// All trees but those of commits that have expired for good.
+    /// Returns all trees except those of permanently expired commits.
     pub(super) fn trees(&self) -> HashMap<MetarangeId, TreeState> {
         let bases = self.branches.iter().filter_map(|(_, branch)| branch.base);
         let pending = self.pending.iter().filter_map(|file| match file {
@@ -181,7 +181,7 @@ impl Roots {
         Ok(())
     }
 
-    /// The addresses of uploads in parts, which can be linked for longer than others.
+    /// Returns the addresses of multipart uploads, which can be linked for longer than others.
     pub(super) async fn multipart_uploads(&self) -> Result<Vec<Address>> {
         let uploads =
             scan_all(&self.snapshot, record::upload::range_in(&self.id), |_, row| UploadRecord::decode(row))
@@ -190,7 +190,7 @@ impl Roots {
     }
 }
 
-/// The commits that the branches and tags of the latest dump name.
+/// Returns the commits that the branches and tags of the latest dump point at.
 async fn dumped_refs(context: &Context, repository: &RepositoryRecord) -> Result<Vec<CommitId>> {
     let Some(manifest) = context.parts.storage.refs_manifest(&repository.storage_namespace).await? else {
         return Ok(Vec::new());

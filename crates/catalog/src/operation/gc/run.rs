@@ -19,11 +19,12 @@ use crate::record::gc_run::{GcRun, Phase};
 use crate::record::{ImportRecord, Row};
 
 impl Context {
-    /// Runs the collection that was started for a repository, unless another process does. Returns whether it ended here; how, is in the
-    /// [status](Self::gc_status).
+    /// Runs the collection that was started for a repository, unless another process is running it. Returns
+    /// whether it ended here. The outcome is in the [status](Self::gc_status).
     ///
     /// # Errors
-    /// Those that may pass. The collection is run again when its lease is over: by then no deletion of this attempt is under way.
+    /// Transient errors. The collection is retried when its lease expires; by then no deletion of this
+    /// attempt is in flight.
     pub async fn run_gc(&self, name: &RepositoryName, store: &dyn GcStore) -> Result<bool> {
         let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
         let mut ended = Box::pin(collect(&job, store)).await;
@@ -76,7 +77,7 @@ struct Collection<'a> {
     job: &'a Job<'a>,
     marker: Marker<'a>,
     ledger: Ledger,
-    /// What expired or was condemned by this time is deleted.
+    /// Anything expired or condemned by this time is deleted.
     cutoff: i64,
 }
 
@@ -106,7 +107,7 @@ impl Collection<'_> {
         self.job
             .write(expired.iter().map(|id| self.expiry_row(id, Some(roots.expired[id]))).collect())
             .await?;
-        // A ref to one of them may have been made meanwhile.
+        // A ref to one of them may have been created meanwhile.
         self.job.barrier(false).await?;
         Ok(self.read_roots().await?.0)
     }
@@ -122,7 +123,8 @@ impl Collection<'_> {
         self.job.write(listed.into_iter().map(|key| (key, None)).collect()).await
     }
 
-    /// Packs what the expired commits changed while their trees are there, so that the log of a path and blame still know it.
+    /// Packs the changes of expired commits while their trees still exist, so that path logs and blame still
+    /// include them.
     async fn pack(&self) -> Result<()> {
         let Job { context, repository, .. } = self.job;
         let mut packing = Box::pin(context.pack(repository.name.clone(), false));
@@ -163,7 +165,7 @@ impl Collection<'_> {
             .await
     }
 
-    /// Lets the commits that are due expire for good, but none that a publish has made again.
+    /// Permanently expires the commits that are due, except those that a publish has recreated.
     async fn end_quarantine(&self, roots: Roots) -> Result<()> {
         let due = roots.quarantined(self.cutoff);
         for due in due.chunks(BATCH_ROWS) {

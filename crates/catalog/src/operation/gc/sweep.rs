@@ -1,4 +1,4 @@
-//! Deleting: metaranges, then ranges, then data, so that a tree that can be opened is whole.
+//! Deletion of garbage: metaranges, then ranges, then data, so that any tree that can be opened is complete.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::record::gc_run::GcRun;
 use crate::storage::Folder;
 use crate::view::scan_all;
 
-/// The most deletions between two checks of the lease.
+/// Maximum number of deletions between two checks of the lease.
 const BATCH: usize = 500;
 
 impl Job<'_> {
@@ -27,13 +27,13 @@ impl Job<'_> {
         GcKey::Condemnation.key(&self.repository.id, file.as_bytes())
     }
 
-    /// Shows publishers which files are about to be deleted.
+    /// Marks files as about to be deleted, so that publishers see it.
     pub(super) async fn condemn(&self, files: &[Condemned<FileId>]) -> Result<()> {
         let row = Condemnation::default().to_row();
         self.write(files.iter().map(|file| (self.condemnation(file.id), Some(row.clone()))).collect()).await
     }
 
-    /// Sets by when the deletion of files is over. Returns those that no publisher has taken back.
+    /// Sets the deadline for deleting files. Returns those that no publisher has taken back.
     async fn set_deadline(
         &self,
         files: &[Condemned<FileId>],
@@ -50,7 +50,8 @@ impl Job<'_> {
         .await
     }
 
-    /// Removes all condemnations. The new epoch comes first: it stops whoever wrote a file before it was deleted.
+    /// Removes all condemnations. The epoch advances first, to stop writers that wrote a file before it was
+    /// deleted.
     pub(super) async fn end_deletion_of_files(&self) -> Result<()> {
         let snapshot = self.context.snapshot().await?;
         if reload_repository(&snapshot, &self.repository).await?.is_deleting_files {
@@ -128,7 +129,7 @@ impl Sweep<'_> {
         self.job.step(0).await
     }
 
-    /// Deletes within the first half of the lease. The other half is for requests that are late, and clocks that differ.
+    /// Deletes within the first half of the lease. The other half allows for late requests and clock skew.
     async fn delete<T>(&self, keys: Vec<String>, garbage: &[Condemned<T>]) -> Result<()> {
         let Job { context, repository, run } = self.job;
         let GcRun { leased_until, deletes_per_second, .. } = *run.lock();
@@ -154,7 +155,7 @@ impl Sweep<'_> {
     }
 }
 
-/// The objects that go with a file.
+/// Returns the keys of the objects that belong to a file.
 fn keys_of(file: FileId) -> Vec<String> {
     let mut keys = vec![format!("{TREES}{}", file.to_hex())];
     if let FileId::Range(id) = file {

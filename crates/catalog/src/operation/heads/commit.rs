@@ -1,4 +1,4 @@
-//! Commit: seal, fold, publish. Writers are never blocked; a lost race does again only what it must.
+//! Commits: seal, fold, publish. Writers are never blocked, and a retry repeats only the necessary work.
 
 use async_trait::async_trait;
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
@@ -9,7 +9,7 @@ use crate::commit_text::CommitText;
 use crate::hooks::HookedChange;
 use crate::protection::DirectChange;
 
-/// What to commit, and with which text.
+/// A request to commit a branch.
 #[derive(Debug, Clone)]
 pub struct CommitRequest {
     /// The branch.
@@ -37,7 +37,7 @@ impl HeadUpdate for CommitRequest {
         self.text.identify_time(hasher)
     }
 
-    /// Folds a branch's sealed layers into a commit. Layers that change nothing are dropped on the way.
+    /// Folds a branch's sealed layers into a commit. Layers that change nothing are dropped.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (context, repository) = (plan.context, step.repository);
         repository.protection.check(&repository.name, &self.branch, DirectChange::Commit)?;

@@ -1,8 +1,9 @@
 //! Commit sets: commits, merges, hard resets and tags on any number of branches and repositories, all or none.
 //!
-//! Members are carried out in order, each on what those before it left, and published in one transaction. A set has slots in the
-//! queues of its branches, and seals those that it commits in one transaction: that is the cut. It commits what is before the
-//! cut, whatever others seal after it, so that what was staged on several of them at once is committed at once.
+//! Members are applied in order, each to the result of the previous ones, and published in one transaction. A
+//! set reserves slots in the queues of its branches, and seals all branches that it commits in one
+//! transaction, called the cut. It commits only what precedes the cut, even if others seal more later, so
+//! changes staged atomically on several branches are also committed atomically.
 
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName, limits,
@@ -19,13 +20,13 @@ use crate::request_context::RequestContext;
 /// A member of a commit set.
 #[derive(Debug, Clone)]
 pub struct SetMember {
-    /// The repository that it is in.
+    /// The repository.
     pub repository: RepositoryName,
-    /// What is to be done.
+    /// The action.
     pub action: SetAction,
 }
 
-/// What a member of a commit set does.
+/// The action of a commit set member.
 #[derive(Debug, Clone)]
 pub enum SetAction {
     /// Commits what is staged on a branch.
@@ -36,20 +37,20 @@ pub enum SetAction {
     HardReset {
         /// The branch.
         branch: BranchName,
-        /// Where to.
+        /// The new head.
         to: RefExpression,
     },
-    /// Makes a tag.
+    /// Creates a tag.
     Tag {
         /// Its name.
         name: TagName,
-        /// What it is to name.
+        /// The ref to tag.
         reference: RefExpression,
     },
 }
 
 impl BranchQueues {
-    /// Carries out a commit set.
+    /// Applies a commit set.
     pub(crate) async fn commit_set(
         &self,
         members: &[SetMember],
@@ -71,7 +72,7 @@ impl BranchQueues {
 }
 
 impl SetMember {
-    /// The member with this number as a step.
+    /// Converts the member with this index to a step.
     fn step(&self, number: usize) -> Step {
         let update: Box<dyn HeadUpdate> = match self.action.clone() {
             SetAction::Commit(commit) => Box::new(commit),

@@ -1,4 +1,4 @@
-//! Committing a tree that is in the repository's storage already: what tools that write trees themselves make history of.
+//! Commits of trees that are already in the repository's storage, for tools that write trees themselves.
 
 use async_trait::async_trait;
 use braid_tree::{Metarange, TreeError};
@@ -11,12 +11,12 @@ use crate::gc_guards::refuse_deleted_places;
 use crate::hooks::HookedChange;
 use crate::protection::DirectChange;
 
-/// Which tree to commit, and with which text.
+/// A request to commit an existing tree.
 #[derive(Debug, Clone)]
 pub struct CommitTree {
-    /// The branch; it has no uncommitted changes.
+    /// The branch, which must have no uncommitted changes.
     pub branch: BranchName,
-    /// The whole tree that the branch is to have.
+    /// The branch's complete new tree.
     pub tree: MetarangeId,
     /// The commit's text.
     pub text: CommitText,
@@ -44,11 +44,11 @@ impl HeadUpdate for CommitTree {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.branch, DirectChange::Commit)?;
         let branch = plan.clean_branch(repository, &self.branch).await?;
-        // Nobody knows what the tree refers to: it may be garbage, or the data of any other repository.
+        // The tree's references are unknown: they may point to garbage, or to another repository's data.
         refuse_deleted_places(&plan.draft, &[&format!("{}/", repository.storage_namespace)]).await?;
         plan.context.note_borrowed(repository, &[""]).await?;
         let ranges = plan.ranges(repository).await?;
-        // Caches may know it from another repository.
+        // It may be cached from another repository.
         let count = match ranges.file(self.tree.into()).await {
             Ok(file) => Metarange::decode(&self.tree, file)?.count(),
             Err(TreeError::Missing { .. }) => return Err(no_metarange(&repository.name, self.tree)),
@@ -72,7 +72,7 @@ impl HeadUpdate for CommitTree {
     }
 }
 
-/// Whoever wrote the tree found nothing to put into it: that is more often a mistake than a wish.
+/// Returns the error for an empty tree, which is usually a mistake of the tool that wrote it.
 fn no_objects(commit: &CommitTree) -> Error {
     let CommitTree { tree, branch, .. } = commit;
     let message = format!(

@@ -15,19 +15,19 @@ use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 use crate::view::Object;
 
-/// How many conflicting paths an error names.
+/// Maximum number of conflicting paths named in an error.
 const NAMED_CONFLICTS: usize = 5;
 
-/// A path that both sides changed, each in its own way.
+/// A path that both sides changed differently.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergeConflict {
     /// The path.
     pub path: ObjectPath,
-    /// What it was before.
+    /// The object in the merge base.
     pub base: Option<Object>,
-    /// What the source made of it.
+    /// The object in the source.
     pub source: Option<Object>,
-    /// What the destination made of it.
+    /// The object in the destination.
     pub destination: Option<Object>,
 }
 
@@ -40,7 +40,7 @@ pub struct MergeConflicts {
 }
 
 impl MergeConflicts {
-    /// The next conflict.
+    /// Returns the next conflict.
     pub async fn next(&mut self) -> Result<Option<MergeConflict>> {
         let Some(conflicts) = &mut self.conflicts else { return Ok(None) };
         let object = |record: Option<Record>| {
@@ -62,7 +62,7 @@ impl MergeConflicts {
 }
 
 impl Context {
-    /// Every path on which merging `source` into `destination` would conflict.
+    /// Lists the conflicts of merging `source` into `destination`.
     pub async fn ref_conflicts(
         &self,
         repository: &RepositoryName,
@@ -72,7 +72,8 @@ impl Context {
         self.conflicts_of_refs(repository, [destination, source], Strategy::Refuse, &Choices::default()).await
     }
 
-    /// Every path for which [`Catalog::merge`](crate::Catalog::merge) would refuse a request with [`Code::MergeConflict`].
+    /// Lists the paths for which [`Catalog::merge`](crate::Catalog::merge) would fail with
+    /// [`Code::MergeConflict`].
     pub async fn merge_conflicts(
         &self,
         repository: &RepositoryName,
@@ -84,7 +85,7 @@ impl Context {
         self.conflicts_of_refs(repository, refs, merge.strategy, &merge.choices).await
     }
 
-    /// The same for [`Catalog::cherry_pick`](crate::Catalog::cherry_pick).
+    /// Lists the conflicts of [`Catalog::cherry_pick`](crate::Catalog::cherry_pick).
     pub async fn cherry_pick_conflicts(
         &self,
         repository: &RepositoryName,
@@ -93,7 +94,7 @@ impl Context {
         self.pick_conflicts(repository, pick, Direction::CherryPick).await
     }
 
-    /// The same for [`Catalog::revert`](crate::Catalog::revert).
+    /// Lists the conflicts of [`Catalog::revert`](crate::Catalog::revert).
     pub async fn revert_conflicts(
         &self,
         repository: &RepositoryName,
@@ -152,7 +153,7 @@ impl Context {
     }
 }
 
-/// The error of a merge that conflicts on these paths.
+/// Returns the error for a merge that conflicts on these paths.
 pub(crate) fn conflict_error(branch: &BranchName, paths: &[String]) -> Error {
     let named: Vec<String> = paths.iter().take(NAMED_CONFLICTS).map(|path| format!("'{path}'")).collect();
     let more = match paths.len().saturating_sub(NAMED_CONFLICTS) {

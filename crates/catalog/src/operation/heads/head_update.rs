@@ -1,4 +1,5 @@
-//! What moves the head of a branch, or makes a tag: each operation implements [`HeadUpdate`] in its own file.
+//! The [`HeadUpdate`] trait, for operations that move a head or create a tag. Each is implemented in its own
+//! file.
 
 use std::fmt;
 
@@ -12,37 +13,38 @@ use crate::hooks::HookedChange;
 /// An update of a ref, as a step of a plan.
 #[async_trait]
 pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
-    /// The branch whose head moves; `None` if none does.
+    /// Returns the branch whose head moves, if any.
     fn branch(&self) -> Option<&BranchName>;
 
-    /// What tells the request from others.
+    /// Returns the request's identity.
     fn identity(&self, repository: &RepositoryName) -> IdentityHasher;
 
-    /// Refuses what can be seen to be wrong without a look at the store.
+    /// Validates the request without reading the store.
     fn check(&self) -> Result<()> {
         Ok(())
     }
 
-    /// Adds the update to a plan and returns the commit that it makes or names. After a lost race this is called again, with a new
-    /// plan.
+    /// Adds the update to a plan and returns the commit that it creates or names. Called again with a new
+    /// plan after a lost race.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId>;
 
-    /// The kind of change that hooks are asked about; `None` if they are not asked.
+    /// Returns the kind of change reported to hooks; `None` if hooks do not run.
     fn hooked(&self) -> Option<HookedChange> {
         None
     }
 
-    /// The text of the commit that it makes, as it was asked for; `None` if it makes none.
+    /// Returns the requested commit text; `None` if no commit is created.
     fn text(&self) -> Option<&CommitText> {
         None
     }
 
-    /// The ref that it reads beside its branch.
+    /// Returns the ref that it reads besides its branch.
     fn source(&self) -> Option<&RefExpression> {
         None
     }
 
-    /// Whether it commits the branch's own layers, so that the open one is sealed before the plan is made.
+    /// Returns whether it commits the branch's own layers, in which case the open one is sealed before
+    /// planning.
     fn commits_layers(&self) -> bool {
         false
     }

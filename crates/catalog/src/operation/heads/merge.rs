@@ -17,23 +17,23 @@ use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 use crate::view::Reads;
 
-/// Metadata key under which lakeFS, and so Braid, keeps the strategy of a merge.
+/// Metadata key for the merge strategy, as in lakeFS.
 const STRATEGY_KEY: &str = ".lakefs.merge.strategy";
 
-/// What to merge, and with which text.
+/// A request to merge a ref into a branch.
 #[derive(Debug, Clone)]
 pub struct MergeRequest {
-    /// What is merged.
+    /// The ref to merge.
     pub source: RefExpression,
-    /// The branch that it is merged into.
+    /// The branch to merge into.
     pub destination: BranchName,
-    /// What to do about conflicts that no choice resolves.
+    /// The strategy for conflicts that no choice resolves.
     pub strategy: Strategy,
-    /// What to do about conflicts of single paths.
+    /// Conflict resolutions by path.
     pub choices: Choices,
     /// The commit's text.
     pub text: CommitText,
-    /// Make a commit with the destination as its only parent.
+    /// Create a commit with the destination as its only parent.
     pub squash: bool,
     /// Merge even if the source has nothing that the destination lacks.
     pub allow_empty: bool,
@@ -48,7 +48,7 @@ pub(crate) struct Sides {
 }
 
 impl Context {
-    /// The tree of the merge base of two commits.
+    /// Returns the tree of the merge base of two commits.
     pub(crate) async fn base_tree(
         &self,
         reads: &dyn Reads,
@@ -68,7 +68,7 @@ impl HeadUpdate for MergeRequest {
         Some(&self.destination)
     }
 
-    /// Refuses texts that are too long, and a branch that is to be merged into itself.
+    /// Rejects an oversized text, and a merge of a branch into itself.
     fn check(&self) -> Result<()> {
         self.text.check()?;
         self.choices.check()?;
@@ -121,7 +121,7 @@ impl HeadUpdate for MergeRequest {
 }
 
 impl Plan<'_> {
-    /// Merges trees, or refuses with the paths that conflict.
+    /// Merges trees, or fails with the conflicting paths.
     pub(crate) async fn merge_trees(
         &self,
         step: StepContext<'_>,
@@ -157,7 +157,7 @@ impl Plan<'_> {
 }
 
 impl MergeRequest {
-    /// The text of the merge commit, which also names the strategy.
+    /// Returns the text of the merge commit, which also names the strategy.
     fn commit_text(&self) -> CommitText {
         let mut text = self.text.clone();
         if text.message.is_empty() {
@@ -173,7 +173,7 @@ fn nothing_to_merge(merge: &MergeRequest) -> Error {
     Error::new(Code::NothingToMerge, merge.source.text(), message)
 }
 
-/// The error of commits without a common ancestor.
+/// Returns the error for commits without a common ancestor.
 pub(crate) fn no_base(left: CommitId, right: CommitId) -> Error {
     Error::new(
         Code::NoMergeBase,
@@ -182,7 +182,7 @@ pub(crate) fn no_base(left: CommitId, right: CommitId) -> Error {
     )
 }
 
-/// The strategy as a commit says it.
+/// Returns the strategy's name in commit metadata.
 pub(crate) fn strategy_name(strategy: Strategy) -> &'static str {
     match strategy {
         Strategy::Refuse => "default",
@@ -191,7 +191,7 @@ pub(crate) fn strategy_name(strategy: Strategy) -> &'static str {
     }
 }
 
-/// Refuses a branch that is to be merged into itself.
+/// Rejects a merge of a branch into itself.
 pub(crate) fn refuse_same_branch(source: &RefExpression, destination: &BranchName) -> Result<()> {
     if source.base() != destination.as_str() || !source.modifiers().is_empty() {
         return Ok(());

@@ -21,30 +21,30 @@ use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 use crate::view::Reads;
 
-/// Metadata keys by which lakeFS, and so Braid, says where a cherry-picked commit came from.
+/// Metadata keys for the origin of a cherry-picked commit, as in lakeFS.
 const ORIGIN_KEY: &str = "cherry-pick-origin";
 const ORIGIN_COMMITTER_KEY: &str = "cherry-pick-committer";
 
-/// Which commit's change to undo or to do again.
+/// A request to revert or cherry-pick a commit.
 #[derive(Debug, Clone)]
 pub struct PickRequest {
     /// The branch that gets the new commit.
     pub branch: BranchName,
-    /// The commit whose change it is.
+    /// The commit to revert or cherry-pick.
     pub commit: RefExpression,
-    /// Which of its parents it is compared with, from 1; 0 for the only one.
+    /// The parent to compare it with, counted from 1; 0 for the only one.
     pub parent_number: u32,
     /// The commit's text.
     pub text: CommitText,
-    /// What to do about conflicts that no choice resolves.
+    /// The strategy for conflicts that no choice resolves.
     pub strategy: Strategy,
-    /// What to do about conflicts of single paths.
+    /// Conflict resolutions by path.
     pub choices: Choices,
     /// Commit even if nothing changes.
     pub allow_empty: bool,
 }
 
-/// What is done with a commit's change.
+/// Whether a commit's change is reverted or applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Direction {
     Revert,
@@ -56,7 +56,8 @@ pub(crate) enum Direction {
 pub(crate) struct Pick {
     request: PickRequest,
     direction: Direction,
-    /// The commit whose change is meant. Found out once: the expression may name the branch that is about to move.
+    /// The picked commit. Resolved only once, because the expression may name the branch that is about to
+    /// move.
     commit: OnceLock<CommitId>,
 }
 
@@ -105,7 +106,7 @@ impl HeadUpdate for Pick {
         pick.choices.identify(hasher)
     }
 
-    /// Undoes or does again what a commit changed, on a clean branch.
+    /// Reverts or applies a commit's changes on a clean branch.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (pick, direction) = (&self.request, self.direction);
         let picked = self.commit(plan, step).await?;
@@ -141,7 +142,7 @@ impl HeadUpdate for Pick {
     }
 }
 
-/// The trees that are merged to undo or to do again what the commit `picked` changed.
+/// Returns the trees to merge in order to revert or apply the commit `picked`.
 pub(crate) async fn sides(
     context: &Context,
     reads: &dyn Reads,
@@ -163,7 +164,7 @@ pub(crate) async fn sides(
     })
 }
 
-/// A commit's parent with this number.
+/// Returns a commit's parent with this number.
 fn parent_of(id: CommitId, commit: &Commit, number: u32) -> Result<Option<CommitId>> {
     let parent = match (number, &commit.parents[..]) {
         (0 | 1, []) => return Ok(None),
@@ -178,7 +179,8 @@ fn parent_of(id: CommitId, commit: &Commit, number: u32) -> Result<Option<Commit
 }
 
 impl PickRequest {
-    /// The text of the new commit. A cherry-pick also has the metadata of the picked commit, and names its origin.
+    /// Returns the text of the new commit. A cherry-pick also gets the metadata of the picked commit, and
+    /// names its origin.
     fn commit_text(&self, id: CommitId, commit: &Commit, direction: Direction) -> CommitText {
         let mut text = self.text.clone();
         if direction == Direction::CherryPick {

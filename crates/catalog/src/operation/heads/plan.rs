@@ -1,4 +1,4 @@
-//! Plans: what is to become of branches, worked out step by step on one state of the store and published in one transaction.
+//! Plans: branch updates that are computed step by step on one snapshot and published in one transaction.
 //!
 //! | word | meaning |
 //! |---|---|
@@ -6,8 +6,8 @@
 //! | course | what is to become of one branch: from the record that was found to the one that is planned |
 //! | foreign | of a course: readers of the branch see something else after it, so it needs the fence and a clean branch |
 //!
-//! A step that fails leaves nothing in the plan. Trees are written while they are planned ([`Uploads`]), so that publishing
-//! writes nothing but records.
+//! A failed step leaves the plan unchanged. Trees are written during planning ([`Uploads`]), so publishing
+//! writes only records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,26 +31,26 @@ use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::request_context::RequestContext;
 use crate::snapshot_overlay::SnapshotOverlay;
 
-/// A merge base is looked for in packs if it is at least so many short walks away.
+/// Minimum distance, in short walks, at which a merge base is looked up in packs.
 const FAR_WALKS: u32 = 16;
 
-/// What is to be published together.
+/// Updates that are published together.
 pub(crate) struct Plan<'a> {
     pub(crate) context: &'a Context,
     pub(crate) draft: SnapshotOverlay,
-    /// What of the branches' own layers is to be seen.
+    /// Limits which of the branches' own layers are visible.
     cut: Cut,
     uploads: &'a Uploads,
-    /// By the keys of the branches: in this order they are locked.
+    /// Updates by branch key, which is also the lock order.
     pub(crate) courses: BTreeMap<Bytes, BranchUpdate>,
-    /// Commits that the steps made, by their keys.
+    /// Commits that the steps created, with their keys.
     pub(crate) commits: Vec<(Bytes, Bytes)>,
     pub(crate) tags: Vec<PlannedTag>,
-    /// What was known before of the ancestors of a branch's head.
+    /// The cached ancestors of a branch's head.
     known: Option<KnownAncestors>,
-    /// Rows of other records that change with the plan, by their keys: in this order they are locked.
+    /// Other rows that change with the plan, by key, which is also the lock order.
     pub(crate) rows: BTreeMap<Bytes, PlannedRow>,
-    /// What the change log is to say, in order.
+    /// Entries for the change log, in order.
     pub(crate) log: Vec<PlannedMove>,
 }
 
@@ -58,35 +58,35 @@ pub(crate) struct Plan<'a> {
 pub(crate) struct BranchUpdate {
     pub(crate) repository: RepositoryRecord,
     pub(crate) name: BranchName,
-    /// As it was found.
+    /// The record as it was read.
     pub(crate) found: BranchRecord,
-    /// As it is to be.
+    /// The record to publish.
     pub(crate) planned: BranchRecord,
-    /// How many of the sealed layers that were found are in the planned base.
+    /// Number of the sealed layers in `found` that are folded into the planned base.
     pub(crate) folded: usize,
     pub(crate) foreign: bool,
-    /// The commits that the steps made for it, with their trees.
+    /// The commits that the steps created for it, with their trees.
     pub(crate) made: Vec<(CommitId, TreeId)>,
-    /// That it was seen to be clean but for the layers that a step has folded.
+    /// Whether it was found clean, apart from the layers that a step has folded.
     clean: bool,
     reached: Option<KnownAncestors>,
 }
 
-/// A tag that is to be made.
+/// A tag to create.
 pub(crate) struct PlannedTag {
     pub(crate) repository: RepositoryRecord,
     pub(crate) name: TagName,
     pub(crate) commit: CommitId,
 }
 
-/// A row that changes in the transaction that publishes a plan, such as that of an import which ends with it.
+/// A row that changes in the publishing transaction, such as that of an import that the plan ends.
 pub(crate) struct PlannedRow {
-    /// What errors name.
+    /// The subject of errors.
     pub(crate) subject: String,
     change: Box<RowChange>,
 }
 
-/// Returns the new row for the one that is there; `None` if that is not what the plan began from.
+/// Maps the current row to the new one; `None` if the current row is not the one that the plan was based on.
 type RowChange = dyn Fn(Option<&Bytes>) -> Option<Bytes> + Send + Sync;
 
 impl PlannedRow {
@@ -109,24 +109,24 @@ pub(crate) struct PlannedMove {
     pub(crate) what: RefMove,
 }
 
-/// Whose step it is, and in which repository.
+/// The request and the repository of a step.
 #[derive(Clone, Copy)]
 pub(crate) struct StepContext<'a> {
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
 }
 
-/// What a step changes for readers of a branch.
+/// The effect of a step on readers of a branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReaderView {
-    /// The branch's own layers go into its base: readers see the same.
+    /// The branch's own layers are folded into its base: readers see the same content.
     Unchanged,
-    /// Readers see something else.
+    /// Readers see different content.
     Changed,
 }
 
 impl<'a> Plan<'a> {
-    /// An empty plan on this state.
+    /// Creates an empty plan on a snapshot.
     pub(crate) fn new(context: &'a Context, snapshot: Arc<dyn Snapshot>, uploads: &'a Uploads) -> Self {
         let draft = SnapshotOverlay::new(snapshot);
         let (courses, commits) = (BTreeMap::new(), Vec::new());
@@ -144,18 +144,18 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// The same for branches that were divided at one moment, on a state in which the cut is whole: their later layers are no part
-    /// of it.
+    /// Restricts the plan to the layers within `cut`, which must be intact in the snapshot. Later layers are
+    /// excluded.
     pub(crate) fn cut_at(self, cut: Cut) -> Self {
         Self { cut, ..self }
     }
 
-    /// A repository that is to be changed.
+    /// Loads a repository for writing.
     pub(crate) async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         load_writable(&self.draft, name).await
     }
 
-    /// A branch as the steps so far leave it.
+    /// Returns a branch with the previous steps applied.
     pub(crate) async fn branch(
         &mut self,
         repository: &RepositoryRecord,
@@ -183,8 +183,8 @@ impl<'a> Plan<'a> {
         Ok(found)
     }
 
-    /// The same, without uncommitted changes. This finds a dirty branch before work is done in vain; what counts is looked
-    /// at again under the fence.
+    /// Like `branch`, but requires that nothing is uncommitted. This check only avoids wasted work; the
+    /// authoritative one runs under the fence.
     ///
     /// # Errors
     /// [`Code::DirtyBranch`](braid_types::Code::DirtyBranch).
@@ -205,13 +205,13 @@ impl<'a> Plan<'a> {
         Ok(branch)
     }
 
-    /// Commits of a repository, those of this plan among them.
+    /// Returns the commits of a repository, including those of this plan.
     pub(crate) fn commits_of(&self, repository: &RepositoryRecord) -> RepositoryCommits<'_> {
         RepositoryCommits::new(self.context, &self.draft, repository.id)
     }
 
-    /// Whether the branch's head is, or has among its ancestors, `commit`; and the tree of their merge base, `None` inside if
-    /// they have no history in common.
+    /// Returns whether `commit` is the branch's head or one of its ancestors, and the tree of their merge
+    /// base; `None` if they share no history.
     pub(crate) async fn reach(
         &mut self,
         repository: &RepositoryRecord,
@@ -233,7 +233,7 @@ impl<'a> Plan<'a> {
             }
         };
         let mut base = None;
-        // A walk serves the next merges too, so packs pay only for one merge from far back.
+        // A walk also serves later merges, so packs pay off only for a single merge from far back.
         let distance = reached.distance_to(commits.commit(&commit).await?.generation);
         if self.log.is_empty() && distance > FAR_WALKS * self.context.settings.short_walk {
             base = self.context.packed_merge_base(&self.draft, repository, reached.head(), commit).await?;
@@ -249,22 +249,22 @@ impl<'a> Plan<'a> {
         Ok((has, base))
     }
 
-    /// Lets the plan use what is known already of the ancestors of a head.
+    /// Seeds the plan with the cached ancestors of a head.
     pub(crate) fn set_known_ancestors(&mut self, known: Option<KnownAncestors>) {
         self.known = known;
     }
 
-    /// What is known of the ancestors of the first branch's new head.
+    /// Takes the known ancestors of the first branch's new head.
     pub(crate) fn take_known_ancestors(&mut self) -> Option<KnownAncestors> {
         self.courses.values_mut().next()?.reached.take()
     }
 
-    /// The ranges of a repository, those that this plan writes among them.
+    /// Returns the range store of a repository, including the ranges that this plan writes.
     pub(crate) async fn ranges(&self, repository: &RepositoryRecord) -> Result<Arc<dyn RangeStore>> {
         self.uploads.ranges(self.context, repository).await
     }
 
-    /// Moves a branch to a commit that was made for it, whose first parent is its head.
+    /// Moves a branch to a new commit whose first parent is its head.
     pub(crate) async fn advance(
         &mut self,
         step: StepContext<'_>,
@@ -288,7 +288,7 @@ impl<'a> Plan<'a> {
         Ok(id)
     }
 
-    /// Moves a branch to a commit that was there before.
+    /// Moves a branch to an existing commit.
     pub(crate) fn jump(&mut self, step: StepContext<'_>, name: &BranchName, head: CommitId, tree: TreeId) {
         self.set_head(step, name, head, tree, ReaderView::Changed);
         let key = record::branch::key(&step.repository.id, name);
@@ -320,7 +320,7 @@ impl<'a> Plan<'a> {
         self.log.push(PlannedMove { repository: step.repository.id, by: step.by.clone(), what });
     }
 
-    /// Makes a tag.
+    /// Adds a tag.
     pub(crate) fn add_tag(&mut self, step: StepContext<'_>, name: &TagName, commit: CommitId) {
         let (repository, name) = (step.repository.clone(), name.clone());
         self.draft.put(record::tag::key(&repository.id, &name), record::tag::encode(&commit));
@@ -334,7 +334,7 @@ impl<'a> Plan<'a> {
         self.uploads.finish(self.context).await
     }
 
-    /// Files of the plan that are to be made durable once it is published, with the commits that need them.
+    /// Returns the files to make durable after publishing, with the commits that need them.
     pub(crate) fn pending_copies(&self) -> Vec<(RepositoryId, PendingCopy)> {
         let pending = self.uploads.pending().into_iter().map(|(repository, namespace, files)| {
             let commit = |(key, _): &(Bytes, Bytes)| record::commit::parse_key(&repository, key).ok();

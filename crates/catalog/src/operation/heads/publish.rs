@@ -1,4 +1,4 @@
-//! Publishing: heads move to new commits in one transaction, if every branch is still what the work began from.
+//! Publishing of plans. Heads move in one transaction, provided that no branch has changed since planning.
 
 use std::collections::BTreeMap;
 
@@ -20,35 +20,36 @@ use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::request::{Request, log_ref};
 
-/// How a publish ended, if it did not fail.
+/// Outcome of a publish that did not fail.
 #[derive(Debug)]
 pub(crate) enum PublishOutcome {
-    /// All of the plan is there.
+    /// The whole plan was published.
     Published,
-    /// Nothing happened: another transaction was there first. The same plan may still do.
+    /// No effect: another transaction committed first. The same plan may be retried.
     Lost(Error),
-    /// Nothing happened: anything is uncommitted on a branch that is to look different.
+    /// No effect: a branch whose content would change has uncommitted changes.
     Dirty(BranchAddress),
-    /// Nothing happened, and nothing will of this plan: a branch is no longer what it began from, or one of its requests was
-    /// done before.
+    /// No effect, and the plan is obsolete: a branch has changed since planning, or one of the requests has
+    /// already completed.
     Outdated(Error),
 }
 
-/// Lanes of repositories in which tags are to be made; held until the transaction has ended.
+/// Lanes of the repositories in which tags are created; held until the transaction ends.
 type Lanes = BTreeMap<RepositoryId, LaneGuard>;
 
 impl Plan<'_> {
-    /// Publishes the plan with the answers of its requests: all of it or nothing.
+    /// Publishes the plan atomically with the results of its requests.
     ///
-    /// A branch whose own layers were committed looks the same to readers as before, so no fence is needed; layers sealed
-    /// since stay. Every other one is held by its fence, taken once however many steps there are.
+    /// A branch whose own layers were committed looks unchanged to readers, so it needs no fence, and layers
+    /// sealed since then stay. For every other branch the fence is taken once, however many steps there are.
     pub(crate) async fn publish(&self, answers: &[(Request<'_>, Answer)]) -> Result<PublishOutcome> {
         self.finish_uploads().await?;
         let lanes = self.tag_lanes().await;
         let mut keys: Vec<Bytes> = answers.iter().map(|(request, _)| request.key()).collect();
         keys.extend(self.courses.values().map(|course| record::repository::key(&course.repository.name)));
         let mut txn = self.begin(&keys).await?;
-        // Before the branches: what is read of them must not be moved away from.
+        // Lock these before the branches: a later lock would advance the read timestamp past the branch
+        // reads.
         let mut rows = Vec::with_capacity(self.rows.len());
         for (key, row) in &self.rows {
             let found = txn.lock_for_update(key, self.context.settings.lock_wait).await?;
@@ -70,7 +71,7 @@ impl Plan<'_> {
                 return Ok(PublishOutcome::Outdated(lost_race(tag.name.as_str())));
             }
         }
-        // Read last: locks have moved the state, and what was done before them must be seen.
+        // Read last: the locks have advanced the read timestamp, and all earlier commits must be visible.
         let read = txn.get_many(&keys).await?;
         let (results, repositories) = read.split_at(answers.len());
         if results.iter().any(Option::is_some) && self.is_answered(answers, &*txn).await? {
@@ -100,7 +101,7 @@ impl Plan<'_> {
         })
     }
 
-    /// A transaction that can do what the plan needs: one branch without a fence is only compared.
+    /// Begins the kind of transaction that the plan needs. A single branch without a fence is only compared.
     async fn begin(&self, requests: &[Bytes]) -> Result<Box<dyn Transaction>> {
         if self.is_compared_only() {
             let keys: Vec<Bytes> = requests.iter().chain(self.courses.keys()).cloned().collect();
@@ -113,10 +114,10 @@ impl Plan<'_> {
         self.courses.len() == 1 && self.tags.is_empty() && self.courses.values().all(|course| !course.foreign)
     }
 
-    /// Whether any of the requests has an answer that counts: one that has expired does not.
+    /// Returns whether any of the requests has a stored result that has not expired.
     async fn is_answered(&self, answers: &[(Request<'_>, Answer)], txn: &dyn Transaction) -> Result<bool> {
         for (request, _) in answers {
-            // One that came with another request is found out when the plan is made again.
+            // A request id reused by another request is detected during replanning.
             match request.replay(self.context, txn).await {
                 Ok(None) => {}
                 Ok(Some(_)) => return Ok(true),
@@ -127,8 +128,8 @@ impl Plan<'_> {
         Ok(false)
     }
 
-    /// Lanes come before the transaction, whose state must have what their last transactions put; in order, so that nobody
-    /// waits in a circle.
+    /// Acquires the lanes for tags, in order, to avoid deadlocks. Call it before the transaction begins,
+    /// whose snapshot must include the lanes' last writes.
     async fn tag_lanes(&self) -> Lanes {
         let fences: BTreeMap<RepositoryId, u16> =
             self.tags.iter().map(|tag| (tag.repository.id, tag.repository.fence_lanes)).collect();
@@ -160,7 +161,7 @@ impl Plan<'_> {
         }
     }
 
-    /// What errors name: the first branch or tag.
+    /// Returns the subject of errors: the first branch or tag.
     fn subject(&self) -> String {
         let branch = self.courses.values().next().map(|course| course.name.to_string());
         branch.or_else(|| self.tags.first().map(|tag| tag.name.to_string())).unwrap_or_default()
@@ -168,8 +169,8 @@ impl Plan<'_> {
 }
 
 impl BranchUpdate {
-    /// Takes the branch for a transaction. Where that locks anything, it `locks` every branch: each lock moves the state that
-    /// it reads.
+    /// Adds the branch to a transaction. If the transaction locks anything, `locks` is set for every branch,
+    /// because each lock advances the read timestamp.
     async fn enter(
         &self,
         context: &Context,
@@ -198,7 +199,7 @@ impl BranchUpdate {
         Ok(BranchCheck::As(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }))
     }
 
-    /// Keeps garbage collection from the new commits.
+    /// Protects the new commits from garbage collection.
     async fn admit(
         &self,
         context: &Context,
@@ -206,7 +207,7 @@ impl BranchUpdate {
         repository: Option<&Bytes>,
     ) -> Result<Admission> {
         if self.repository.gc_epoch > 0 {
-            // With a given date, a commit can be made again after it has expired.
+            // With an explicit date, a commit can be recreated after it has expired.
             self.made
                 .iter()
                 .for_each(|(id, _)| txn.delete(GcKey::Expiry.key(&self.repository.id, id.as_bytes())));
@@ -222,16 +223,16 @@ impl BranchUpdate {
 
 /// Whether a branch can still be published to.
 enum BranchCheck {
-    /// It can have this record.
+    /// This record can be published.
     As(BranchRecord),
-    /// It is no longer what the plan began from.
+    /// The branch has changed since planning.
     Another,
-    /// Anything is uncommitted that must not be.
+    /// The branch must be clean but has uncommitted changes.
     Dirty,
 }
 
 impl PlannedTag {
-    /// Looks whether the tag can still be made, and makes sure that it can when the transaction commits.
+    /// Returns whether the tag can still be created, and ensures that this holds at commit time.
     async fn enter(&self, lanes: &Lanes, txn: &mut Box<dyn Transaction>) -> Result<bool> {
         let repository = match load_writable(txn, &self.repository.name).await {
             Ok(repository)
@@ -239,7 +240,7 @@ impl PlannedTag {
             {
                 repository
             }
-            // Why not is found out when the plan is made again.
+            // Replanning finds the reason.
             Err(error) if error.is_retryable() => return Err(error),
             _ => return Ok(false),
         };
@@ -272,7 +273,7 @@ impl Context {
         let key = record::branch::key(&repository.id, branch);
         drop_layers(&mut *txn, &key, &folded_from.sealed, self.now());
         txn.put(key, record.encode());
-        // Losing this race loses nothing: the layers are dropped by a later commit.
+        // Losing this race is harmless: a later commit drops the layers.
         finish(txn, branch.as_str()).await.map(|_| ())
     }
 }

@@ -1,4 +1,4 @@
-//! The queue of a branch: whatever moves its head waits there, and is published in batches.
+//! Per-branch queues, in which head updates wait and are published in batches.
 //!
 //! | word | meaning |
 //! |---|---|
@@ -7,13 +7,13 @@
 //! | batch | requests that are planned one on top of the other and published in one transaction |
 //! | slot | a place in the queue during which no batch of it runs: a set has one in the queue of each of its branches |
 //!
-//! One task at a time takes what waits. A batch holds one commit of the branch's own layers, or any number of the others: these
-//! need a clean branch, and each sees what the one before it made. An update that cannot be planned is answered by itself and
-//! leaves the batch. A set is a batch of its own: all of its updates are published, or none. A caller that goes away leaves the
-//! queue; once its batch is being published, that goes on.
+//! One task at a time drains a queue. A batch holds either one commit of the branch's own layers, or any
+//! number of other updates, which need a clean branch and each see the result of the previous one. An update
+//! that cannot be planned fails alone and leaves the batch. A set is a batch of its own and is published
+//! atomically. A cancelled request leaves the queue, unless its batch is already being published.
 //!
-//! The queue keeps the requests of one process from undoing each other's work. What keeps them, and other processes, from doing
-//! harm is the comparison at publishing.
+//! The queue only keeps the requests of one process from invalidating each other's work. Correctness, also
+//! across processes, comes from the comparison at publish time.
 
 mod batch;
 mod branch_queue;
@@ -57,10 +57,10 @@ impl BranchQueues {
         self.queues.get_with_by_ref(branch, Arc::default)
     }
 
-    /// Queues an update of a branch and waits for its answer.
+    /// Queues an update of a branch and waits for its result.
     ///
     /// # Errors
-    /// [`Code::Busy`] when too many wait for the branch.
+    /// [`Code::Busy`] if the branch's queue is full.
     pub(crate) async fn update(
         &self,
         repository: &RepositoryName,
@@ -81,11 +81,11 @@ impl BranchQueues {
         Ok(made[0])
     }
 
-    /// Publishes a set of updates, all or none, while no other batch of its branches runs. Returns what each made or named.
-    /// `identity` tells the set from others.
+    /// Publishes a set of updates atomically, while no other batch of its branches runs. Returns the commit
+    /// that each created or named. `identity` identifies the set.
     ///
     /// # Errors
-    /// Those of the steps; [`Code::Busy`] when too many wait for one of the branches.
+    /// The errors of the steps; [`Code::Busy`] if the queue of one of the branches is full.
     pub(crate) async fn update_set(
         &self,
         steps: Vec<Step>,
@@ -100,10 +100,10 @@ impl BranchQueues {
         answer.await.expect("a batch that has run has answered its requests")
     }
 
-    /// Slots in the queues of these branches, waited for in order, so that no two callers wait for each other.
+    /// Reserves a slot in the queue of each branch, in order, to avoid deadlocks.
     ///
     /// # Errors
-    /// [`Code::Busy`] when too many wait for one of them.
+    /// [`Code::Busy`] if one of the queues is full.
     pub(crate) async fn reserve(
         &self,
         branches: impl IntoIterator<Item = &BranchAddress>,

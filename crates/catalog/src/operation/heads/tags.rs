@@ -74,7 +74,7 @@ impl Context {
         Ok(finish(txn, name.as_str()).await?.map(|()| commit))
     }
 
-    /// The tag of this name.
+    /// Returns the tag of this name.
     pub async fn tag(&self, repository: &RepositoryName, name: &TagName) -> Result<TagInfo> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -83,7 +83,7 @@ impl Context {
         Ok(TagInfo { name: name.clone(), commit })
     }
 
-    /// Tags whose names begin with `prefix`, by name.
+    /// Lists the tags whose names begin with `prefix`, ordered by name.
     pub async fn list_tags(
         &self,
         repository: &RepositoryName,
@@ -129,7 +129,7 @@ impl Context {
     }
 }
 
-/// A tag of a commit that a step before may have made.
+/// A tag to create, possibly on a commit of an earlier step.
 #[derive(Debug)]
 pub(crate) struct NewTag {
     pub(crate) name: TagName,
@@ -165,7 +165,7 @@ fn no_tag(repository: &RepositoryRecord, name: &TagName) -> Error {
     )
 }
 
-/// Makes a transaction that makes a tag conflict with one that makes a branch of that name.
+/// Makes the creation of a tag conflict with a concurrent creation of a branch of the same name.
 pub(crate) fn keep_from_branches(txn: &mut dyn Transaction, repository: &RepositoryRecord, name: &TagName) {
     if let Ok(branch) = BranchName::new(name.as_str()) {
         txn.lock(record::branch::key(&repository.id, &branch));

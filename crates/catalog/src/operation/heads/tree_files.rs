@@ -1,11 +1,10 @@
-//! Writing trees while they are being made: files go to the store in the background, and are read from memory until they are
-//! there.
+//! Background uploads of tree files. Until a file is stored, it is read from memory.
 //!
-//! A chain of merges makes a tree for each; the next is made from the one before at once, and all their files are waited for
-//! together, before anything refers to them. What was written once is not written again, however often the work is redone.
+//! In a chain of merges, each tree is built from the previous one without waiting. All files are awaited
+//! together, before anything refers to them. A file is written only once, however often the work is retried.
 //!
-//! A storage may take files in a fast place first. Then they are published as [pending](Uploads::pending), by which
-//! they are made durable.
+//! A storage may write files to a fast store first. They are then published as [pending](Uploads::pending)
+//! and made durable later.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -26,24 +25,24 @@ use tracing::Instrument;
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 
-/// Files under way may have so many bytes together; whoever comes with more waits.
+/// Maximum total size of in-flight files, in bytes; further writes wait.
 const BYTES_UNDER_WAY: usize = 64 << 20;
-/// A file counts as at least so many bytes, so that there are not too many at once.
+/// Minimum size that a file is counted as, which limits the number of in-flight files.
 const LEAST_BYTES: usize = 256 << 10;
-/// The unit in which they are counted.
+/// The unit in which sizes are counted, in bytes.
 const UNIT: usize = 4 << 10;
-/// The most files that are published before they are durable: their names are in one row.
+/// Maximum number of files published before they are durable: their names share one row.
 const MOST_PENDING: usize = 4096;
 
-/// What an operation writes to the storage of repositories, over all its attempts.
+/// The files that an operation writes to repository storage, over all its attempts.
 #[derive(Default)]
 pub(crate) struct Uploads {
-    /// By repository and epoch: what was written in an earlier epoch may have been collected since.
+    /// By repository and epoch: files written in an earlier epoch may have been collected since.
     stores: Mutex<HashMap<(RepositoryId, u64), Arc<UploadStore>>>,
 }
 
 impl Uploads {
-    /// The ranges of a repository, those under way among them.
+    /// Returns the range store of a repository, including in-flight ranges.
     pub(crate) async fn ranges(
         &self,
         context: &Context,
@@ -79,7 +78,7 @@ impl Uploads {
         Ok(())
     }
 
-    /// What was written and is not durable yet: repositories, their storage namespaces and the files.
+    /// Returns the written files that are not durable yet, with their repositories and storage namespaces.
     pub(crate) fn pending(&self) -> Vec<(RepositoryId, Arc<str>, Vec<FileId>)> {
         let stores = self.stores.lock();
         let pending = stores.iter().filter_map(|((repository, _), store)| {
@@ -91,19 +90,19 @@ impl Uploads {
     }
 }
 
-/// A store of ranges whose puts are done before they are.
+/// A range store whose puts return before the upload completes.
 struct UploadStore {
     inner: Arc<dyn RangeStore>,
     files: Arc<Mutex<HashMap<FileId, Upload>>>,
     tasks: Mutex<JoinSet<()>>,
     room: Arc<Semaphore>,
-    /// Set if what was written is not durable by that.
+    /// Set if written files are not durable yet.
     namespace: Option<Arc<str>>,
-    /// How many files were made durable: all that there were then.
+    /// Number of files at the time when all were last made durable.
     durable: AtomicUsize,
 }
 
-/// How far a file is.
+/// The upload state of a file.
 #[derive(Clone)]
 enum Upload {
     UnderWay(Bytes),
@@ -122,7 +121,7 @@ impl UploadStore {
         self.files.lock().keys().copied().collect()
     }
 
-    /// The bytes of a file that is under way; `None` for what the store has, or never had.
+    /// Returns the bytes of an in-flight file; `None` if it is already stored or unknown.
     fn under_way(&self, file: FileId) -> Result<Option<Bytes>, TreeError> {
         match self.files.lock().get(&file) {
             Some(Upload::UnderWay(bytes)) => Ok(Some(bytes.clone())),

@@ -1,4 +1,5 @@
-//! Which commit put each object where it is: the first in the log that has this version of it, while none of its parents has.
+//! Blame. An object is attributed to the first commit in the log that has this version of it while none of
+//! its parents does.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ use crate::load::load_repository;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 
-/// Objects that share one pass over history.
+/// Number of objects that share one pass over history.
 const BATCH: usize = 50_000;
 
 /// An object, and the commit that put it there.
@@ -32,7 +33,7 @@ pub struct Blamed {
     pub commit: Arc<Commit>,
 }
 
-/// Objects by path; never none.
+/// A non-empty batch of objects, ordered by path.
 struct Batch {
     objects: Vec<Origin>,
     unknown: usize,

@@ -1,4 +1,4 @@
-//! What packs hold, read from the key-value store and from trees.
+//! The input of packs, read from the key-value store and from trees.
 
 use std::sync::Arc;
 
@@ -60,7 +60,8 @@ impl CommitChanges {
     }
 }
 
-/// Returns all commits of a repository that are not in `graph`, parents first. Those that no ref reaches are among them.
+/// Returns all commits of a repository that are not in `graph`, parents first, including those that no ref
+/// reaches.
 pub(super) async fn unpacked_commits(
     reads: &dyn Reads,
     repository: &RepositoryRecord,

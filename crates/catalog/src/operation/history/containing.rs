@@ -35,7 +35,7 @@ impl Context {
         }
     }
 
-    /// A commit has as many copies as its first parent, and those that it added.
+    /// A commit's number of copies is its first parent's plus those that it added.
     async fn find_containing(
         &self,
         repository: &RepositoryRecord,

@@ -1,4 +1,4 @@
-//! History from a ref backwards.
+//! The commit log of a ref.
 
 mod candidates;
 
@@ -16,10 +16,10 @@ use crate::load::load_repository;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 
-/// Which part of history to show.
+/// A request for a commit log.
 #[derive(Debug, Clone)]
 pub struct LogRequest {
-    /// Where it begins.
+    /// The starting ref.
     pub start: RefExpression,
     /// Follow first parents only.
     pub first_parent: bool,
@@ -27,7 +27,7 @@ pub struct LogRequest {
     pub since: Option<Time>,
     /// End with this commit, which is still shown.
     pub stop_at: Option<RefExpression>,
-    /// Begin with what comes after this commit.
+    /// Start after this commit.
     pub after: Option<CommitId>,
     /// With paths or prefixes: only commits that changed any of them, compared with every parent.
     pub paths: Vec<ObjectPath>,
@@ -43,13 +43,13 @@ pub struct History {
     ranges: Arc<dyn RangeStore>,
     request: LogRequest,
     stop_at: Option<CommitId>,
-    /// The commit that is still to be passed by.
+    /// The commit up to which the walk is still skipping.
     after: Option<CommitId>,
     walk: Option<Candidates>,
 }
 
 impl Context {
-    /// The history that `request` asks for.
+    /// Returns the history that `request` selects.
     pub async fn log(&self, repository: &RepositoryName, request: LogRequest) -> Result<History> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -82,7 +82,7 @@ impl Context {
 }
 
 impl History {
-    /// The next commit and its id.
+    /// Returns the next commit and its id.
     pub async fn next(&mut self) -> Result<Option<(CommitId, Arc<Commit>)>> {
         let History { context, snapshot, repository, ranges, request, stop_at, after, walk: slot } = self;
         let commits = RepositoryCommits::new(context, snapshot, repository.id);
@@ -121,7 +121,7 @@ struct Touches<'a> {
 }
 
 impl Touches<'_> {
-    /// Whether the commit changed any of the paths or prefixes asked for, compared with every parent.
+    /// Returns whether the commit changed any of the requested paths or prefixes, compared with every parent.
     async fn any(&self, id: &CommitId, commit: &Commit) -> Result<bool> {
         if self.request.paths.is_empty() && self.request.prefixes.is_empty() {
             return Ok(true);

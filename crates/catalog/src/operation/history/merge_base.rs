@@ -8,7 +8,7 @@ use crate::operation::heads::merge::no_base;
 use crate::resolve::resolve;
 
 impl Context {
-    /// The commits that two expressions name, and a best common ancestor of them.
+    /// Returns the commits that two expressions name, and a best common ancestor of them.
     ///
     /// # Errors
     /// [`braid_types::Code::NoMergeBase`] if they share no history.

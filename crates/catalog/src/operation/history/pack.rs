@@ -1,7 +1,8 @@
 //! Packing the commits of a repository.
 //!
-//! Files are written first, then the manifest is swapped, then unused files are deleted: a crash at any step leaves packs that are right.
-//! Of two builders, the first to swap wins, and the other goes on from there. The lease only saves that double work.
+//! Files are written first, then the manifest is swapped, then unused files are deleted, so a crash at any
+//! step leaves valid packs. Of two builders, the first to swap wins, and the other continues from its result.
+//! The lease only avoids duplicate work.
 
 use std::cmp::Reverse;
 use std::pin::pin;
@@ -24,7 +25,7 @@ use crate::record::packs::PacksRecord;
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::storage::Folder;
 
-/// Commits whose trees are read at the same time.
+/// Number of commits whose trees are read concurrently.
 const READ_AHEAD: usize = 8;
 
 impl Context {
@@ -50,7 +51,7 @@ impl Context {
     /// Packs each repository that has changed enough. Returns `false` if another process has this task.
     ///
     /// # Errors
-    /// The last failure; the other repositories are packed all the same.
+    /// The last failure. The other repositories are still packed.
     pub async fn pack_due(&self) -> Result<bool> {
         let Some(mut lease) = self.take_lease(Task::Packs).await? else { return Ok(false) };
         let (repositories, mut result) = (load_repositories(&self.snapshot().await?).await?, Ok(true));
@@ -168,7 +169,7 @@ impl Packer {
         builder.finish().await
     }
 
-    /// Reads the first change of a commit, which is most of the wait for a small one.
+    /// Reads the first change of a commit, which accounts for most of a small commit's latency.
     async fn begin(&self, id: CommitId) -> Result<(CommitId, Option<PathChange>, CommitChanges)> {
         let mut changes = self.context.changes_of(&self.repository, id, PathSpan::default()).await?;
         Ok((id, changes.next().await?, changes))

@@ -1,9 +1,10 @@
-//! Flattening: the sealed layers of a branch become one layer that shows the tree they were folded into, without a commit.
+//! Flattening, which replaces a branch's sealed layers with one layer that shows their folded tree, without a
+//! commit.
 //!
-//! What readers see does not change, nor what a commit will make, so no fence is needed and nobody waits. The layer lies
-//! on the head's tree as any other does: the branch stays uncommitted as it was. A commit that is under way at the same
-//! time finds the layers that it folded gone or this finds them gone, by their ids; the other one begins again, or has
-//! nothing to do any more.
+//! Neither readers nor later commits see a difference, so no fence is needed and nothing blocks. The new
+//! layer lies on the head's tree like any other: the changes stay uncommitted. If a commit runs concurrently,
+//! whichever finishes second detects by their ids that its layers are gone, and restarts or has nothing left
+//! to do.
 
 use std::sync::Arc;
 
@@ -21,17 +22,18 @@ use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord};
 use crate::view::Stack;
 
 impl Context {
-    /// Waits until a branch is seen on which so much is uncommitted that reading it gets slow. Each is given once until it
-    /// is seen so again.
+    /// Waits for a branch whose uncommitted changes slow down reads. Each is returned once until it is
+    /// detected again.
     pub async fn next_to_flatten(&self) -> BranchAddress {
         self.hints().fold_queue().next().await
     }
 
-    /// Folds what is uncommitted on a branch, if it is much: more layers than [`fold_layers`](crate::Settings::fold_layers),
-    /// or about as many staged entries as [`fold_entries`](crate::Settings::fold_entries). Says whether it did.
+    /// Folds a branch's uncommitted changes if it has more layers than
+    /// [`fold_layers`](crate::Settings::fold_layers), or about as many staged entries as
+    /// [`fold_entries`](crate::Settings::fold_entries). Returns whether it did.
     ///
     /// # Errors
-    /// Those of the stores. Whatever happened, readers see what they saw.
+    /// Store errors. The content that readers see never changes.
     pub async fn fold_if_needed(&self, repository: &RepositoryName, branch: &BranchName) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let repository = load_writable(&snapshot, repository).await?;
@@ -46,7 +48,7 @@ impl Context {
         self.flatten(&repository, branch).await
     }
 
-    /// Whether about as many entries are staged in one of its sealed layers as should be folded.
+    /// Returns whether a sealed layer has about enough staged entries to be folded.
     async fn is_heavy(&self, snapshot: &Arc<dyn Snapshot>, branch: &BranchRecord) -> Result<bool> {
         for layer in &branch.sealed {
             let Some(token) = layer.layer.token() else {
@@ -60,7 +62,7 @@ impl Context {
         Ok(false)
     }
 
-    /// Folds the sealed layers of a branch; says whether they are one layer now.
+    /// Folds the sealed layers of a branch. Returns whether they are one layer now.
     pub(crate) async fn flatten(&self, repository: &RepositoryRecord, branch: &BranchName) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let record = load_branch(&snapshot, repository, branch).await?;
@@ -72,7 +74,7 @@ impl Context {
         self.publish_flat(repository, branch, &record, tree).await
     }
 
-    /// Puts one layer that shows `tree` in the place of those that were folded; says whether they were still there.
+    /// Replaces the folded layers with one that shows `tree`. Returns whether they still existed.
     pub(crate) async fn publish_flat(
         &self,
         repository: &RepositoryRecord,
@@ -107,7 +109,7 @@ impl Context {
     }
 }
 
-/// The layer above which nothing but `tree` is seen.
+/// Returns a layer that shows `tree` and hides everything below.
 fn whole(tree: TreeId) -> Layer {
     match tree {
         Some(tree) => Layer::Grafted { prefix: PathPrefix::default(), tree },

@@ -13,7 +13,8 @@ use crate::record::{BranchRecord, RepositoryRecord};
 use crate::view::View;
 
 impl Context {
-    /// The tree of a branch's base with its sealed layers. `snapshot` is no older than the last seal.
+    /// Folds a branch's sealed layers into its base and returns the tree. `snapshot` must include the last
+    /// seal.
     ///
     /// # Errors
     /// [`braid_types::Code::InvalidPath`] names a path that moves made too long.

@@ -20,7 +20,8 @@ impl Context {
         self.seal_after(&self.snapshot().await?, repository, branch).await.map(|_| ())
     }
 
-    /// The same for a caller that has just read `seen`. Returns the time of the seal, if anything was sealed.
+    /// Like `seal`, for a caller that has just read `seen`. Returns the time of the seal, if anything was
+    /// sealed.
     pub(crate) async fn seal_after(
         &self,
         seen: &Arc<dyn Snapshot>,
@@ -33,7 +34,7 @@ impl Context {
             let open = load_branch(snapshot, repository, branch).await?.open;
             let (is_empty, txn) = try_join!(is_empty(snapshot, &open), self.begin_exclusive())?;
             if !is_empty {
-                // Where the outcome is not known, another attempt seals what is open then, or finds nothing there.
+                // After an unknown outcome, the retry seals the layer that is open then, or finds it empty.
                 match repeatable(self.seal_open(txn, repository, branch).await)? {
                     Attempt::Done(at) => return Ok(Some(at)),
                     Attempt::LostRace(lost) => attempts.again(self, lost).await?,
@@ -51,7 +52,7 @@ impl Context {
         repository: &RepositoryRecord,
         branch: &BranchName,
     ) -> Result<Attempt<Timestamp>> {
-        // The branch record first: whoever else would seal or move the branch waits here.
+        // Lock the branch record first, so that concurrent seals and head updates wait here.
         let record = lock_branch(self, &mut *txn, repository, branch).await?;
         let held = record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
         let record = self.with_sealed_layer(record);
@@ -64,7 +65,7 @@ impl Context {
         Ok(sealed)
     }
 
-    /// The branch with its open layer sealed, and a fresh one.
+    /// Returns the record with its open layer sealed and replaced by a fresh one.
     pub(crate) fn with_sealed_layer(&self, mut record: BranchRecord) -> BranchRecord {
         record.sealed.push(self.new_layer(Layer::Staged(record.open.token)));
         record.last_layer += 1;

@@ -1,4 +1,4 @@
-//! Sealing several branches at once: what several branches hold is divided at one point in time.
+//! Atomic sealing of several branches, which cuts them at one point in time.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,11 @@ use crate::context::Context;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::view::Reads;
 
-/// Branches by their keys: in this order they are locked.
+/// Branches by key, which is also the lock order.
 pub(crate) type Branches = BTreeMap<Bytes, (RepositoryRecord, BranchName)>;
 
-/// Where branches were divided at one moment: by their keys, the newest layer that each had sealed then, if it had any. Layers
-/// that others seal later are not of that moment.
+/// A consistent cut across branches: for each branch key, its newest sealed layer at that moment, if any.
+/// Layers sealed later are outside the cut.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Cut(BTreeMap<Bytes, Option<LayerId>>);
 
@@ -25,14 +25,14 @@ impl Cut {
         self.0.insert(key.clone(), record.sealed.last().map(|layer| layer.id));
     }
 
-    /// Whether every layer of the cut is still a layer of its branch: a commit or a fold of others takes it away, and may
-    /// take what is newer with it.
+    /// Returns whether every layer of the cut is still on its branch. A concurrent commit or fold removes it,
+    /// possibly together with newer layers.
     pub(crate) async fn is_whole(&self, reads: &dyn Reads) -> Result<bool> {
         let keys: Vec<Bytes> = self.0.keys().cloned().collect();
         let rows = reads.get_many(&keys).await?;
         for (row, newest) in rows.into_iter().zip(self.0.values()) {
             let record = row.map(|row| BranchRecord::decode(&row)).transpose()?;
-            // A branch that is gone is missed where it is needed.
+            // A deleted branch is reported where it is needed.
             if record.is_some_and(|record| depth(&record, *newest).is_none()) {
                 return Ok(false);
             }
@@ -40,7 +40,7 @@ impl Cut {
         Ok(true)
     }
 
-    /// Leaves in a branch's record those sealed layers that are of the cut, which is whole, if the branch has a part in it.
+    /// Trims a branch's sealed layers to the cut, if the branch is part of it. The cut must be intact.
     pub(crate) fn apply(&self, key: &Bytes, record: &mut BranchRecord) {
         if let Some(newest) = self.0.get(key) {
             let depth = depth(record, *newest).expect("the cut was seen to be whole in this state");
@@ -49,7 +49,7 @@ impl Cut {
     }
 }
 
-/// How many of a branch's sealed layers there are up to and with this one.
+/// Returns the number of a branch's sealed layers up to and including this one.
 fn depth(record: &BranchRecord, newest: Option<LayerId>) -> Option<usize> {
     match newest {
         None => Some(0),
@@ -58,8 +58,8 @@ fn depth(record: &BranchRecord, newest: Option<LayerId>) -> Option<usize> {
 }
 
 impl Context {
-    /// Seals, in one transaction, the open layer of every one of these branches in which anything is staged. A transaction
-    /// over several of them is in the sealed layers of all of them or of none, as far as they are of the cut that this gives.
+    /// Seals the non-empty open layers of these branches in one transaction. A transaction that spans several
+    /// of them is either entirely inside the returned cut or entirely outside it.
     pub(crate) async fn seal_all(&self, branches: &Branches) -> Result<Cut> {
         retry(self, || async {
             let mut txn = self.begin_exclusive().await?;

@@ -1,11 +1,13 @@
-//! Cleaning up: dropped staging tokens, deleted repositories, restores that broke off, expired request records.
+//! Clean-up of dropped staging tokens, deleted repositories, interrupted restores and expired request
+//! records.
 //!
-//! Each step may be repeated and may stop anywhere: what is left is found again by the next run. Of all nodes one does it, under
-//! a [lease](crate::lease) that every one of its transactions checks.
+//! Each step is idempotent and may stop anywhere: the next run finds what is left. One node at a time runs
+//! it, under a [lease](crate::lease) that each of its transactions checks.
 //!
-//! A staging token goes in steps. Its [change log](change_log) is moved out. What was staged under it is destroyed once no snapshot can see it; the store first
-//! resolves every lock that a dead transaction left anywhere, since one of them may have its decisive key there. The fence
-//! stays longer: a writer that wakes up late must find the token sealed.
+//! A staging token is removed in steps. First its [change log](change_log) is moved out. Its staged entries
+//! are destroyed once no snapshot can see them. Before that, the store resolves all locks left by dead
+//! transactions, since the key that decides one of them may be in that range. The fence stays longer: a late
+//! writer must find the token sealed.
 
 mod change_log;
 
@@ -20,20 +22,20 @@ use crate::record::pending_deletion::{self, DroppedToken, PendingDeletion};
 use crate::record::request::{self, RequestRecord};
 use crate::record::{self, BranchRecord, staged};
 
-/// Rows looked at in one transaction or scan.
+/// Number of rows read in one transaction or scan.
 const BATCH: usize = 1000;
 
-/// What errors of the clean-up's own transactions name.
+/// The subject of errors from the clean-up's own transactions.
 const SUBJECT: &str = "clean-up";
 
-/// What a run of the clean-up did.
+/// Statistics of a clean-up run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct CleanUpReport {
     /// Rows of change logs moved out of staging tokens.
     pub changes: usize,
     /// Staging tokens whose content was destroyed.
     pub tokens: usize,
-    /// Fences destroyed, each some time after what it guarded.
+    /// Fences destroyed, each some time after the data that it guarded.
     pub fences: usize,
     /// Deleted repositories whose records were removed.
     pub repositories: usize,
@@ -42,11 +44,11 @@ pub struct CleanUpReport {
 }
 
 impl Context {
-    /// Cleans up what is due, unless it is another node's to do: then there is no report.
+    /// Cleans up everything that is due. Returns `None` if another node has this task.
     ///
     /// # Errors
-    /// [`Code::Conflict`] when another node took over meanwhile: from then on nothing was done. [`Code::Unavailable`] when the
-    /// store could not destroy a range: the rest was cleaned up.
+    /// [`Code::Conflict`] if another node took over; nothing was done after that. [`Code::Unavailable`] if
+    /// the store could not destroy a range; the rest was cleaned up.
     pub async fn clean_up(&self) -> Result<Option<CleanUpReport>> {
         match self.take_lease(Task::CleanUp).await? {
             Some(lease) => self.clean_up_under(lease).await.map(Some),
@@ -103,7 +105,7 @@ impl Run<'_> {
             (&self.context.settings, self.context.now(), pending_deletion::decode(value)?);
         match dropped {
             PendingDeletion::Token(token) if now >= at.plus(settings.destroy_delay) => {
-                // No snapshot is as old as the token's last writer: all rows are there.
+                // No snapshot is as old as the token's last writer, so all rows are visible.
                 report.changes += self.move_changes(token, DroppedToken::decode(value)?).await?;
                 self.destroy_content(token).await?;
                 report.tokens += 1;
@@ -122,7 +124,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Destroys what was staged under a token: no snapshot is old enough to see it any more. Its fence stays.
+    /// Destroys a token's staged entries, which no snapshot can see any more. Its fence stays.
     async fn destroy_content(&self, token: StagingToken) -> Result<()> {
         self.destroy(staged::content_range(&token)).await?;
         let mut txn = self.begin().await?;
@@ -131,15 +133,14 @@ impl Run<'_> {
         self.commit(txn).await
     }
 
-    /// Destroys the fence of a token, and once more what was staged under it: a replica that lagged behind may have brought some
-    /// of it back.
+    /// Destroys a token's fence, and its staged entries again: a lagging replica may have brought some back.
     async fn destroy_fence(&self, token: StagingToken) -> Result<()> {
         self.destroy(staged::whole_range(&token)).await?;
         self.forget(PendingDeletion::Fence(token)).await
     }
 
-    /// Destroys a range if the lease still holds. A holder that is paused in between destroys it late: nothing refers to the
-    /// range, and nothing ever will.
+    /// Destroys a range if the lease still holds. A paused holder may destroy it late, which is safe: nothing
+    /// will ever refer to the range.
     async fn destroy(&self, range: KeyRange) -> Result<()> {
         self.commit(self.begin().await?).await?;
         Ok(self.context.parts.kv.destroy(range).await?)
@@ -156,7 +157,7 @@ impl Run<'_> {
             Ok(())
         })
         .await?;
-        // After the branches: as long as there is one, rows may come.
+        // Remove these after the branches: while a branch exists, rows may be added.
         for range in [
             record::tag::range(id, ""),
             record::commit::range(id),
@@ -222,14 +223,14 @@ impl Run<'_> {
                     expired += 1;
                 }
             }
-            // A record that is being written again at this moment is left for the next run.
+            // A record that is being rewritten concurrently is left for the next run.
             if expired > 0 && finish(txn, SUBJECT).await?.is_done() {
                 removed += expired;
             }
         }
     }
 
-    /// A transaction that commits only while the lease holds.
+    /// Begins a transaction that commits only while the lease holds.
     async fn begin(&self) -> Result<Box<dyn Transaction>> {
         let mut txn = self.context.begin().await?;
         self.lease.check(&mut *txn).await?;

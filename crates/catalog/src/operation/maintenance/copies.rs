@@ -1,4 +1,4 @@
-//! Making durable what commits wrote to the fast store only.
+//! Durable copies of files that commits wrote only to the fast store.
 
 use braid_kv::ScanOptions;
 use braid_types::{Error, RefExpression, RepositoryName, Result, Time};
@@ -10,32 +10,32 @@ use crate::load::load_repository;
 use crate::record::pending_copy::{self, PendingCopy};
 use crate::resolve::resolve;
 
-/// Rows that are read at once.
+/// Number of rows read at once.
 const BATCH: usize = 100;
 
-/// What a run left.
+/// The result of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CopyReport {
     /// Files that were made durable.
     pub copied: usize,
     /// Files that could not be copied yet.
     pub pending: usize,
-    /// When the oldest of those were published.
+    /// The publish time of the oldest pending files.
     pub oldest: Option<Time>,
-    /// Why the first of them could not.
+    /// The error of the first file that could not be copied.
     pub failure: Option<Error>,
 }
 
 impl Context {
-    /// Makes durable what commits wrote to the [fast ranges](crate::Storage::fast_ranges), unless it is another node's to do: then
-    /// there is no report.
+    /// Makes the files that commits wrote to the [fast ranges](crate::Storage::fast_ranges) durable. Returns
+    /// `None` if another node has this task.
     ///
     /// # Errors
     /// [`braid_types::Code::Conflict`] when another node took over meanwhile.
     pub async fn copy_committed(&self) -> Result<Option<CopyReport>> {
         let mut range = pending_copy::range(None);
         let mut report = CopyReport::default();
-        // Mostly there is nothing to do, which needs no lease.
+        // Usually there is nothing to do, so check before taking the lease.
         if self.snapshot().await?.scan(&range, ScanOptions::first(1)).await?.is_empty() {
             return Ok(Some(report));
         }
@@ -68,7 +68,7 @@ impl Context {
         }
     }
 
-    /// Whether all data of a commit and its ancestors is durable.
+    /// Returns whether all data of a commit and its ancestors is durable.
     pub async fn is_durable(&self, repository: &RepositoryName, reference: &RefExpression) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -81,7 +81,7 @@ impl Context {
         let commit = self.load_commit(&snapshot, &repository, &id).await?;
         for (_, value) in rows {
             let pending = PendingCopy::decode(&value)?;
-            // What was published before may be an ancestor's.
+            // Files published earlier may belong to an ancestor.
             if pending.commits.contains(&id) || pending.published <= commit.time {
                 return Ok(false);
             }

@@ -1,11 +1,12 @@
-//! What a repository keeps in its storage namespace: how much it is, and deleting it.
+//! Measurement and deletion of the data in a repository's storage namespace.
 //!
-//! A deletion marks the repository first, which takes no calls from then on, so that nobody reads what is half gone. One that
-//! breaks off goes on when it is asked for again. The repository itself is deleted afterwards, by
-//! [`delete_repository`](Context::delete_repository).
+//! A deletion first marks the repository, which then rejects calls, so that no reader sees partly deleted
+//! data. An interrupted deletion resumes when it is requested again. The repository itself is deleted
+//! afterwards, by [`delete_repository`](Context::delete_repository).
 //!
-//! Other repositories may use the data: imports and links keep the address of an object wherever it is. They are
-//! [searched](references) for such addresses before the repository is marked, and for what came since after that.
+//! Other repositories may use the data, since imports and links keep an object's original address. They are
+//! [searched](references) for such addresses before the repository is marked, and again afterwards for new
+//! ones.
 
 mod references;
 
@@ -23,46 +24,46 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::request_context::RequestContext;
 
-/// An object of a repository's own in its storage namespace.
+/// An object that a repository owns in its storage namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredObject {
-    /// Its key in the namespace, or its whole address elsewhere.
+    /// Its key in the namespace, or its full address if it is elsewhere.
     pub key: String,
     /// Its size in bytes.
     pub size: u64,
 }
 
-/// Where objects are that are to be deleted.
+/// The object store from which a repository's data is deleted.
 #[async_trait]
 pub trait DataStore: Send + Sync + 'static {
-    /// Refuses a namespace that another installation holds. One that nobody holds is fine.
+    /// Rejects a namespace that another installation holds. An unclaimed one is accepted.
     ///
     /// # Errors
     /// [`Code::NamespaceInUse`](braid_types::Code::NamespaceInUse).
     async fn check_holder(&self, namespace: &str) -> Result<()>;
 
-    /// Beginnings of the addresses of all that the repository of a namespace keeps.
+    /// Returns the address prefixes of all data of the namespace's repository.
     fn own_places(&self, namespace: &str) -> Result<Vec<String>>;
 
-    /// Some of the repository's own objects whose keys are after `after`, in their order; none if there are no more. What says
-    /// who holds the namespace is not among them.
+    /// Lists a page of the repository's own objects after `after`, in key order; empty at the end. The marker
+    /// of the namespace's holder is excluded.
     async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>>;
 
-    /// Deletes objects by these keys. Those that are gone already are fine.
+    /// Deletes the objects with these keys. Missing ones are ignored.
     async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()>;
 
-    /// Lets go of a namespace that is empty now.
+    /// Releases a namespace that is now empty.
     async fn release(&self, namespace: &str) -> Result<()>;
 }
 
-/// How far a count or a deletion has come.
+/// Progress of a count or a deletion.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct DataProgress {
     /// Files of other repositories' trees that were searched for addresses of the data.
     pub searched: u64,
     /// Objects that were counted or deleted.
     pub objects: u64,
-    /// Bytes in them.
+    /// Their total size in bytes.
     pub bytes: u64,
 }
 
@@ -126,7 +127,7 @@ impl Context {
                     Ok(Some(searched)) => progress.searched = searched,
                     Ok(None) => break,
                     Err(error) => {
-                        // Nothing is deleted yet, unless an earlier call did so.
+                        // Nothing has been deleted yet, except by an earlier call.
                         context.set_state(&name, repository.state, &by).await?;
                         Err::<(), _>(error)?;
                     }
@@ -139,7 +140,7 @@ impl Context {
                 if page.is_empty() && after.is_none() {
                     break;
                 }
-                // What writers put there meanwhile is looked for from the start.
+                // After the last page, list again from the start to find objects written meanwhile.
                 after = page.last().map(|last| last.key.clone());
                 let keys = page.iter().map(|object| object.key.clone()).collect();
                 store.delete(namespace, keys).await?;

@@ -1,8 +1,8 @@
-//! Checking what is stored of a repository: refs, the records of commits, and the files of trees.
+//! Integrity check of a repository: refs, commit records and tree files.
 //!
-//! Refs are read a few at a time; what they name is checked before the next ones are read. Nothing is served from memory:
-//! records come from the store's newest state, files as they are durable. Records and files that are checked never change,
-//! so it need not be one state that all of them are of; what is made meanwhile may or may not be checked.
+//! Refs are read in batches, and their targets are checked before the next batch. Caches are bypassed:
+//! records come from the latest snapshot, files from durable storage. Checked records and files are
+//! immutable, so no single snapshot is needed. Data created during the check may or may not be checked.
 
 mod graph;
 mod records;
@@ -23,19 +23,20 @@ use crate::context::Context;
 use crate::load::load_repository;
 use crate::resolve::resolve;
 
-/// How many commits are checked between two words of progress.
+/// Number of commits checked between two progress reports.
 const COMMITS_A_WORD: u64 = 256;
 
-/// What to check.
+/// A request to check a repository.
 #[derive(Debug, Clone, Default)]
 pub struct FsckRequest {
-    /// The commit to check; `None` for the heads of all branches, what is below their staged changes, and all tags.
+    /// The commit to check; `None` for the heads of all branches, the trees below their staged changes, and
+    /// all tags.
     pub reference: Option<RefExpression>,
-    /// Check everything that can be reached from there as well.
+    /// Also check everything reachable from there.
     pub history: bool,
 }
 
-/// Where something is wrong.
+/// The location of a fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FaultPlace {
     /// In a stored file of a tree.
@@ -48,40 +49,41 @@ pub enum FaultPlace {
     Tag(TagName),
 }
 
-/// Something that is not as it was written.
+/// A fault in stored data.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FsckFault {
-    /// Where it is.
+    /// Its location.
     pub place: FaultPlace,
-    /// Where the damaged part of a file begins, in bytes; `None` if it is about the file as a whole.
+    /// Byte offset of the damaged part of a file; `None` if the fault concerns the whole file.
     pub offset: Option<u64>,
-    /// What is wrong.
+    /// A description of the fault.
     pub what: String,
 }
 
-/// What a check has to say.
+/// An event of a running check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FsckEvent {
-    /// Something is wrong.
+    /// A fault was found.
     Fault(FsckFault),
-    /// It has come so far. The last event is one of these and counts everything.
+    /// A progress report. The last event is always one, with the final totals.
     Progress(FsckProgress),
 }
 
-/// A check under way. In memory it has the ids of all commits, trees and ranges that it met, each once, and a few files.
+/// A check in progress. It holds the ids of all visited commits, trees and ranges, and a few files, in
+/// memory.
 pub struct Fsck {
     records: Records,
     refs: Option<Refs>,
     graph: Graph,
     trees: Trees,
     found: VecDeque<FsckEvent>,
-    /// Of all but the tree that is being checked.
+    /// Progress, excluding the tree that is being checked.
     progress: FsckProgress,
     ended: bool,
 }
 
 impl Context {
-    /// Begins to check what is stored of a repository. Changes nothing.
+    /// Starts a read-only check of a repository.
     pub async fn fsck(&self, repository: &RepositoryName, request: &FsckRequest) -> Result<Fsck> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -104,15 +106,15 @@ impl Context {
 }
 
 impl Fsck {
-    /// Where the files are.
+    /// Returns the storage namespace of the files.
     pub fn storage_namespace(&self) -> &Arc<str> {
         &self.records.repository.storage_namespace
     }
 
-    /// What is found next; `None` when everything was checked.
+    /// Returns the next event; `None` when the check is complete.
     ///
     /// # Errors
-    /// Those of the stores: what could not be read may be sound. After an error there is no going on.
+    /// Store errors, which do not imply damage. Do not call again after an error.
     pub async fn next(&mut self) -> Result<Option<FsckEvent>> {
         loop {
             if let Some(event) = self.found.pop_front() {
@@ -125,7 +127,7 @@ impl Fsck {
         }
     }
 
-    /// Does a little of what is nearest to being done, so that little is left waiting.
+    /// Runs one step of the work closest to completion, which keeps the backlog small.
     async fn step(&mut self) -> Result<()> {
         if self.trees.is_checking() {
             return self.check_tree().await;
@@ -161,7 +163,7 @@ impl Fsck {
         Ok(())
     }
 
-    /// Faults of files are counted by the check of their tree.
+    /// Reports a fault. Faults of files are counted by the check of their tree.
     fn tell(&mut self, fault: FsckFault) {
         if !matches!(fault.place, FaultPlace::File(_)) {
             self.progress.faults += 1;
@@ -174,7 +176,7 @@ impl Fsck {
     }
 }
 
-/// The progress of a check with the files of one more tree.
+/// Adds the progress of one tree to the totals.
 fn with_tree(checked: FsckProgress, tree: CheckProgress) -> FsckProgress {
     FsckProgress {
         files: checked.files + tree.files,

@@ -1,4 +1,4 @@
-//! Letting the key-value store forget old states.
+//! Garbage collection of old versions in the key-value store.
 
 use braid_types::Result;
 
@@ -7,8 +7,8 @@ use crate::context::Context;
 use crate::lease::Task;
 
 impl Context {
-    /// Lets the key-value store forget the states that are older than it promises to keep, unless another node is to do
-    /// that; says whether it was done here. A store in a cluster does not forget by itself.
+    /// Discards the versions that are past the key-value store's retention, unless another node has this
+    /// task. Returns whether it ran here. A clustered store does not do this by itself.
     pub async fn collect_garbage(&self) -> Result<bool> {
         let Some(lease) = self.take_lease(Task::OldVersions).await? else {
             return Ok(false);
@@ -16,7 +16,7 @@ impl Context {
         let mut txn = self.begin().await?;
         lease.check(&mut *txn).await?;
         finish(txn, "garbage").await?.into_result()?;
-        // Two at once do no harm: what a store forgets is only ever more.
+        // Concurrent runs are harmless: the store's cutoff only advances.
         self.parts.kv.collect_garbage().await?;
         Ok(true)
     }

@@ -1,7 +1,7 @@
-//! Where a fold is best cut into parts: at equal shares of what is staged.
+//! Split points that divide a fold into parts with equal numbers of staged entries.
 //!
-//! Staged entries lie in the store by path, and nobody knows how many there are between two paths. But each write is also a row of the
-//! change log, by number. So rows at equal distances are looked up, and the paths in them are a sample.
+//! Staged entries are stored by path, and the number between two paths is unknown. But each write is also a
+//! numbered row of the change log, so the paths in evenly spaced rows serve as a sample.
 
 use std::sync::Arc;
 
@@ -14,10 +14,10 @@ use crate::context::Context;
 use crate::record::{BranchRecord, OpenLayer, path_change};
 use crate::view::{PathInterval, Stack};
 
-/// How many paths are looked up for each part.
+/// Number of paths sampled for each part.
 const SAMPLES: u64 = 16;
 
-/// A lane of a staged layer: its change log has so many rows.
+/// A lane of a staged layer, with the number of rows in its change log.
 #[derive(Debug, Clone, Copy)]
 struct Lane {
     token: StagingToken,
@@ -26,8 +26,8 @@ struct Lane {
 }
 
 impl Context {
-    /// Paths that cut what is staged in the sealed layers of a branch into up to `parts` parts of
-    /// [so many](crate::Settings::part_entries) entries or more; none if it is less than two of them.
+    /// Returns paths that split a branch's sealed, staged entries into at most `parts` parts of at least
+    /// `Settings::part_entries` entries each. Returns none if there are too few entries for two parts.
     pub(super) async fn fold_cuts(
         &self,
         branch: &BranchRecord,
@@ -55,7 +55,7 @@ impl Context {
     }
 }
 
-/// The lanes of all staged layers that are sealed.
+/// Returns the lanes of all sealed staged layers.
 async fn lanes(branch: &BranchRecord, snapshot: &Arc<dyn Snapshot>) -> Result<Vec<Lane>> {
     let tokens = branch.sealed.iter().filter_map(|layer| layer.layer.token());
     let lanes = tokens.map(async |token| {
@@ -66,7 +66,7 @@ async fn lanes(branch: &BranchRecord, snapshot: &Arc<dyn Snapshot>) -> Result<Ve
     Ok(try_join_all(lanes).await?.into_iter().flatten().collect())
 }
 
-/// So many rows of all lanes, at equal distances.
+/// Picks `count` evenly spaced rows across all lanes.
 fn spread(lanes: &[Lane], count: u64) -> Vec<(Lane, u64)> {
     let all: u64 = lanes.iter().map(|lane| lane.rows).sum();
     let (mut chosen, mut before, mut next) = (Vec::new(), 0, 0);
@@ -80,7 +80,7 @@ fn spread(lanes: &[Lane], count: u64) -> Vec<(Lane, u64)> {
     chosen
 }
 
-/// What readers call a path of a staged layer; nothing if they do not see it.
+/// Maps a path of a staged layer to the path that readers see; `None` if it is hidden.
 fn seen_as(intervals: &[PathInterval], token: StagingToken, path: &Bytes) -> Option<Bytes> {
     intervals.iter().find_map(|interval| {
         let (_, there) = interval.staged().find(|(staged, there)| *staged == token && there.has(path))?;
@@ -88,7 +88,7 @@ fn seen_as(intervals: &[PathInterval], token: StagingToken, path: &Bytes) -> Opt
     })
 }
 
-/// Keys that cut others into equal shares.
+/// Returns the keys that split `keys` into equal parts.
 fn quantiles(mut keys: Vec<Bytes>, parts: u64) -> Vec<Bytes> {
     keys.sort_unstable();
     let at = |part: u64| (part * keys.len() as u64 / parts) as usize;

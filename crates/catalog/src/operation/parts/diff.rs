@@ -1,4 +1,4 @@
-//! Diffs of trees, of which workers compute the large parts.
+//! Tree diffs whose large parts are computed by workers.
 
 use std::sync::Arc;
 
@@ -13,14 +13,15 @@ use crate::context::Context;
 use crate::part_workers::PartWorkers;
 use crate::record::RepositoryRecord;
 
-/// A part of a tree has at least so many times the bytes of a part of a diff, whose first items are waited for.
+/// Ratio of the minimum size of a tree part to that of a diff part. Diff parts are smaller because the caller
+/// waits for their first items.
 const TREE_OF_DIFF: u64 = 16;
 
 /// The trees of a diff.
 pub(crate) struct DiffTrees {
     pub(crate) ranges: Arc<dyn RangeStore>,
     pool: Pool,
-    /// What both sides come from, if only what a merge would change is wanted; else the left tree.
+    /// The merge base for a three-dot diff; otherwise the left tree.
     pub(crate) base: TreeId,
     pub(crate) left: TreeId,
     pub(crate) right: TreeId,
@@ -30,7 +31,7 @@ pub(crate) struct DiffTrees {
 }
 
 impl Context {
-    /// Trees that are to be compared: what both sides come from, the left one and the right one.
+    /// Prepares a diff of the base, left and right trees.
     pub(crate) async fn diff_trees(
         &self,
         repository: &RepositoryRecord,
@@ -50,7 +51,7 @@ impl Context {
 }
 
 impl DiffTrees {
-    /// How the trees differ.
+    /// Returns the diff of the trees.
     pub(crate) fn diff(&self, query: &DirectoryQuery) -> DirectoryDiff {
         let Self { ranges, pool, base, left, right, .. } = self;
         let (base, left, right) = (*base, *left, *right);
@@ -63,7 +64,7 @@ impl DiffTrees {
     }
 }
 
-/// Has workers compute parts of a diff.
+/// Delegates parts of a diff to workers.
 struct OnWorkers {
     workers: Arc<dyn PartWorkers>,
     /// The whole diff.

@@ -1,4 +1,4 @@
-//! What another process is asked to compute, as bytes.
+//! Encoding of the tasks sent to other processes.
 
 use std::sync::Arc;
 
@@ -11,15 +11,16 @@ use prost::Message;
 use crate::choices::Choices;
 use crate::record::RepositoryRecord;
 
-/// The layout that is written, and the only one that is read: processes with others compute for themselves.
+/// The only encoding version that is written and read. Processes with another version compute their parts
+/// locally.
 const VERSION: u32 = 1;
 
 /// A part of a tree or of a diff that is to be computed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct PartTask {
-    /// Where the files of trees are.
+    /// The storage namespace of the tree files.
     pub(super) namespace: Arc<str>,
-    /// The repository's, which has the rules of its trees.
+    /// The repository's format version, which determines the tree format.
     pub(super) format_version: u32,
     pub(super) work: Work,
     pub(super) bounds: Bounds,
@@ -27,19 +28,19 @@ pub(super) struct PartTask {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Work {
-    /// A tree is made.
+    /// Builds a tree.
     Tree(TreeWork),
-    /// Trees are compared, as by [`DirectoryDiff::of_merge`](braid_tree::DirectoryDiff::of_merge).
+    /// Compares trees, like [`DirectoryDiff::of_merge`](braid_tree::DirectoryDiff::of_merge).
     Diff { base: TreeId, left: TreeId, right: TreeId, query: DirectoryQuery },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum TreeWork {
-    /// The sealed layers of a branch are folded over its base.
+    /// Folds the sealed layers of a branch into its base.
     Fold {
         /// The branch's record as it is stored.
         branch: Bytes,
-        /// The state of the key-value store that is read.
+        /// The timestamp at which the key-value store is read.
         timestamp: Timestamp,
     },
     Merge {
@@ -75,7 +76,7 @@ enum WorkMessage {
     Merge(MergeMessage),
     #[prost(message, tag = "8")]
     Diff(DiffMessage),
-    /// A merge with choices. Who does not know them must refuse it.
+    /// A merge with choices. A process that does not support them must reject it.
     #[prost(message, tag = "9")]
     MergeByChoices(MergeByChoicesMessage),
 }
@@ -96,7 +97,7 @@ struct MergeMessage {
     dest: Bytes,
     #[prost(bytes = "bytes", tag = "3")]
     source: Bytes,
-    /// 0 refuses, 1 takes the source's content, 2 the destination's.
+    /// 0 fails on conflicts, 1 takes the source's content, 2 the destination's.
     #[prost(uint32, tag = "4")]
     strategy: u32,
 }

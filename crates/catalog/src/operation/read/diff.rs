@@ -1,4 +1,4 @@
-//! What differs between two refs, or between a branch and its head.
+//! Diffs between two refs, or between a branch and its head.
 
 use std::sync::Arc;
 
@@ -16,27 +16,27 @@ use crate::record::RepositoryRecord;
 use crate::resolve::{Resolved, resolve};
 use crate::view::{Stack, View};
 
-/// Which refs to compare.
+/// A request to compare two refs.
 #[derive(Debug, Clone)]
 pub struct DiffRequest {
     /// The left side: a commit.
     pub left: RefExpression,
-    /// The right side: a commit, or with `$` a branch with what is staged.
+    /// The right side: a commit or, with `$`, a branch including its staged changes.
     pub right: RefExpression,
-    /// Which differences are meant.
+    /// The kind of diff.
     pub mode: DiffMode,
-    /// Which differences.
+    /// Filter and grouping of the differences.
     pub query: DiffQuery,
 }
 
 impl Context {
-    /// What differs between two refs.
+    /// Returns the differences between two refs.
     pub async fn diff(&self, repository: &RepositoryName, request: &DiffRequest) -> Result<Differences> {
         let query = directory_query(&request.query);
         self.diff_in(self.snapshot().await?, repository, request, &query).await
     }
 
-    /// One page of what differs between two refs. All pages show one state.
+    /// Returns one page of the differences between two refs. All pages read the same snapshot.
     pub async fn list_diff(
         &self,
         repository: &RepositoryName,
@@ -59,12 +59,12 @@ impl Context {
             };
             items.push(item);
         }
-        // The next item may take long to count, so nothing finds out here whether there is one.
+        // Counting the next item may be slow, so do not check whether there is one.
         let next_token = items.last().map(|item| start.token_after(item.name().as_bytes()));
         Ok(Page { items, next_token: next_token.unwrap_or_default() })
     }
 
-    /// What is uncommitted on a branch.
+    /// Returns the uncommitted changes of a branch.
     pub async fn diff_branch(
         &self,
         repository: &RepositoryName,
@@ -116,7 +116,7 @@ impl Context {
         Ok(Differences { source, namespace: repository.storage_namespace, _snapshot: snapshot })
     }
 
-    /// The right side: a tree alone unless what is uncommitted is asked for.
+    /// Resolves the right side: only a tree, unless uncommitted changes are requested.
     async fn right_side(
         &self,
         snapshot: &Arc<dyn Snapshot>,
@@ -132,9 +132,9 @@ impl Context {
     }
 }
 
-/// What is compared: a tree, with a tree that may have layers on top.
+/// The sides of a diff: a tree, and a tree that may have layers on top.
 struct DiffSides {
-    /// What both sides come from, if only what a merge would change is wanted; else the left tree.
+    /// The merge base for a three-dot diff; otherwise the left tree.
     base: TreeId,
     left: TreeId,
     right: Stack,

@@ -9,12 +9,12 @@ use braid_types::{Code, Error, ObjectPath, PathPrefix, PrefixChanges, Result};
 use super::staged_diff::StagedDiff;
 use crate::view::Object;
 
-/// Which differences, and whether they are rolled up.
+/// Filter and grouping of a diff.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DiffQuery {
     /// Only paths that begin with it.
     pub prefix: PathPrefix,
-    /// Paths that hold it after the prefix are counted together as one common prefix; empty for none.
+    /// Paths that contain it after the prefix are grouped into one common prefix; empty for none.
     pub delimiter: String,
     /// Only items after it: a path or a common prefix; empty for all.
     pub after: String,
@@ -26,7 +26,7 @@ pub struct DiffQuery {
 pub enum Changed {
     /// A path that differs.
     Path(Side),
-    /// Paths that differ and begin alike.
+    /// Differing paths that share a prefix.
     CommonPrefix(PrefixChanges),
 }
 
@@ -35,21 +35,21 @@ pub enum Changed {
 pub struct Side {
     /// The path.
     pub path: ObjectPath,
-    /// How it differs, from left to right.
+    /// The kind of difference, from left to right.
     pub kind: DifferenceKind,
-    /// Whether a merge of the right side into the left one would conflict here. Only a three-dot diff says so.
+    /// Whether a merge of the right side into the left one would conflict here. Only set by a three-dot diff.
     pub conflict: bool,
-    /// What the left side has.
+    /// The object on the left side.
     pub left: Option<Object>,
-    /// What the right side has.
+    /// The object on the right side.
     pub right: Option<Object>,
 }
 
-/// All that differs, in order.
+/// A cursor over all differences, in order.
 pub struct Differences {
     pub(crate) source: Source,
     pub(crate) namespace: Arc<str>,
-    /// Holds the state that is read.
+    /// Keeps the snapshot alive.
     pub(crate) _snapshot: Arc<dyn Snapshot>,
 }
 
@@ -59,7 +59,7 @@ pub(crate) enum Source {
 }
 
 impl Differences {
-    /// The next item. After an error there is no going on.
+    /// Returns the next item. Do not call again after an error.
     pub async fn next(&mut self) -> Result<Option<Changed>> {
         let next = match &mut self.source {
             Source::Trees(diff) => diff.next().await?,
@@ -70,7 +70,7 @@ impl Differences {
 }
 
 impl Changed {
-    /// What the item is listed as: the path or the common prefix.
+    /// Returns the item's name: the path or the common prefix.
     pub fn name(&self) -> &str {
         match self {
             Self::Path(side) => side.path.as_str(),

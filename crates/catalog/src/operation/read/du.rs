@@ -1,7 +1,7 @@
-//! How much is stored under a prefix: of all of it, or directory by directory.
+//! Storage usage under a prefix, in total or by directory.
 //!
-//! What is in trees is told by their descriptors, also where layers show it elsewhere. What is staged is walked, each change
-//! compared with what it hides.
+//! Usage in trees comes from their descriptors, even where layers show it at other paths. Staged changes are
+//! scanned, and each is compared with the entry that it hides.
 
 use std::sync::Arc;
 
@@ -15,23 +15,23 @@ use crate::context::Context;
 use crate::load::load_repository;
 use crate::view::View;
 
-/// How many directories are listed at a time, and how many of them are summed up at a time.
+/// Number of directories listed at once, and number summed concurrently.
 const LISTED_AT_ONCE: usize = 100;
 const SUMMED_AT_ONCE: usize = 8;
 
-/// How much there is under one prefix.
+/// The usage under one prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PrefixUsage {
     /// The prefix.
     pub prefix: PathPrefix,
-    /// How much there is.
+    /// The usage.
     pub usage: Usage,
 }
 
-/// How much there is in each directory of a prefix, by path; last in the whole prefix.
+/// The usage of each directory in a prefix, ordered by path, followed by the total.
 pub struct DirectoryUsages {
     prefix: PathPrefix,
-    /// `None` when all of it was listed.
+    /// `None` when the listing is complete.
     listing: Option<ObjectCursor>,
     view: View,
     snapshot: Arc<dyn Snapshot>,
@@ -39,7 +39,7 @@ pub struct DirectoryUsages {
 }
 
 impl Context {
-    /// How much is stored at `reference` under paths that begin with `prefix`.
+    /// Returns the usage at `reference` of the paths that begin with `prefix`.
     pub async fn usage(
         &self,
         repository: &RepositoryName,
@@ -52,7 +52,8 @@ impl Context {
         view.usage(&snapshot, prefix.as_bytes()).await
     }
 
-    /// The same, and before it of each common prefix below, up to and with the `delimiter`; all from one state.
+    /// Returns the usage of each common prefix below `prefix`, up to and including the `delimiter`, followed
+    /// by the total. All values come from one snapshot.
     pub async fn usage_by_directory(
         &self,
         repository: &RepositoryName,
@@ -72,7 +73,7 @@ impl Context {
 }
 
 impl DirectoryUsages {
-    /// Some more; nothing at the end. After an error there is no going on.
+    /// Returns the next batch, which is empty at the end. Do not call again after an error.
     pub async fn next_items(&mut self) -> Result<Vec<PrefixUsage>> {
         while let Some(listing) = &mut self.listing {
             let items = listing.next_items(LISTED_AT_ONCE).await?;

@@ -1,4 +1,4 @@
-//! Listing objects: pages of one state, or all of it as a cursor.
+//! Object listings of one snapshot, in pages or as a cursor.
 
 use std::sync::Arc;
 
@@ -12,38 +12,38 @@ use crate::load::load_repository;
 use crate::page::{Page, PageRequest, PageStart};
 use crate::view::Object;
 
-/// What to list.
+/// A request to list objects.
 #[derive(Debug, Clone, Default)]
 pub struct ListRequest {
     /// Only paths that begin with it.
     pub prefix: PathPrefix,
-    /// Paths that hold it after the prefix are rolled up into one common prefix; empty for none.
+    /// Paths that contain it after the prefix are grouped into one common prefix; empty for none.
     pub delimiter: String,
     /// Only paths after it; empty for all.
     pub after: String,
 }
 
-/// One line of a listing.
+/// One item of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Listing {
     /// An object.
     Object(Object),
-    /// The beginning that several paths share, up to and with the delimiter.
+    /// A prefix that several paths share, up to and including the delimiter.
     CommonPrefix(String),
 }
 
-/// All that a listing finds, in order, from one state.
+/// A cursor over all items of a listing, in order, from one snapshot.
 pub struct ObjectCursor {
     cursor: Box<dyn Cursor>,
     query: ListQuery,
     namespace: Arc<str>,
     done: bool,
-    // Holds the state that the cursor reads.
+    // Keeps the cursor's snapshot alive.
     _snapshot: Arc<dyn Snapshot>,
 }
 
 impl ObjectCursor {
-    /// The next items, at most `limit`; none at the end.
+    /// Returns at most `limit` further items; empty at the end.
     pub async fn next_items(&mut self, limit: usize) -> Result<Vec<Listing>> {
         if self.done {
             return Ok(Vec::new());
@@ -63,7 +63,7 @@ impl ObjectCursor {
 }
 
 impl Context {
-    /// One page of the objects at `reference`.
+    /// Returns one page of the objects at `reference`.
     pub async fn list_objects(
         &self,
         repository: &RepositoryName,
@@ -92,7 +92,7 @@ impl Context {
         Ok(Page { items, next_token })
     }
 
-    /// All objects at `reference`, from one state.
+    /// Returns a cursor over all objects at `reference`, from one snapshot.
     pub async fn object_cursor(
         &self,
         repository: &RepositoryName,

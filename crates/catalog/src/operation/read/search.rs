@@ -1,4 +1,4 @@
-//! Search: ranges are searched by their indexes, and what is uncommitted entry by entry.
+//! Object search. Ranges are searched through their indexes, uncommitted changes entry by entry.
 
 use std::sync::Arc;
 
@@ -17,22 +17,22 @@ use crate::record::{RepositoryRecord, RepositoryState};
 use crate::storage::Folder;
 use crate::view::{Changes, Object, View};
 
-/// Ranges that are searched at the same time.
+/// Number of ranges searched concurrently.
 const AT_ONCE: usize = 64;
 
-/// What to search for.
+/// A search request.
 #[derive(Debug, Clone)]
 pub struct SearchRequest {
     /// Only paths that begin with it.
     pub prefix: PathPrefix,
-    /// What must match.
+    /// The query to match.
     pub query: Query,
     /// The order of the results.
     pub order: SearchOrder,
 }
 
 impl Context {
-    /// Returns one page of the objects that match, and the number of all. All pages show one state.
+    /// Returns one page of the matching objects, and their total number. All pages read the same snapshot.
     pub async fn search(
         &self,
         repository: &RepositoryName,
@@ -63,7 +63,7 @@ impl Context {
         let repository = load_repository(&start.snapshot, repository).await?;
         let (view, query) =
             (self.view(&start.snapshot, &repository, reference).await?, query.under(prefix.as_str()));
-        // The first page has counted, so later ones in the order of paths read only their own part.
+        // The first page has computed the total, so later pages in path order read only their own part.
         let resumed = after.clone().filter(|_| *order == SearchOrder::Path).map(|after| after.path);
         let from = resumed.as_deref().unwrap_or(query.prefix().as_bytes());
         let mut search = Search {
@@ -187,7 +187,7 @@ impl Search<'_> {
         Ok(paths)
     }
 
-    /// Returns whether nothing from this path on matters.
+    /// Returns whether this path and all later ones are irrelevant.
     fn is_past(&self, path: &[u8]) -> bool {
         let prefix = self.query.prefix().as_bytes();
         (path > prefix && !path.starts_with(prefix)) || (self.is_counted && !self.results.has_room(0, path))

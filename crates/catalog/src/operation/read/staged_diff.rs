@@ -1,9 +1,10 @@
 //! The diff of a tree against another tree with staged changes on top.
 //!
-//! Two diffs are put one over the other: from the left tree to the one below the staged changes, which skips what is equal, and
-//! from there to the staged changes. A path in both goes from the first one's left to the second one's right. A common prefix
-//! that only the trees differ under is taken from their diff as it is; one that staged changes are under as well is
-//! looked into path by path. In a diff of a merge, the base and the left tree are asked for each path that was staged.
+//! Two diffs are composed: from the left tree to the tree below the staged changes, which skips equal parts,
+//! and from there to the staged changes. A path in both takes its left value from the first and its right
+//! value from the second. A common prefix without staged changes is taken from the tree diff as is; one with
+//! staged changes is examined path by path. In a three-dot diff, each staged path is also looked up in the
+//! base and the left tree.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -18,21 +19,21 @@ use crate::view::Changes;
 
 /// Differences from a tree to staged changes over another tree, rolled up.
 pub(crate) struct StagedDiff {
-    /// The right one is that below the staged changes.
+    /// The right tree is the one below the staged changes.
     trees: DiffTrees,
     prefix: Bytes,
     below: DirectoryDiff,
     above: Above,
-    /// In a diff of a merge.
+    /// Set for a three-dot diff.
     merge: Option<MergeLookup>,
     next_below: Option<Changed>,
-    /// Takes the differences that are only staged.
+    /// Rolls up the differences that are only staged.
     rolled: RollUp,
-    /// Items that are complete, the next one last.
+    /// Completed items, in reverse order.
     ready: Vec<Changed>,
 }
 
-/// What is staged, compared with what it hides.
+/// The staged changes, compared with the entries that they hide.
 struct Above {
     /// `None` if no item can come from it.
     pending: Option<Pending<Changes>>,
@@ -40,7 +41,7 @@ struct Above {
 }
 
 impl StagedDiff {
-    /// The items of `query`; `changes` gives what is staged from a path on.
+    /// Creates the diff for `query`. `changes` returns the staged changes from a given path on.
     pub(crate) fn new(
         trees: DiffTrees,
         query: &DirectoryQuery,
@@ -56,7 +57,7 @@ impl StagedDiff {
         Self { trees, prefix, below, above, merge, next_below: None, rolled, ready: Vec::new() }
     }
 
-    /// The next item.
+    /// Returns the next item.
     pub(crate) async fn next(&mut self) -> Result<Option<Changed>, TreeError> {
         loop {
             if let Some(ready) = self.ready.pop() {
@@ -86,7 +87,7 @@ impl StagedDiff {
         }
     }
 
-    /// Rolls up a change of what no tree differs in.
+    /// Rolls up a staged change at a path where the trees do not differ.
     async fn roll_staged(&mut self) -> Result<(), TreeError> {
         let staged = self.above.take();
         if let Some(difference) = self.difference(None, staged).await? {
@@ -96,7 +97,8 @@ impl StagedDiff {
         Ok(())
     }
 
-    /// The difference of a path with a staged change, if one is left; `below` is how the trees differ there.
+    /// Returns the net difference, if any, of a path with a staged change. `below` is the trees' difference
+    /// there.
     async fn difference(
         &mut self,
         below: Option<Difference>,
@@ -109,7 +111,7 @@ impl StagedDiff {
         }
     }
 
-    /// What becomes of an item of the trees that staged changes are in.
+    /// Combines an item of the tree diff with the staged changes in it.
     async fn compose(&mut self, below: Changed) -> Result<Option<Changed>, TreeError> {
         match below {
             Changed::Path(below) => {
@@ -141,13 +143,13 @@ impl StagedDiff {
                 Some(staged) => self.difference(taken, staged).await?,
                 None => taken,
             };
-            // All of them are of the one prefix, so none completes an item.
+            // They all share one prefix, so none completes an item.
             difference.map(|difference| self.rolled.add(difference));
         }
     }
 }
 
-/// The next item of a diff that rolls up nothing.
+/// Returns the next item of a diff without roll-up.
 async fn next_path(diff: &mut DirectoryDiff) -> Result<Option<Difference>, TreeError> {
     match diff.next().await? {
         Some(Changed::Path(difference)) => Ok(Some(difference)),
@@ -157,7 +159,7 @@ async fn next_path(diff: &mut DirectoryDiff) -> Result<Option<Difference>, TreeE
 }
 
 impl Above {
-    /// The path of the next difference, if it begins with `prefix`.
+    /// Returns the path of the next difference, if it begins with `prefix`.
     async fn peek(&mut self, prefix: &[u8]) -> Result<Option<Bytes>, TreeError> {
         if self.next.is_none()
             && let Some(pending) = &mut self.pending
@@ -179,7 +181,7 @@ enum Place {
     After,
 }
 
-/// Where a path is, seen from an item of the trees.
+/// Returns the position of a path relative to an item of the tree diff.
 fn place(key: &Bytes, item: &Changed) -> Place {
     let is_in = match item {
         Changed::Path(difference) => difference.key == *key,

@@ -14,11 +14,11 @@ use crate::record::RepositoryRecord;
 use crate::resolve::{Resolved, resolve};
 use crate::view::{Object, Reads, View};
 
-/// Most ranges read at once for one call.
+/// Maximum number of ranges read concurrently for one call.
 const PARALLEL_LOOKUPS: usize = 16;
 
 impl Context {
-    /// The object at `path`, in the branch with its staged entries or in a commit.
+    /// Returns the object at `path`, in a commit or in a branch including its staged entries.
     pub async fn stat(
         &self,
         repository: &RepositoryName,
@@ -42,7 +42,7 @@ impl Context {
         Object::from_record(&record, &repository.storage_namespace)
     }
 
-    /// The objects at `paths`, in their order and from one state; `None` where there is no object.
+    /// Returns the objects at `paths`, in order and from one snapshot; `None` for a missing object.
     ///
     /// Costs one read of the key-value store for all staged entries, and each range of the tree once.
     pub async fn stat_many(
@@ -57,7 +57,7 @@ impl Context {
         objects_at(view, snapshot, repository, paths).await
     }
 
-    /// The commit that `reference` names, and its id.
+    /// Returns the commit that `reference` names, and its id.
     pub async fn commit_at(
         &self,
         repository: &RepositoryName,
@@ -69,7 +69,7 @@ impl Context {
         Ok((id, self.load_commit(&snapshot, &repository, &id).await?))
     }
 
-    /// What `reference` names.
+    /// Resolves `reference`.
     pub async fn resolve_ref(
         &self,
         repository: &RepositoryName,
@@ -89,7 +89,7 @@ impl Context {
         RepositoryCommits::new(self, reads, repository.id).commit(id).await
     }
 
-    /// What an object read at `reference` sees.
+    /// Returns the view for object reads at `reference`.
     pub(crate) async fn view(
         &self,
         snapshot: &Arc<dyn Snapshot>,
@@ -111,7 +111,7 @@ impl Context {
     }
 }
 
-/// The objects at `paths` in a view.
+/// Looks up the objects at `paths` in a view.
 pub(super) async fn objects_at(
     view: &View,
     snapshot: Arc<dyn Snapshot>,

@@ -1,4 +1,4 @@
-//! Bringing what is committed under a prefix into the cache before it is read.
+//! Cache warming for the committed ranges under a prefix.
 
 use braid_tree::{open_tree, prefix_end};
 use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
@@ -7,12 +7,12 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use crate::context::Context;
 use crate::load::load_repository;
 
-/// How many ranges are brought at a time.
+/// Number of ranges loaded concurrently.
 const AT_ONCE: usize = 16;
 
 impl Context {
-    /// Brings the committed ranges that have paths under `prefix` into the cache of the workers, or of this process if there are none.
-    /// Returns how many they are.
+    /// Loads the committed ranges that have paths under `prefix` into the workers' cache, or into this
+    /// process's if there are no workers. Returns their number.
     pub async fn warm(
         &self,
         repository: &RepositoryName,

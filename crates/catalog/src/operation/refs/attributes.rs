@@ -27,7 +27,7 @@ struct Subject {
 }
 
 impl Context {
-    /// The attributes of a branch if `reference` is its bare name, else of the commit.
+    /// Returns the attributes of a branch if `reference` is its bare name, else those of the commit.
     pub async fn ref_attributes(
         &self,
         repository: &RepositoryName,
@@ -41,7 +41,7 @@ impl Context {
             .attributes)
     }
 
-    /// Changes those attributes, and returns all.
+    /// Edits the attributes of a branch or commit, and returns all of them.
     pub async fn edit_ref_attributes(
         &self,
         repository: &RepositoryName,
@@ -66,7 +66,7 @@ impl Context {
             edit.apply(&mut change.attributes);
             check_metadata(reference.text(), &change.attributes)?;
             let record = AttributesRecord { values: change.attributes.clone() };
-            // Whoever deletes the branch meanwhile deletes this key, and conflicts.
+            // A concurrent deletion of the branch deletes this key, and so conflicts.
             txn.put(key, record.to_row());
             request.log(self, &mut *txn, &repository.id, change);
             request.record(self, &mut *txn, Answer::Done);

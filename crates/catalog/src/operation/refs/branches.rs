@@ -47,7 +47,7 @@ impl Context {
         self.make_branch(repository, name, source, false, by).await
     }
 
-    /// The same; a `hidden` branch is left out of lists that do not ask for such.
+    /// Like `create_branch`, but a `hidden` branch is listed only on request.
     pub async fn make_branch(
         &self,
         repository: &RepositoryName,
@@ -93,10 +93,10 @@ impl Context {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
-        // The commit needs no lock: whoever deletes it, or its data, takes the fence.
+        // The commit needs no lock: deleting it, or its data, requires the fence.
         let head = resolve(self, &txn, &repository, source).await?.committed(source)?.commit;
         refuse_taken_name(&txn, &repository, name).await?;
-        // Whoever makes a tag of this name meanwhile locks the branch's key, so one of the two conflicts.
+        // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.
         let record = BranchRecord { hidden, ..self.new_branch(&txn, &repository, head).await? };
         txn.insert(record::branch::key(&repository.id, name), record.encode());
         let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
@@ -123,7 +123,7 @@ impl Context {
         })
     }
 
-    /// The branch of this name.
+    /// Returns the branch of this name.
     pub async fn branch(&self, repository: &RepositoryName, name: &BranchName) -> Result<BranchInfo> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -131,7 +131,7 @@ impl Context {
         Ok(BranchInfo { name: name.clone(), head: branch.head })
     }
 
-    /// Branches whose names begin with `prefix`, by name.
+    /// Lists the branches whose names begin with `prefix`, ordered by name.
     pub async fn list_branches(
         &self,
         repository: &RepositoryName,
@@ -150,7 +150,7 @@ impl Context {
         })
     }
 
-    /// Deletes a branch and what is uncommitted on it. Its commits stay.
+    /// Deletes a branch and its uncommitted changes. Its commits stay.
     pub async fn delete_branch(
         &self,
         repository: &RepositoryName,
@@ -167,7 +167,7 @@ impl Context {
             refuse_default_branch(&repository, name)?;
             let branch = lock_branch(self, &mut *txn, &repository, name).await?;
             let held = branch.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-            // It may have become the default branch meanwhile; behind the fence it cannot any more.
+            // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
             refuse_default_branch(&load_writable(&txn, &repository.name).await?, name)?;
             held.seal(&mut *txn);
             let key = record::branch::key(&repository.id, name);
@@ -183,7 +183,7 @@ impl Context {
     }
 }
 
-/// The first rows of branches that are shown.
+/// Returns the first rows of visible branches.
 async fn shown_rows(
     start: &PageStart,
     mut range: KeyRange,

@@ -1,7 +1,7 @@
-//! Which branch of a repository is the default one.
+//! The default branch of a repository.
 //!
-//! It cannot be deleted, so whoever sets it passes the branch's fence, which whoever deletes a branch holds: of the two, the
-//! second sees what the first did.
+//! It cannot be deleted. Setting it passes the branch's fence, and deleting a branch holds that fence, so the
+//! later operation sees the earlier one.
 
 use braid_types::{BranchName, RepositoryName, Result};
 
@@ -48,7 +48,7 @@ impl Context {
         if open.token != token {
             return Ok(Attempt::LostRace(lost_race(branch.as_str())));
         }
-        // It takes no number: nothing is staged.
+        // No change log numbers are needed: nothing is staged.
         open.fence().shared_many(&mut *txn, lane.lane(), 0).await?;
         repository.default_branch = branch.clone();
         txn.put(record::repository::key(name), repository.encode());

@@ -1,7 +1,8 @@
-//! Pull requests: branches that are proposed to be merged into others.
+//! Pull requests: proposals to merge one branch into another.
 //!
-//! One is open, closed or merged. Closing it can be undone; merging it cannot, and happens in the transaction that publishes the merge
-//! ([`merge`]). It outlives its branches, and is removed with its repository.
+//! A pull request is open, closed or merged. A closed one can be reopened. Merging is final, and happens in
+//! the transaction that publishes the merge ([`merge`]). A pull request outlives its branches, and is removed
+//! with its repository.
 
 mod merge;
 
@@ -23,36 +24,36 @@ use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::Reads;
 
-/// Pull requests looked at in one scan: each may have a long description.
+/// Number of pull requests read in one scan; each may have a long description.
 const BATCH: usize = 100;
 
-/// A pull request to be made.
+/// A request to create a pull request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CreatePull {
-    /// What it is called; at most [`limits::PULL_TITLE_BYTES`].
+    /// The title; at most [`limits::PULL_TITLE_BYTES`].
     pub title: String,
-    /// What is said of it; at most [`limits::PULL_DESCRIPTION_BYTES`].
+    /// The description; at most [`limits::PULL_DESCRIPTION_BYTES`].
     pub description: String,
-    /// Who makes it.
+    /// The author.
     pub author: String,
-    /// The branch that is to be merged.
+    /// The branch to merge.
     pub source: BranchName,
-    /// The branch that it is to be merged into.
+    /// The branch to merge into.
     pub destination: BranchName,
 }
 
-/// What is to be changed of a pull request.
+/// Changes to a pull request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct UpdatePull {
-    /// What it is called from now on.
+    /// The new title.
     pub title: Option<String>,
-    /// What is said of it from now on.
+    /// The new description.
     pub description: Option<String>,
-    /// Whether it is open from now on, or closed.
+    /// The new state: open or closed.
     pub open: Option<bool>,
 }
 
-/// Which pull requests of a list are wanted.
+/// A filter for listing pull requests.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum PullFilter {
     /// All.
@@ -65,7 +66,7 @@ pub enum PullFilter {
 }
 
 impl Context {
-    /// Makes a pull request.
+    /// Creates a pull request.
     ///
     /// # Errors
     /// [`Code::BranchNotFound`], [`Code::SameBranch`], [`Code::LimitExceeded`].
@@ -96,7 +97,7 @@ impl Context {
         .await
     }
 
-    /// A pull request.
+    /// Returns a pull request.
     ///
     /// # Errors
     /// [`Code::PullRequestNotFound`].
@@ -106,7 +107,7 @@ impl Context {
         load_pull(&snapshot, &repository, id).await
     }
 
-    /// Pull requests whose ids begin with a prefix, the newest first, without their descriptions.
+    /// Lists the pull requests whose ids begin with a prefix, newest first, without their descriptions.
     pub async fn list_pulls(
         &self,
         repository: &RepositoryName,
@@ -121,7 +122,7 @@ impl Context {
         let all = pull::range(&repository.id, names.prefix);
         let mut range = start.range(all, names.after, |id| pull::key_of(&repository.id, id));
         let mut items = Vec::new();
-        // One more than wanted tells that there is another page.
+        // One extra item shows that there is another page.
         while items.len() <= limit {
             let rows = start.snapshot.scan(&range, ScanOptions::first(BATCH)).await?;
             let Some((last, _)) = rows.last() else { break };
@@ -142,7 +143,7 @@ impl Context {
         Ok(Page { items, next_token })
     }
 
-    /// Changes what is said of a pull request, closes it or opens it again, and gives it as it is then.
+    /// Edits, closes or reopens a pull request, and returns its new state.
     ///
     /// # Errors
     /// [`Code::PullRequestNotOpen`] if it was merged, [`Code::PullRequestNotFound`], [`Code::LimitExceeded`].
@@ -172,7 +173,8 @@ impl Context {
         .await
     }
 
-    /// Ends a transaction that wrote a pull request. It must not outlive the repository, which is locked for that.
+    /// Commits a transaction that wrote a pull request. Locks the repository, so that the row cannot outlive
+    /// it.
     async fn finish_pull(
         &self,
         mut txn: Box<dyn Transaction>,
@@ -220,7 +222,7 @@ impl UpdatePull {
         hasher.int64(self.open.map_or(-1, i64::from))
     }
 
-    /// The pull request as it is to be.
+    /// Returns the updated pull request.
     fn apply(&self, found: PullRecord, context: &Context) -> Result<PullRecord> {
         let state = match (found.state, self.open) {
             (PullState::Merged { .. }, _) => return Err(not_open(&found)),
@@ -275,7 +277,7 @@ fn no_pull(repository: &RepositoryRecord, id: PullId) -> Error {
     Error::new(Code::PullRequestNotFound, id.to_string(), message)
 }
 
-/// The error of one that would have to be open, or at least not merged.
+/// Returns the error for a pull request that must be open, or at least not merged.
 fn not_open(found: &PullRecord) -> Error {
     let id = found.id;
     let message = match found.state {

@@ -20,12 +20,12 @@ use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState};
 use crate::request_context::RequestContext;
 use crate::view::Reads;
 
-/// What to create.
+/// A request to create a repository.
 #[derive(Debug, Clone)]
 pub struct CreateRepository {
     /// Its name.
     pub name: RepositoryName,
-    /// Where its data is to live.
+    /// The location of its data.
     pub storage_namespace: String,
     /// Its first branch.
     pub default_branch: BranchName,
@@ -109,12 +109,12 @@ impl Context {
         repository
     }
 
-    /// The repository of this name.
+    /// Returns the repository of this name.
     pub async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         load_repository(&self.snapshot().await?, name).await
     }
 
-    /// Repositories whose names begin with `prefix`, by name.
+    /// Lists the repositories whose names begin with `prefix`, ordered by name.
     pub async fn list_repositories(
         &self,
         names: impl Into<Names<'_>> + Send,
@@ -140,7 +140,7 @@ impl Context {
             }
             txn.lock_for_update(&record::repository::key(name), self.settings.lock_wait).await?;
             let repository = load_any_repository(&txn, name).await?;
-            // The fence is held exclusively: no branch or tag is made from here on.
+            // Hold the fence exclusively, so that no more branches or tags are created.
             let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             held.seal(&mut *txn);
             txn.delete(record::repository::key(name));
@@ -155,7 +155,7 @@ impl Context {
     }
 }
 
-/// Refuses the name of a repository that is there, and a storage namespace that one holds.
+/// Rejects a repository name or a storage namespace that is already in use.
 pub(crate) async fn refuse_taken(reads: &dyn Reads, name: &RepositoryName, namespace: &str) -> Result<()> {
     if reads.get(&record::repository::key(name)).await?.is_some() {
         let message = format!("repository '{name}' exists already");
@@ -180,7 +180,7 @@ pub(crate) fn check_namespace(namespace: &str) -> Result<()> {
     Ok(())
 }
 
-/// Refuses to touch a repository's default branch.
+/// Rejects an operation on a repository's default branch.
 pub(crate) fn refuse_default_branch(repository: &RepositoryRecord, branch: &BranchName) -> Result<()> {
     if repository.default_branch != *branch {
         return Ok(());

@@ -1,4 +1,4 @@
-//! What can be set of a repository as a whole.
+//! Repository settings.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::request_context::RequestContext;
 use crate::view::Reads;
 
 impl Context {
-    /// Says whether a repository takes changes. One that is under way at that moment may still be made.
+    /// Sets whether a repository is read-only. An in-flight change may still commit.
     pub async fn set_read_only(
         &self,
         name: &RepositoryName,
@@ -35,10 +35,11 @@ impl Context {
         .await
     }
 
-    /// Replaces the rules that protect branches, if they are still those of revision `expected` where one is given.
+    /// Replaces the branch protection rules. If `expected` is given, the current rules must have that
+    /// revision.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if they are not.
+    /// [`Code::PreconditionFailed`] if the revision differs.
     pub async fn set_branch_protection(
         &self,
         name: &RepositoryName,
@@ -57,7 +58,7 @@ impl Context {
         self.change_repository(name, &request, change).await.map(drop)
     }
 
-    /// Sets the options that are given, and returns all.
+    /// Sets the given options, and returns all options.
     pub async fn update_options(
         &self,
         name: &RepositoryName,
@@ -102,17 +103,17 @@ impl Context {
         .await
     }
 
-    /// A repository's metadata.
+    /// Returns a repository's metadata.
     pub async fn repository_metadata(&self, name: &RepositoryName) -> Result<BTreeMap<String, String>> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
         load_metadata(&snapshot, &repository).await
     }
 
-    /// Sets some keys of a repository's metadata, removes others, and gives all of it.
+    /// Sets and removes keys of a repository's metadata, and returns the result.
     ///
     /// # Errors
-    /// [`Code::LimitExceeded`] if it would become too much.
+    /// [`Code::LimitExceeded`] if the result would be too large.
     pub async fn update_repository_metadata(
         &self,
         name: &RepositoryName,
@@ -139,10 +140,10 @@ impl Context {
         .await
     }
 
-    /// For how long a repository's commits are kept.
+    /// Returns a repository's retention rules.
     ///
     /// # Errors
-    /// [`Code::SettingNotFound`] if that was never set.
+    /// [`Code::SettingNotFound`] if none are set.
     pub async fn retention(&self, name: &RepositoryName) -> Result<RetentionRules> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
@@ -150,7 +151,7 @@ impl Context {
         found.map_or_else(|| Err(no_retention(name)), |bytes| RetentionRules::decode(&bytes))
     }
 
-    /// Sets for how long a repository's commits are kept, or forgets it.
+    /// Sets or removes a repository's retention rules.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] if there are too many rules.
@@ -180,7 +181,7 @@ impl Context {
         .await
     }
 
-    /// Ends a transaction that wrote a setting. It must not outlive the repository, which is locked for that.
+    /// Commits a transaction that wrote a setting. Locks the repository, so that the row cannot outlive it.
     async fn finish_setting(
         &self,
         mut txn: Box<dyn Transaction>,

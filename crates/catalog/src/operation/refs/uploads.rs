@@ -1,4 +1,4 @@
-//! Uploads in parts: what is known of those under way. Their parts are in the object store, of which nothing is known here.
+//! Records of multipart uploads. The parts are in the object store, which this module does not access.
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{BranchName, Code, Error, RepositoryId, Result, Time};
@@ -7,21 +7,21 @@ use crate::attempt::{finish, retry};
 use crate::context::Context;
 use crate::record::upload::{self, UploadPlace, UploadRecord};
 
-/// Rows read at once.
+/// Number of rows read at once.
 const BATCH: usize = 1000;
 
-/// Which uploads are to be listed.
+/// A request to list uploads.
 #[derive(Debug, Clone)]
 pub struct ListUploads {
-    /// Of which repository.
+    /// The repository.
     pub repository: RepositoryId,
-    /// To which branch.
+    /// The destination branch.
     pub branch: BranchName,
-    /// Only to paths that begin with it.
+    /// Only uploads to paths that begin with it.
     pub prefix: String,
-    /// Only after this path, or after this upload to it; a path of no upload will do.
+    /// Only after this path, or after this upload to it. The path need not have an upload.
     pub after: Option<(String, Option<String>)>,
-    /// The most uploads to answer.
+    /// Maximum number of uploads to return.
     pub limit: usize,
 }
 
@@ -43,7 +43,7 @@ impl ListUploads {
 }
 
 impl Context {
-    /// Notes an upload, or what became of it.
+    /// Creates or updates the record of an upload.
     pub async fn put_upload(&self, place: &UploadPlace, record: &UploadRecord) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin().await?;
@@ -53,7 +53,7 @@ impl Context {
         .await
     }
 
-    /// The upload at a place, under way or completed.
+    /// Returns an upload, in progress or completed.
     ///
     /// # Errors
     /// [`Code::UploadNotFound`].
@@ -62,7 +62,7 @@ impl Context {
         UploadRecord::decode(&row.ok_or_else(|| no_upload(place))?)
     }
 
-    /// Uploads under way to a branch, by path and then by id.
+    /// Lists the in-progress uploads to a branch, ordered by path and then by id.
     pub async fn list_uploads(&self, list: &ListUploads) -> Result<Vec<(UploadPlace, UploadRecord)>> {
         let mut found = Vec::new();
         let mut range = list.range()?;
@@ -82,8 +82,8 @@ impl Context {
         Ok(found)
     }
 
-    /// Some uploads of all repositories that began before `started`, completed or not; an empty answer says that there
-    /// are no more.
+    /// Returns a batch of uploads, completed or not, of all repositories that began before `started`; empty
+    /// if there are no more.
     pub async fn uploads_before(&self, started: Time) -> Result<Vec<(UploadPlace, UploadRecord)>> {
         let mut found = Vec::new();
         let mut range = upload::range();
@@ -102,7 +102,7 @@ impl Context {
         Ok(found)
     }
 
-    /// Forgets an upload.
+    /// Removes the record of an upload.
     pub async fn remove_upload(&self, place: &UploadPlace) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin().await?;

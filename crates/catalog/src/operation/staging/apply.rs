@@ -8,23 +8,23 @@ use super::stage::{Condition, Job, OnBranch, PathCondition, StagedOperation};
 use crate::branch_address::BranchAddress;
 use crate::request_context::RequestContext;
 
-/// What to do, all or nothing.
+/// A request to apply operations atomically.
 #[derive(Debug, Clone, Default)]
 pub struct ApplyRequest {
-    /// What must hold before anything is done.
+    /// Conditions checked before any operation.
     pub preconditions: Vec<Precondition>,
-    /// Up to 10,000 operations, carried out in order.
+    /// Up to 10,000 operations, applied in order.
     pub operations: Vec<ApplyOperation>,
 }
 
-/// What must hold of a path, whether or not it is written.
+/// A condition on a path, which need not be written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Precondition {
     /// The branch.
     pub at: BranchAddress,
     /// The path.
     pub path: ObjectPath,
-    /// What must hold of it.
+    /// The condition.
     pub condition: Condition,
 }
 
@@ -33,9 +33,9 @@ pub struct Precondition {
 pub struct ApplyOperation {
     /// The branch.
     pub at: BranchAddress,
-    /// The only repository of that name that will do, if the entry's address is relative to it.
+    /// The required repository id, if the entry's address is relative to that repository.
     pub repository_id: Option<RepositoryId>,
-    /// What to do on the branch.
+    /// The operation.
     pub operation: StagedOperation,
 }
 
@@ -47,7 +47,7 @@ struct Branches {
 }
 
 impl ApplyRequest {
-    /// The job that does it.
+    /// Converts the request to a job.
     pub(crate) fn job(&self, by: &RequestContext) -> Result<Job> {
         let mut branches = Branches::default();
         let preconditions = self.preconditions.iter().map(|precondition| OnBranch {
@@ -80,7 +80,7 @@ impl Branches {
         index
     }
 
-    /// Holds a branch to the repository that an operation means.
+    /// Pins a branch to the repository that an operation requires.
     fn pin(&mut self, on: usize, operation: &ApplyOperation) -> Result<()> {
         let Some(id) = operation.repository_id else {
             return Ok(());

@@ -1,4 +1,4 @@
-//! Reset: uncommitted changes are dropped, all of them or those of a path or prefix.
+//! Resets, which drop all uncommitted changes or those of a path or prefix.
 
 use braid_types::{BranchName, ObjectPath, RepositoryName, ResetScope, Result};
 use bytes::Bytes;
@@ -75,8 +75,8 @@ impl Context {
         finish(txn, branch.as_str()).await
     }
 
-    /// Makes the branch show at `path` what its head has there. A path that only the open layer mentions is simply
-    /// forgotten; above sealed layers, which do not change, the head's entry (or a tombstone) is staged again.
+    /// Resets `path` to its value in the branch's head. A path that only the open layer mentions is removed
+    /// from it. Sealed layers are immutable, so above them the head's entry (or a tombstone) is staged again.
     async fn try_reset_path(
         &self,
         repository: &RepositoryName,

@@ -1,4 +1,4 @@
-//! Staging puts and deletes in open layers, by jobs: load, [mod@decide], write, commit.
+//! Staging of puts and deletes in open layers. Each job goes through load, [mod@decide], write and commit.
 
 mod condition;
 mod decide;
@@ -35,86 +35,86 @@ pub enum StagedOperation {
     Put {
         /// The path.
         path: ObjectPath,
-        /// What it maps to from now on.
+        /// The new entry.
         entry: Entry,
-        /// What must hold of the path.
+        /// The condition on the path.
         condition: Condition,
     },
-    /// Removes a path. Removing one that is not there changes nothing.
+    /// Removes a path. Removing a missing path does nothing.
     Delete {
         /// The path.
         path: ObjectPath,
-        /// What must hold of the path.
+        /// The condition on the path.
         condition: Condition,
     },
-    /// Maps a path to what another one maps to, and removes that one.
+    /// Moves an entry to another path.
     Move {
-        /// The path that is there.
+        /// The existing path.
         source: ObjectPath,
-        /// Its new name.
+        /// The new path.
         destination: ObjectPath,
-        /// Whether an object at the new name may be lost.
+        /// Whether an object at the new path may be overwritten.
         overwrite: bool,
     },
-    /// Maps a path to what another one maps to. Both share the data.
+    /// Copies an entry to another path. Both share the data.
     Copy {
-        /// What is copied.
+        /// The source.
         source: CopySource,
-        /// The path that is to show it.
+        /// The destination path.
         path: ObjectPath,
-        /// The user's own keys and values of the copy; none: those of the source.
+        /// User metadata of the copy; `None` keeps the source's.
         metadata: Option<BTreeMap<String, String>>,
-        /// What must hold of the path.
+        /// The condition on the destination path.
         condition: Condition,
     },
-    /// Changes attributes of an object, and answers as a copy does.
+    /// Edits the attributes of an object. The result is the same as for a copy.
     Edit {
         /// The path.
         path: ObjectPath,
         /// The change.
         edit: AttributeEdit,
-        /// What is put if there is no object: the marker of a directory.
+        /// The directory marker to put if there is no object.
         marker: Option<Entry>,
-        /// What must hold of the path.
+        /// The condition on the path.
         condition: Condition,
     },
 }
 
-/// What an object is copied from, in the repository of the copy.
+/// The source of a copy, in the same repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CopySource {
-    /// At which state: a bare branch name is the branch with what is staged on it, by the transaction itself too. None: the
-    /// branch of the copy.
+    /// The ref to read. A bare branch name includes the branch's staged changes, even those of this
+    /// transaction. `None` means the destination branch.
     pub reference: Option<RefExpression>,
     /// The source's path.
     pub path: ObjectPath,
 }
 
-/// How one operation ended.
+/// The outcome of one operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Applied {
     /// The entry was put.
     Put,
     /// The path was removed.
     Deleted,
-    /// The object has its new name.
+    /// The object was moved.
     Moved,
-    /// The path shows this now.
+    /// The path now has this entry.
     Copied(Entry),
     /// There was nothing at the path.
     Missing,
 }
 
-/// One change to a branch, of a request of its own.
+/// One change to a branch, as a separate request.
 #[derive(Debug)]
 pub struct StagedChange {
     /// The repository, exactly this one.
     pub repository: Arc<RepositoryRecord>,
     /// The branch.
     pub branch: BranchName,
-    /// What is to be done.
+    /// The operation.
     pub operation: StagedOperation,
-    /// For whom, and under which request id.
+    /// The caller and the request id.
     pub by: RequestContext,
 }
 

@@ -9,12 +9,12 @@ use crate::context::Context;
 use crate::record::Layer;
 use crate::request_context::RequestContext;
 
-/// Leaves nothing under a prefix.
+/// Deletes everything under a prefix.
 struct Erase<'a>(&'a PathPrefix);
 
 impl Context {
-    /// Deletes all objects whose paths begin with `prefix`, which may be empty, in one transaction, whose cost does not
-    /// depend on how many they are. Says whether there were any.
+    /// Deletes all objects whose paths begin with `prefix`, which may be empty, in one transaction whose cost
+    /// does not depend on their number. Returns whether there were any.
     ///
     /// # Errors
     /// [`Code::Busy`](braid_types::Code::Busy) if the branch has too many layers already.

@@ -1,4 +1,4 @@
-//! Grafting: under a prefix a branch shows what a tree has there.
+//! Grafts, which replace a prefix of a branch with the same prefix of a tree.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::View;
 
-/// Shows under a prefix what a tree has there.
+/// Replaces a prefix with a tree's content under it.
 struct Graft<'a> {
     prefix: &'a PathPrefix,
     /// `None` is the tree of the branch's head.
@@ -25,9 +25,10 @@ struct Graft<'a> {
 }
 
 impl Context {
-    /// Makes `prefix` of a branch, a directory, exactly what `tree` has there by its full paths, in one transaction whose
-    /// cost does not depend on how much that is. The tree must be stored in the repository's namespace, and stay there.
-    /// What is under the prefix is hidden, and nothing but the prefix is taken from the tree.
+    /// Replaces the directory `prefix` of a branch with the entries that `tree` has under the same prefix, in
+    /// one transaction whose cost does not depend on their number. The tree must be stored in the
+    /// repository's namespace, and stay there. Existing entries under the prefix are hidden, and the rest of
+    /// the tree is ignored.
     ///
     /// # Errors
     /// [`Code::InvalidPath`](braid_types::Code::InvalidPath) if the prefix does not end in `/`;
@@ -47,7 +48,7 @@ impl Context {
         self.restructure(repository, branch, &request, &graft).await.map(|_| ())
     }
 
-    /// Drops the uncommitted changes under a prefix: it becomes what the head has there.
+    /// Drops the uncommitted changes under a prefix, which restores the head's content there.
     pub(crate) async fn reset_prefix(
         &self,
         repository: &RepositoryName,
@@ -65,7 +66,7 @@ impl StructuralChange for Graft<'_> {
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
         let tree = match self.tree {
             Some(tree) => Some(tree),
-            // A branch that is its head already stays clean.
+            // A clean branch stays clean.
             None if is_clean(&scene.snapshot, &scene.branch).await? => return Ok(Decision::Nothing),
             None => scene.head_tree().await?,
         };
@@ -90,7 +91,7 @@ impl StructuralChange for Graft<'_> {
     }
 }
 
-/// A graft of the empty tree leaves nothing.
+/// Returns the layer for a graft. Grafting the empty tree empties the prefix.
 pub(crate) fn layer(prefix: &PathPrefix, tree: TreeId) -> Layer {
     match tree {
         Some(tree) => Layer::Grafted { prefix: prefix.clone(), tree },

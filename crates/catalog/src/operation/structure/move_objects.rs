@@ -1,4 +1,4 @@
-//! Moving: a directory, whatever it holds, or one object.
+//! Moves of directories and single objects.
 
 use std::collections::BTreeMap;
 
@@ -24,17 +24,17 @@ pub struct MoveDirectory {
     pub source: PathPrefix,
     /// Its new name.
     pub destination: PathPrefix,
-    /// Whether what is in the destination may be lost.
+    /// Whether the destination's content may be overwritten.
     pub overwrite: bool,
 }
 
 impl Context {
-    /// Renames a directory in one transaction, whose cost does not depend on what is in it.
+    /// Renames a directory in one transaction whose cost does not depend on its size.
     ///
     /// # Errors
-    /// [`Code::InvalidPath`] if a name is no directory's, or a path would become too long; [`Code::IntoItself`];
-    /// [`Code::ObjectNotFound`] if nothing is in the source; [`Code::DestinationExists`]; [`Code::Busy`] if the branch has
-    /// too many layers already.
+    /// [`Code::InvalidPath`] if a name is not a directory name, or a path would become too long;
+    /// [`Code::IntoItself`]; [`Code::ObjectNotFound`] if the source is empty; [`Code::DestinationExists`];
+    /// [`Code::Busy`] if the branch has too many layers already.
     pub async fn move_directory(
         &self,
         repository: &RepositoryName,
@@ -85,17 +85,17 @@ impl MoveDirectory {
         [self.destination.as_bytes(), rest].concat().into()
     }
 
-    /// Refuses paths that would be too long, as far as they were looked at. What a whole directory holds is known when it
-    /// is committed, and refused there: neither ranges nor their descriptions tell their longest path, in a format that others
-    /// read too, and a length kept in the branch would be lost with every tree that comes from elsewhere by a merge, an import
-    /// or a restore.
+    /// Rejects paths that would become too long, among those that were read. The whole directory is checked
+    /// only at commit time. Ranges and their descriptors, whose format others read too, do not record their
+    /// longest path, and a length stored in the branch would be lost with every tree that arrives by merge,
+    /// import or restore.
     fn check_lengths(&self, source: &Contents) -> Result<()> {
         let paths = source.entries().iter().map(|entry| self.moved(&entry.key));
         paths.into_iter().try_for_each(|path| check_moved_path(&path))
     }
 }
 
-/// Refuses a name that is no directory's.
+/// Rejects a prefix that is not a directory name.
 pub(crate) fn check_directory(prefix: &PathPrefix) -> Result<()> {
     if prefix.as_str().ends_with('/') {
         return Ok(());

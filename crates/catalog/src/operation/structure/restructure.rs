@@ -1,10 +1,11 @@
-//! Structural changes of a branch: a layer is put on top of what is uncommitted, or a few entries are rewritten, in one
-//! transaction that holds the branch alone.
+//! Structural changes of a branch. Each pushes a layer or rewrites a few entries, in one transaction that
+//! holds the branch exclusively.
 //!
-//! The transaction locks the branch record, then the open layer's fence. Under it a [`StructuralChange`] looks at the branch and
-//! decides; what it relies on cannot change before the commit, since every writer passes the fence and everybody who seals
-//! or publishes writes the record. A layer costs the same few writes whatever it covers. Entries that are rewritten one by
-//! one go into the open layer, which stays open, with rows in its change log.
+//! The transaction locks the branch record, then the open layer's fence. A [`StructuralChange`] then reads
+//! the branch and decides. The branch cannot change before the commit, since every writer passes the fence
+//! and every seal or publish writes the record. A layer costs the same few writes regardless of what it
+//! covers. Individually rewritten entries go into the open layer, which stays open, with rows in its change
+//! log.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,10 +33,10 @@ use crate::record::{self, BranchRecord, Layer, RepositoryRecord, staged};
 use crate::request::{Request, log_ref};
 use crate::view::View;
 
-/// The lane whose numbers a transaction takes that holds them all.
+/// The lane from which a transaction that holds all lanes takes its numbers.
 const LANE: u16 = 0;
 
-/// A transaction that began so long ago is begun again before it locks anything: stores refuse very old ones.
+/// Age at which a transaction is restarted before it locks anything: stores reject very old ones.
 const OLD: Duration = Duration::from_secs(10);
 
 /// The state of a branch that a change is decided on.
@@ -47,16 +48,16 @@ pub(crate) struct BranchSnapshot<'a> {
     pub(crate) snapshot: Arc<dyn Snapshot>,
 }
 
-/// What a structural change does to the branch.
+/// The effect of a structural change on the branch.
 #[derive(Debug)]
 pub(crate) enum Decision {
-    /// Nothing is there to be changed.
+    /// Nothing changes.
     Nothing,
-    /// These paths get these values, or none.
+    /// Sets or removes these paths.
     Rewrite(Vec<(Bytes, Option<Value>)>),
-    /// This layer is put on top.
+    /// Pushes this layer.
     Push(Layer),
-    /// These paths get these values, and these layers, which cover none of them, are put on top.
+    /// Sets these paths and pushes these layers, which cover none of them.
     Stack(Vec<(Bytes, Value)>, Vec<Layer>),
 }
 
@@ -82,7 +83,7 @@ struct ExclusiveBranch<'a> {
 }
 
 impl Context {
-    /// Does what `plan` decides on a branch; says whether there was anything to be changed.
+    /// Applies the decision of `plan` to a branch. Returns whether anything changed.
     pub(crate) async fn restructure(
         &self,
         repository: &RepositoryName,
@@ -108,7 +109,7 @@ impl Context {
         .await
     }
 
-    /// A transaction that has read the request's answer and the repository.
+    /// Begins a transaction and reads the request's stored result and the repository.
     async fn begin_reading(
         &self,
         repository: &RepositoryName,
@@ -118,8 +119,8 @@ impl Context {
         Ok(prefetch_transaction(self.begin_exclusive().await?, &keys).await?)
     }
 
-    /// Decides in vain, so that what the decision reads from the object store is at hand once writers wait for it. Whatever
-    /// is refused here is refused again, or was done before.
+    /// Makes a trial decision, so that its object store reads are cached before writers are blocked. Errors
+    /// are ignored: they recur later, unless the request has already completed.
     async fn look_ahead(
         &self,
         repository: &RepositoryName,
@@ -138,7 +139,7 @@ impl Context {
         let _ = look.await;
     }
 
-    /// One attempt. The inner error is a lost race.
+    /// Makes one attempt, which may lose a race.
     async fn try_restructure(
         &self,
         mut txn: Box<dyn Transaction>,
@@ -155,7 +156,7 @@ impl Context {
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let record = lock_branch(self, &mut *txn, &repository, branch).await?;
         let fence = record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-        // The branch is held: this is all that was committed to it.
+        // The branch is locked, so this snapshot has all writes to it.
         let snapshot = self.snapshot_since(txn.timestamp()).await?;
         let scene = self.scene(repository, record, snapshot).await?;
         let (answer, repository, decision) = join!(
@@ -167,7 +168,7 @@ impl Context {
         if let Some(answer) = answer? {
             return Ok(Attempt::Done(changed_anything(&answer)));
         }
-        // It may have been protected, or made anew, before the branch was held.
+        // It may have been protected or recreated before the branch was locked.
         let repository = repository?;
         if repository.id != scene.repository.id {
             return Ok(Attempt::LostRace(lost_race(branch.as_str())));
@@ -254,7 +255,7 @@ impl ExclusiveBranch<'_> {
         Ok(())
     }
 
-    /// Puts layers on top. An open layer in which nothing is staged stays open above them.
+    /// Pushes layers. An empty open layer stays open above them.
     async fn push(
         mut self,
         context: &Context,

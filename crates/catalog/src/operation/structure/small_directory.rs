@@ -1,4 +1,4 @@
-//! The entries of a prefix, where they are few.
+//! Reads of the entries under a small prefix.
 
 use braid_tree::{ListQuery, Listed, Record, list_page};
 use braid_types::Result;
@@ -7,17 +7,17 @@ use bytes::Bytes;
 use super::restructure::BranchSnapshot;
 use crate::view::View;
 
-/// What is seen under a prefix.
+/// The visible entries under a prefix.
 #[derive(Debug)]
 pub(crate) enum Contents {
-    /// All of it.
+    /// All entries.
     Few(Vec<Record>),
-    /// The first of it.
+    /// Only the first entries.
     Many(Vec<Record>),
 }
 
 impl Contents {
-    /// The first entries, or all.
+    /// Returns the entries that were read.
     pub(crate) fn entries(&self) -> &[Record] {
         match self {
             Self::Few(entries) | Self::Many(entries) => entries,
@@ -30,12 +30,12 @@ impl Contents {
 }
 
 impl BranchSnapshot<'_> {
-    /// What is seen on the branch under `prefix`.
+    /// Reads the branch's entries under `prefix`.
     pub(crate) async fn contents(&self, prefix: &[u8]) -> Result<Contents> {
         self.contents_of(&self.view, prefix).await
     }
 
-    /// What is seen in a view under `prefix`.
+    /// Reads a view's entries under `prefix`.
     pub(crate) async fn contents_of(&self, view: &View, prefix: &[u8]) -> Result<Contents> {
         let mut cursor = view.cursor(&self.snapshot);
         let prefix = Bytes::copy_from_slice(prefix);

@@ -1,4 +1,4 @@
-//! How an import is stored.
+//! The stored form of an import.
 
 use braid_types::{BranchName, Code, Error, ImportId, ObjectPath, PathPrefix, RequestId, Result};
 use bytes::Bytes;
@@ -164,7 +164,7 @@ impl StoredImport {
     }
 
     fn error(&self) -> Error {
-        // A newer version may have failures that this one does not know.
+        // A newer version may have error codes that this one does not know.
         let code = Code::from_name(&self.code).unwrap_or(Code::Internal);
         Error::new(code, self.subject.clone(), self.message.clone())
     }

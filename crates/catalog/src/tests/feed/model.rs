@@ -1,4 +1,4 @@
-//! Random histories against a plain model: what the feed replays and what a search finds is what the model has.
+//! Random histories against a simple model: feed replays and search results must match it.
 
 use std::collections::BTreeMap;
 

@@ -57,7 +57,7 @@ async fn write(bucket: &Arc<Bucket>, commits: &mut Vec<CommitId>, random: &dyn R
             0 => Box::pin(revive(bucket, commits, random.bytes())).await,
             _ => Box::pin(random_step(bucket, random.bytes())).await,
         };
-        // A tree may go while a request that names an expired commit reads it.
+        // A tree may be deleted while a request that names an expired commit reads it.
         match made {
             Ok(made) => commits.extend(made),
             Err(error) => assert!(error.code().http() < 500 || error.code() == Code::Corrupt, "{error}"),

@@ -17,7 +17,7 @@ const NAMESPACE: &str = "mem://lake/";
 
 pub(super) struct Bucket {
     pub(super) lake: Lake,
-    /// When each object was written, by its whole address.
+    /// The write time of each object, by its full address.
     pub(super) objects: Mutex<BTreeMap<String, Time>>,
     pub(super) listed: Mutex<Vec<String>>,
     created: Time,

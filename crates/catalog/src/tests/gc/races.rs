@@ -1,4 +1,4 @@
-//! Collections that crash, and collections beside writers.
+//! Collections that crash or run concurrently with writers.
 
 use std::future::Future;
 use std::panic;
@@ -89,7 +89,7 @@ async fn a_commit_whose_files_are_deleted_before_it_is_published_writes_them_aga
     assert_eq!(bucket.read("main").await.unwrap().len(), 1);
 }
 
-/// Begins some work before a transaction of the collection, which waits a moment for its end.
+/// Starts some work before a transaction of the collection, which waits briefly for it to finish.
 fn begin_before(
     transaction: i64,
     world: World,
@@ -111,7 +111,8 @@ fn begin_before(
     });
 }
 
-/// Runs a collection, and from one of its steps on some work. Returns how it ended; `None` if it has fewer steps.
+/// Runs a collection, and starts some work at one of its steps. Returns the outcome; `None` if it has fewer
+/// steps.
 async fn collect_beside(
     bucket: &Bucket,
     step: i64,

@@ -1,4 +1,4 @@
-//! What a collection keeps for other parts of the catalog, and deletes for them.
+//! Data of other catalog features that a collection keeps or deletes.
 
 use std::time::Duration;
 

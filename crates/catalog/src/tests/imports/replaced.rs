@@ -1,8 +1,8 @@
-//! What an import replaces, and that one of nothing replaces nothing.
+//! Objects that an import replaces. An empty import replaces nothing.
 
 use super::*;
 
-/// An import whose prefixes may be without objects.
+/// Allows an import's prefixes to be empty.
 fn allowing_empty(import: ImportRequest) -> ImportRequest {
     ImportRequest { allow_empty: true, ..import }
 }
@@ -72,7 +72,7 @@ async fn an_import_counts_what_its_destinations_had() {
             directory("s3://bucket/in/", "raw/"),
             object("s3://bucket/in/00/000", "one"),
             object("s3://bucket/in/00/000", "new"),
-            // Counted once: the later source gives the same path.
+            // Counted once: the later source yields the same path.
             object("s3://bucket/in/00/001", "new"),
         ];
         let id = lake.start(&import_of(sources, is_committed), &bucket).await.unwrap();

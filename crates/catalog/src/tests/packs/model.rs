@@ -1,4 +1,4 @@
-//! Random histories with merges, against answers that are computed from the whole content of every commit.
+//! Random histories with merges, against results computed from the full content of every commit.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};

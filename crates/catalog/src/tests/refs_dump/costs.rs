@@ -1,15 +1,16 @@
-//! What dumps and restores of long histories cost: a few calls of the stores for each word of progress, whatever there is.
+//! The cost of dumping and restoring long histories: a few store calls per progress report, regardless of
+//! size.
 
 use std::sync::atomic::Ordering;
 
 use super::*;
 
-/// Commits, each with a tag: of two sizes.
+/// The two history sizes, in commits. Each commit has a tag.
 const SIZES: [usize; 2] = [1000, 2500];
-/// Records of one word of progress.
+/// Number of records per progress report.
 const WORD: u64 = 500;
 
-/// What one word cost: reads of rows by key, scans, rows that these gave, rows written, transactions.
+/// Returns the cost of one report: point reads, scans, scanned rows, written rows, transactions.
 fn take(lake: &Lake) -> [u64; 5] {
     let counters = &lake.world.counters;
     let taken = [&counters.gets, &counters.scans, &counters.rows, &counters.mutations, &counters.commits];
@@ -29,7 +30,7 @@ fn assert_nothing_is_kept(lake: &Lake) {
     assert_eq!(kept.entry_count(), 0);
 }
 
-/// A lake with an empty repository, and a dump of so many commits and tags.
+/// A lake with an empty repository, and a dump of `size` commits and tags.
 async fn with_dump(size: usize) -> (Lake, RefsManifest) {
     let lake = Lake::new().await;
     let mut commits = vec![first_commit()];
@@ -54,11 +55,12 @@ async fn a_word_of_a_restore_costs_the_same_however_long_the_history_is() {
             words.push(take(&lake));
         }
         let batches = size as u64 / WORD;
-        // Commits, the branch, tags and parents, each with the one that finds that there are no more, and publishing.
+        // Reports for commits, the branch, tags and parents, each with a final empty batch, and one for
+        // publishing.
         assert_eq!(words.len() as u64, 3 * batches + 6, "{words:?}");
         let (publishing, batched) = words.split_last().unwrap();
         assert_within(batched, [4, 1, WORD, WORD + 1, 1]);
-        // The repository's fence has a row for each of its lanes, of which stores have different numbers.
+        // The repository's fence has a row per lane, and the number of lanes depends on the store.
         assert_within(std::slice::from_ref(publishing), [20, 10, 10, 100, 1]);
         assert_nothing_is_kept(&lake);
     }
@@ -75,7 +77,7 @@ async fn a_word_of_a_dump_costs_the_same_however_long_the_history_is() {
         while dump.next().await.unwrap().is_some() {
             words.push(take(&lake));
         }
-        // Tags end with the dump; beside the branch its open layer is looked at.
+        // Tags end with the dump. For the branch, its open layer is read too.
         assert_eq!(words.len() as u64, 2 * (size as u64 / WORD) + 3, "{words:?}");
         assert_within(&words, [1, 2, WORD, 0, 0]);
         assert_nothing_is_kept(&lake);

@@ -1,4 +1,4 @@
-//! Restores and dumps that break off, and who writes meanwhile.
+//! Interrupted restores and dumps, and concurrent writers.
 
 use std::time::Duration;
 
@@ -130,7 +130,7 @@ async fn a_restore_may_die_at_every_step_is_never_half_visible_and_can_be_done_a
             assert!(resolved.is_err() || empty.2.iter().any(|(known, _)| known.to_hex() == id));
         }
 
-        // A retry of the same request, or another request, does it.
+        // A retry of the same request, or a new request, completes it.
         match steps % 2 {
             0 => drop(restored_by(&next, request(None), &by).await.unwrap()),
             _ if done => {}
@@ -162,7 +162,7 @@ async fn a_restore_that_rests_for_long_is_cleaned_up_and_one_that_lives_is_not()
     lake.world.clock.advance(Duration::from_secs(3599));
     lake.clean_up().await;
     restore.next().await.unwrap();
-    // The branches were a sign of life.
+    // Writing the branches counted as a heartbeat.
     restore.next().await.unwrap();
     lake.world.clock.advance(Duration::from_secs(3599));
     for _ in 0..2 {

@@ -16,7 +16,7 @@ macro_rules! file {
     };
 }
 
-/// What was below `_lakefs/`.
+/// The files under `_lakefs/`.
 const FILES: [(&str, &[u8]); 10] = [
     file!("0a5cb9e0f65f9b5fff6f8925d52f124a70c691e5263386b2c4aabd6a48a7f69f"),
     file!("0c80c0d3d4b754289cf7566aeceae56162e97b94006d00e481caa4676b4447dc"),
@@ -35,7 +35,7 @@ const FIRST: &str = "a045d2b290385006eb162f796424f7281e7f7625ac24c12b0de14595ea0
 const SIDE: &str = "ea50e8c5aa3e38a0c24ef1ec92f2b1b5529a82be464c57dfa82c52c856cf730f";
 const MERGE: &str = "727678f0e3ec04c91d5a0073d435643fe25e8905827b2d8ebe0687e49940a991";
 
-/// What `lakectl refs-dump` printed.
+/// The manifest that `lakectl refs-dump` printed.
 fn manifest() -> RefsManifest {
     RefsManifest {
         commits: "1d6c5d2a7806ca1b94d212d41f9b219899a6ce46e26aeeb9c1459d888799ce8c".parse().unwrap(),

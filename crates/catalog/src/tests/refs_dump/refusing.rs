@@ -1,4 +1,4 @@
-//! What is not dumped or restored, and how that is said.
+//! Rejected dumps and restores, and their errors.
 
 use braid_kv::Outcome;
 use braid_tree::Value;
@@ -54,7 +54,7 @@ async fn a_namespace_without_a_dump_is_named() {
     assert_eq!((error.code(), error.subject()), (Code::DumpNotFound, "mem://lake"));
 }
 
-/// What a restore of these records says; nothing of it must be visible.
+/// Returns the error from restoring these records. Nothing of the restore may be visible.
 async fn refusal(
     lake: &Lake,
     commits: Vec<Record>,

@@ -110,7 +110,7 @@ impl TestRanges {
         self.files.lock().keys().copied().collect()
     }
 
-    /// Makes something else of a file; of nothing it makes a file that is missing.
+    /// Modifies a file. An empty result removes it.
     pub(in crate::tests) fn damage(&self, id: &[u8; 32], damage: impl FnOnce(&mut Vec<u8>)) {
         let mut files = self.files.lock();
         let mut file = files[id].to_vec();
@@ -121,7 +121,7 @@ impl TestRanges {
         };
     }
 
-    /// A file as it is.
+    /// Returns a file's bytes.
     pub(in crate::tests) fn bytes(&self, id: &[u8; 32]) -> Bytes {
         self.files.lock()[id].clone()
     }

@@ -1,4 +1,4 @@
-//! What the sources of an import hold, as one stream of records by the new paths.
+//! The objects of an import's sources, as one stream of records ordered by destination path.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -16,29 +16,29 @@ use super::listing::{Page, pages};
 use super::{ImportStore, Importable};
 use crate::record::ImportSource;
 
-/// Pages that wait for the reader, over all stretches of all sources.
+/// Number of pages buffered for the reader, over all intervals of all sources.
 const PAGES: usize = 256;
 
-/// Stretches that each source lists at the same time.
+/// Number of intervals that each source lists concurrently.
 const STRETCHES: usize = 8;
 
-/// Single objects that are looked for, and prefixes whose listing begins, at the same time.
+/// Number of concurrent object lookups and listing starts.
 const LOOKS: usize = 16;
 
-/// How many prefixes without objects an error names.
+/// Maximum number of empty prefixes named in an error.
 const NAMED: usize = 5;
 
-/// What S3 says of objects that were uploaded without a content type.
+/// The content type that S3 reports for objects uploaded without one.
 const UNNAMED_TYPE: &str = "binary/octet-stream";
 
 type Records = Pin<Box<dyn Stream<Item = Result<Record>> + Send>>;
 
-/// What replaces a directory, and what is put beside it.
+/// The destinations of an import.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Places {
-    /// Directories that become what was gathered; none is in another.
+    /// Directories that the import replaces; none contains another.
     pub(super) replaced: Vec<PathPrefix>,
-    /// Paths of single objects that are in none of them.
+    /// Paths of single objects outside those directories.
     pub(super) beside: Vec<Bytes>,
 }
 
@@ -67,7 +67,7 @@ impl Places {
 }
 
 impl ImportSource {
-    /// The directory that it becomes, if it is a prefix.
+    /// Returns the destination directory, if the source is a prefix.
     fn directory(&self) -> Option<&PathPrefix> {
         match self {
             Self::Prefix { destination, .. } => Some(destination),
@@ -82,7 +82,7 @@ impl ImportSource {
     }
 }
 
-/// What the sources hold, in strictly ascending order of paths; `found` counts objects as they are listed.
+/// Returns the sources' objects in strictly ascending path order. `found` counts objects as they are listed.
 ///
 /// # Errors
 /// [`Code::NothingToImport`] names the prefixes without objects, unless they are allowed.
@@ -111,7 +111,7 @@ pub(super) async fn gather(
     Ok(merged(heads))
 }
 
-/// The first records of these streams, as far as they have any.
+/// Reads the first record of each non-empty stream.
 async fn begun(streams: Vec<(usize, Records)>) -> Result<Vec<Head>> {
     let firsts = streams.into_iter().map(|(number, mut rest)| async move {
         let first = rest.next().await.transpose()?;
@@ -122,7 +122,7 @@ async fn begun(streams: Vec<(usize, Records)>) -> Result<Vec<Head>> {
     Ok(heads.into_iter().flatten().collect())
 }
 
-/// Says which prefixes have no objects.
+/// Returns the error that names the empty prefixes.
 fn without_objects(sources: &[ImportSource], heads: &[Head]) -> Error {
     let has_objects = |number: usize| heads.iter().any(|head| head.number == number);
     let mut without = sources.iter().enumerate().filter(|(number, _)| !has_objects(*number));
@@ -135,7 +135,7 @@ fn without_objects(sources: &[ImportSource], heads: &[Head]) -> Error {
     Error::new(Code::NothingToImport, uris.first().copied().unwrap_or_default(), message)
 }
 
-/// The records of single objects, each with the number of its source.
+/// Returns the records of single objects, each with the index of its source.
 async fn single(
     store: &Arc<dyn ImportStore>,
     sources: &[ImportSource],
@@ -156,7 +156,8 @@ async fn single(
     stream::iter(looks).buffered(LOOKS).try_collect().await
 }
 
-/// Listed objects by their new paths. What is listed at the very place of the directory, as tools make to mark it, has no path.
+/// Maps listed objects to their destination paths. The directory's own marker object, which some tools
+/// create, is skipped.
 fn moved(
     pages: Pin<Box<dyn Stream<Item = Result<Page>> + Send>>,
     uri: &str,
@@ -196,7 +197,8 @@ fn record(path: String, object: &Importable) -> Result<Record> {
     Ok(Record { key: Bytes::copy_from_slice(path.as_bytes()), value: Value::of(&entry) })
 }
 
-/// The content type that the store knows or, as listings of S3 have none, that of the object's name.
+/// Returns the content type from the store, or guesses it from the object's name, since S3 listings have
+/// none.
 fn content_type_of(object: &Importable) -> String {
     match &*object.content_type {
         "" | UNNAMED_TYPE => content_type::by_path(&object.address).unwrap_or_default().to_owned(),
@@ -211,7 +213,7 @@ struct Head {
     rest: Records,
 }
 
-/// Orders heads by path; of one path, the latest source first.
+/// Orders heads by path, then by latest source first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Rank(Bytes, Reverse<usize>);
 
@@ -241,7 +243,7 @@ impl Ord for Head {
     }
 }
 
-/// Merges ordered streams; of equal paths the one of the greatest number stays.
+/// Merges ordered streams. For equal paths, the source with the highest index wins.
 fn merged(heads: Vec<Head>) -> impl Stream<Item = Result<Record>> + Send {
     async_stream::try_stream! {
         let mut heads: BinaryHeap<_> = heads.into_iter().map(Reverse).collect();
@@ -260,7 +262,7 @@ fn merged(heads: Vec<Head>) -> impl Stream<Item = Result<Record>> + Send {
     }
 }
 
-/// Refuses a listing out of order: a tree of it would be wrong.
+/// Rejects an unordered listing, which would produce a wrong tree.
 fn in_order(before: &Bytes, after: &Bytes) -> Result<()> {
     if before < after {
         return Ok(());

@@ -1,8 +1,9 @@
-//! Listing one prefix in parallel: it is cut into stretches of addresses, a few of which are listed ahead of the reader.
+//! Parallel listing of one prefix. It is split into address intervals, a few of which are listed ahead of the
+//! reader.
 //!
-//! Object stores answer one page after another, each beginning where the last one ended. So some addresses inside the
-//! prefix are looked for first, one at each directory in it, and the stretches between them are listed at the same time. Where the
-//! cuts are decides how fast it is, never what is found: a stretch begins after one cut and ends with the next.
+//! Object stores return pages sequentially, each starting where the last one ended. So split points are found
+//! first, one per directory in the prefix, and the intervals between them are listed concurrently. Split
+//! points affect only speed, never the result: an interval starts after one and ends at the next, inclusive.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,24 +15,25 @@ use tokio::task::JoinSet;
 
 use super::{ImportStore, Importable};
 
-/// Stretches that are listed at the same time.
+/// Number of intervals listed concurrently.
 const AHEAD: usize = 8;
 
-/// Requests that may be spent on finding cuts.
+/// Maximum number of requests spent on finding split points.
 const LOOKS: usize = 64;
 
-/// Addresses between two cuts.
+/// The addresses between two split points.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Stretch {
     after: Option<String>,
-    /// The last one that belongs to it.
+    /// The inclusive upper bound.
     until: Option<String>,
 }
 
 /// A page of a listing.
 pub(super) type Page = Vec<Importable>;
 
-/// All objects whose addresses begin with `uri`, in order, in pages. Of each stretch that is listed ahead at most `pages` wait for the reader.
+/// Lists all objects whose addresses begin with `uri`, in order, in pages. At most `pages` pages are buffered
+/// for each interval that is listed ahead.
 pub(super) fn pages(
     store: Arc<dyn ImportStore>,
     uri: String,
@@ -40,7 +42,7 @@ pub(super) fn pages(
     async_stream::try_stream! {
         let (cuts, first_pages) = cuts(&*store, &uri, pages * AHEAD).await?;
         let (mut left, mut first_pages) = (stretches(&cuts).into_iter(), first_pages.into_iter());
-        // Dropped with the stream, and with it the tasks.
+        // Dropping the stream aborts the tasks.
         let mut tasks = JoinSet::new();
         let mut listed = VecDeque::new();
         loop {
@@ -58,7 +60,7 @@ pub(super) fn pages(
     }
 }
 
-/// Lists a stretch for a reader, who may go away.
+/// Lists an interval for a reader, which may be dropped at any time.
 async fn list(
     store: Arc<dyn ImportStore>,
     uri: String,
@@ -90,15 +92,15 @@ async fn list(
     }
 }
 
-/// Addresses at which the listing of a prefix can be cut: the ends of directories in it. The pages that were read to find them are the
-/// first pages of the stretches; up to `kept` of them are returned too.
+/// Finds split points for a prefix: the ends of its directories. The pages read on the way are the first
+/// pages of the intervals; up to `kept` of them are returned too.
 async fn cuts(store: &dyn ImportStore, uri: &str, kept: usize) -> Result<(Vec<String>, Vec<Page>)> {
     let (mut cuts, mut first_pages) = (Vec::<String>::new(), Vec::new());
     let (mut inside, mut page) = (uri.to_owned(), store.list(uri, None).await?);
     for _ in 0..LOOKS {
         let (Some(first), Some(last)) = (page.first(), page.last()) else { break };
         let Some(directory) = directory_after(&inside, &last.address) else {
-            // Objects without a directory of their own: whatever follows is one stretch.
+            // These objects are not in a subdirectory, so the rest is one interval.
             break;
         };
         let cut = end_of(&directory);
@@ -119,13 +121,13 @@ async fn cuts(store: &dyn ImportStore, uri: &str, kept: usize) -> Result<(Vec<St
     Ok((cuts, first_pages))
 }
 
-/// The directory just below `inside` that an address is in.
+/// Returns the directory directly below `inside` that contains an address.
 fn directory_after(inside: &str, address: &str) -> Option<String> {
     let end = address.strip_prefix(inside)?.find('/')?;
     Some(address[..=inside.len() + end].to_owned())
 }
 
-/// What is after all that a directory can well hold.
+/// Returns an address that sorts after any likely content of a directory.
 fn end_of(directory: &str) -> String {
     format!("{directory}{}", char::MAX)
 }
@@ -178,7 +180,8 @@ mod tests {
             mtime: Time::default(),
         };
         let store = Arc::new(Counting((0..190).map(object).collect(), AtomicUsize::new(0)));
-        // Each stretch but the last reads one object past its end. Without room, the ten first pages are listed twice.
+        // Each interval but the last reads one object past its end. Without a buffer, the first ten pages are
+        // listed twice.
         for (room, listed) in [(2, 199), (0, 299)] {
             let found: Page = pages(store.clone(), "s3://b/".to_owned(), room).try_concat().await.unwrap();
             assert_eq!(found, store.0);

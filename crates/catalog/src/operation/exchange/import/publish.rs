@@ -1,5 +1,5 @@
-//! Publishing what was gathered: with a commit as a step of the branch's queue, else as layers on what is uncommitted. Either way the
-//! transaction also ends the import, so that it takes effect once and not after it was cancelled.
+//! Publishing of an import: as a commit through the branch's queue, or as uncommitted layers. Either way the
+//! transaction also ends the import, so that it takes effect once, and never after it was cancelled.
 
 use std::sync::Arc;
 
@@ -23,17 +23,17 @@ use crate::record::{BranchRecord, ImportRecord, ImportState, RepositoryRecord};
 use crate::request_context::RequestContext;
 use crate::view::View;
 
-/// Paths that are looked up at the same time.
+/// Number of concurrent path lookups.
 const LOOKS: usize = 16;
 
-/// What an import brings.
+/// The content of an import.
 #[derive(Debug, Clone)]
 pub(super) struct Gathered {
-    /// The objects by their new paths.
+    /// The objects, keyed by destination path.
     pub(super) tree: TreeId,
-    /// Directories that become what the tree has there.
+    /// Directories that are replaced with the tree's content.
     pub(super) replaced: Vec<PathPrefix>,
-    /// Objects of the tree that are put beside them.
+    /// Objects of the tree outside those directories.
     pub(super) beside: Vec<(Bytes, Value)>,
 }
 
@@ -50,12 +50,12 @@ struct ImportStep {
 struct Uncommitted<'a> {
     claim: &'a Claim,
     gathered: &'a Gathered,
-    /// How many objects its places had.
+    /// Number of objects that were at its destinations.
     replaced: u64,
 }
 
 impl Context {
-    /// Gives the branch what was gathered.
+    /// Publishes the imported objects to the branch.
     pub(super) async fn publish_import(
         &self,
         queues: &BranchQueues,
@@ -64,7 +64,7 @@ impl Context {
         claim: &Claim,
         gathered: Gathered,
     ) -> Result<()> {
-        // A request of its own: the one that asked for the import was answered.
+        // Use a separate request: the one that started the import has already completed.
         let by = RequestContext { principal: record.by.principal.clone(), request: claim.request() };
         let Some(text) = record.commit.clone() else {
             let replaced = self.count_replaced(repository, &record.branch, &gathered).await?;
@@ -76,7 +76,8 @@ impl Context {
         queues.update(repository, step, &by).await.map(drop)
     }
 
-    /// How many objects a branch has now where these are to go. Counted before the branch is held, since uncommitted changes take time.
+    /// Counts the objects that a branch has at the destinations. Called before the branch is locked, since
+    /// reading uncommitted changes is slow.
     async fn count_replaced(
         &self,
         repository: &RepositoryName,
@@ -100,7 +101,7 @@ impl HeadUpdate for ImportStep {
         self.claim.identity()
     }
 
-    /// Commits what was gathered onto a clean branch, and ends the import.
+    /// Commits the imported objects to a clean branch, and ends the import.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (context, repository) = (plan.context, step.repository);
         self.claim.check(plan.draft.snapshot().get(self.claim.key()).await?)?;
@@ -132,7 +133,7 @@ impl HeadUpdate for ImportStep {
 }
 
 impl Gathered {
-    /// The tree of a clean branch with what was gathered.
+    /// Returns the tree of a clean branch with the import applied.
     async fn fold_into(
         &self,
         plan: &Plan<'_>,
@@ -152,7 +153,7 @@ impl Gathered {
         self.replaced.iter().map(|prefix| layer(prefix, self.tree)).collect()
     }
 
-    /// How many objects a view has where these are to go.
+    /// Counts the objects that a view has at the destinations.
     async fn count_replaced(&self, view: &View, snapshot: &Arc<dyn Snapshot>) -> Result<u64> {
         let mut count = 0;
         for prefix in &self.replaced {

@@ -1,8 +1,8 @@
-//! Running imports: whoever has an import's lease gathers what its sources hold and publishes it.
+//! Execution of imports. The holder of an import's lease lists the sources and publishes the result.
 //!
-//! Now and then the run writes down how far it is. That keeps the lease, and is where it finds out that the import was cancelled, or
-//! that another run has it: then it stops. What keeps a run that does not find out from doing harm is its [`Claim`], which the
-//! publishing transaction checks.
+//! A run stores its progress periodically. This renews the lease, and stops the run if the import was
+//! cancelled or taken over. A run that has not noticed yet is fenced by its [`Claim`], which the publishing
+//! transaction checks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -28,22 +28,22 @@ use crate::operation::heads::queue::BranchQueues;
 use crate::record::lease::LeaseRecord;
 use crate::record::{ImportRecord, ImportState, RepositoryRecord, import};
 
-/// For how long nobody else takes an import of which nothing is heard.
+/// Time without progress after which another node may take over an import.
 const LEASE: Duration = Duration::from_secs(30);
 
-/// How long an import rests after a run failed that another may do better.
+/// Delay before an import is retried after a transient failure.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// How often an import is begun at most.
+/// Maximum number of runs of an import.
 const RUNS: u64 = 10;
 
-/// For how long an import that has ended can be asked about.
+/// Retention of ended imports.
 const REMEMBERED: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// Imports looked at in one scan.
+/// Number of imports read in one scan.
 const BATCH: usize = 1000;
 
-/// The number under which one run has an import.
+/// The fencing number under which one run holds an import.
 #[derive(Debug, Clone)]
 pub(super) struct Claim {
     key: Bytes,
@@ -60,20 +60,21 @@ impl Claim {
         self.id.to_hex()
     }
 
-    /// The request that publishes it. Another run has another one: whether the last one published is in the import itself.
+    /// Returns the id of the publishing request. It differs between runs: the import's record shows whether
+    /// an earlier run published.
     pub(super) fn request(&self) -> RequestId {
         RequestId::new(format!("import-{}-{}", self.id, self.fence)).expect("ids and numbers are printable")
     }
 
-    /// What tells that request from others.
+    /// Returns the identity of that request.
     pub(super) fn identity(&self) -> IdentityHasher {
         IdentityHasher::new().string("publish import").bytes(self.id.as_bytes())
     }
 
-    /// The import in a row, if this run still has it and it is not over.
+    /// Decodes the import's row, and checks that this run still holds it and that it has not ended.
     ///
     /// # Errors
-    /// [`Code::ImportOver`] says that the run has to stop.
+    /// [`Code::ImportOver`] if the run must stop.
     pub(super) fn check(&self, row: Option<Bytes>) -> Result<ImportRecord> {
         let record = ImportRecord::decode(self.id, &row.ok_or_else(|| no_import(self.id))?)?;
         if record.is_running() && record.lease.is_some_and(|lease| lease.fence == self.fence) {
@@ -83,14 +84,14 @@ impl Claim {
         Err(Error::new(Code::ImportOver, self.subject(), message))
     }
 
-    /// The row of an import that ends so.
+    /// Returns the row of an import that ends in `state`.
     pub(super) fn ended(&self, context: &Context, record: ImportRecord, state: ImportState) -> Bytes {
         ImportRecord { state, updated: context.now(), ..record }.encode()
     }
 }
 
 impl Context {
-    /// Does an import, unless it is over or another node does it; says whether it did.
+    /// Runs an import, unless it has ended or another node is running it. Returns whether it ran.
     pub(crate) async fn run_import(
         &self,
         queues: &BranchQueues,
@@ -114,12 +115,12 @@ impl Context {
         };
         match ended {
             Err(error) if !is_over(&error) => Err(error),
-            // Another has it, or nobody wants it.
+            // Another run took over, or the import was cancelled.
             _ => Ok(true),
         }
     }
 
-    /// Leaves an import to a later run if that may do better, or writes down that it failed.
+    /// Leaves the import to a later run if a retry may succeed, or marks it as failed.
     async fn give_up(&self, claim: &Claim, found: &AtomicU64, error: Error) -> Result<()> {
         if error.is_retryable() && claim.fence < RUNS {
             let release = |record: &mut ImportRecord| {
@@ -133,7 +134,7 @@ impl Context {
         self.write_import(claim, found, |record| record.state = failed.clone()).await
     }
 
-    /// Imports that nobody runs. Forgets those that ended long ago on the way.
+    /// Returns the imports that no node is running. Also removes those that ended long ago.
     pub async fn imports_to_run(&self) -> Result<Vec<(RepositoryName, ImportId)>> {
         let snapshot = self.snapshot().await?;
         let (mut range, mut found) = (import::range(None), Vec::new());
@@ -172,11 +173,11 @@ impl Context {
         }
         let mut txn = self.begin().await?;
         txn.delete(key.clone());
-        // Whoever came first has removed it.
+        // After a lost race, the winner has removed it.
         finish(txn, &record.id.to_hex()).await.map(drop)
     }
 
-    /// Takes the lease of an import; `None` if it is over or another node has it.
+    /// Takes the lease of an import; `None` if it has ended or another node holds it.
     async fn claim_import(
         &self,
         repository: &RepositoryRecord,
@@ -213,13 +214,14 @@ impl Context {
         self.publish_import(queues, &repository.name, record, claim, gathered).await
     }
 
-    /// Waits while a garbage collection deletes what the import may list or write. One that comes later sees the running import.
+    /// Waits while a garbage collection deletes anything that the import may list or write. A later
+    /// collection sees the running import.
     async fn wait_for_collections(&self, repository: &RepositoryRecord, record: &ImportRecord) -> Result<()> {
         let prefixes = record.collectable_sources();
         self.note_borrowed(repository, &prefixes).await?;
         loop {
             let snapshot = self.snapshot().await?;
-            // A read-only repository is refused before anything is listed in vain.
+            // Reject a read-only repository before listing anything.
             let is_deleting_files = load_writable(&snapshot, &repository.name).await?.is_deleting_files;
             match refuse_deleted_places(&snapshot, &prefixes).await {
                 Ok(()) if !is_deleting_files => return Ok(()),
@@ -243,7 +245,7 @@ impl Context {
         let format = self.tree_format(repository)?;
         let built = braid_tree::build(&ranges, self.pool(), &format, records).await?;
         let tree = built.tree;
-        // What several sources give one path was found more than once.
+        // A path that several sources yield was counted more than once.
         found.store(built.summary.added, Ordering::Relaxed);
         let mut beside = Vec::with_capacity(places.beside.len());
         for path in places.beside {
@@ -253,7 +255,7 @@ impl Context {
         Ok(Gathered { tree, replaced: places.replaced, beside })
     }
 
-    /// Writes down now and then how far the import is; ends when the run has to.
+    /// Stores the import's progress periodically. Returns when the run must stop.
     async fn keep_import(&self, claim: &Claim, found: &AtomicU64) -> Error {
         loop {
             tokio::time::sleep(self.settings.import_beat).await;
@@ -262,10 +264,10 @@ impl Context {
             };
             match self.write_import(claim, found, beat).await {
                 Ok(()) => {}
-                // A store that cannot be reached now may be in a second; the lease ends by itself.
+                // The store may be reachable again soon; otherwise the lease expires.
                 Err(error) if error.is_retryable() => {}
                 Err(error) => match self.is_published(claim).await {
-                    // By this run, or to no effect on it: the publisher is about to be told.
+                    // The import has been published: the publisher is about to get its result.
                     Ok(true) => std::future::pending().await,
                     _ => return error,
                 },
@@ -279,7 +281,7 @@ impl Context {
         Ok(record.is_some_and(|record| matches!(record.state, ImportState::Finished { .. })))
     }
 
-    /// Changes the row of an import that this run has.
+    /// Updates the row of an import that this run holds.
     async fn write_import(
         &self,
         claim: &Claim,
@@ -302,7 +304,7 @@ fn lease_until(lease: LeaseRecord, expires: Time) -> LeaseRecord {
     LeaseRecord { expires, ..lease }
 }
 
-/// Whether an error says that there is nothing left to do.
+/// Returns whether an error means that nothing is left to do.
 fn is_over(error: &Error) -> bool {
     matches!(error.code(), Code::ImportOver | Code::ImportNotFound)
 }

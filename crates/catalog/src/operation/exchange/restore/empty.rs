@@ -1,4 +1,4 @@
-//! What an empty repository is: as it was made.
+//! The check that a repository is empty, that is, unchanged since its creation.
 
 use braid_kv::ScanOptions;
 use braid_types::{Code, Error, Result};
@@ -8,8 +8,8 @@ use crate::load::load_branch;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::view::Reads;
 
-/// Refuses a repository that has anything but its first, empty commit on its default branch; else gives that branch. Certain
-/// only in a transaction that holds the fences of both.
+/// Checks that a repository has only its initial, empty commit on its default branch, and returns that
+/// branch. Reliable only in a transaction that holds the fences of both.
 ///
 /// # Errors
 /// [`Code::RepositoryNotEmpty`].

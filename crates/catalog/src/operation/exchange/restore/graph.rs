@@ -1,6 +1,6 @@
-//! Whether restored commits hang together: every parent is there, and generations count.
+//! Consistency check of restored commits: every parent exists, and generations are correct.
 //!
-//! A commit's id covers its parents' ids, not its generation, by which history is walked.
+//! A commit's id covers its parents' ids but not its generation, which history walks rely on.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -12,11 +12,11 @@ use super::Restore;
 use crate::record;
 use crate::view::Reads;
 
-/// How many commits are checked at a time.
+/// Number of commits checked in one batch.
 const COMMITS_AT_ONCE: usize = 500;
 
 impl Restore {
-    /// Checks some of the commits behind `after`; the last of them, or nothing if none are left.
+    /// Checks a batch of commits after `after`. Returns the last one, or `None` if none are left.
     pub(super) async fn check_parents(&mut self, after: Option<CommitId>) -> Result<Option<CommitId>> {
         let id = self.hidden.repository.id;
         let snapshot = self.hidden.snapshot().await?;
@@ -38,7 +38,7 @@ impl Restore {
         Ok(commits.last().map(|(last, _)| *last))
     }
 
-    /// The generations of those parents of `commits` that are there.
+    /// Returns the generations of the existing parents of `commits`.
     async fn parents_of(
         &self,
         reads: &dyn Reads,

@@ -1,8 +1,8 @@
-//! What is restored, while nothing refers to it: under a repository id that only a clean-up record knows.
+//! Restored data before it is published, stored under a repository id that only a clean-up record refers to.
 //!
-//! The record is written first. It says when the restore last gave a sign of life, is put again with every batch, and goes
-//! in the transaction that lets the repository be seen. A clean-up that finds it too old exchanges it for that of a deleted
-//! repository; since each side writes the record, only one of them gets through.
+//! The record is written first and holds the restore's last heartbeat. It is rewritten with every batch, and
+//! deleted in the transaction that publishes the repository. If the clean-up finds it too old, it replaces it
+//! with the record of a deleted repository. Both sides write the record, so only one can commit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,13 +17,13 @@ use crate::lease::Lease;
 use crate::record::RepositoryRecord;
 use crate::record::pending_deletion::{self, PendingDeletion};
 
-/// A restore that gave no sign of life for so long is dead.
+/// Time without a heartbeat after which a restore counts as dead.
 const SILENCE: Duration = Duration::from_secs(3600);
 
-/// A repository that is being restored, and cannot be seen.
+/// A repository that is being restored and is not visible yet.
 pub(super) struct Hidden {
     pub(super) context: Context,
-    /// As it will be.
+    /// The record that will be published.
     pub(super) repository: RepositoryRecord,
 }
 
@@ -34,7 +34,7 @@ impl Hidden {
         finish(txn, self.repository.name.as_str()).await?.into_result()
     }
 
-    /// Puts rows. They may be put more than once.
+    /// Puts rows. Idempotent.
     pub(super) async fn put(&self, rows: &[(Bytes, Bytes)]) -> Result<()> {
         retry(&self.context, || async {
             let mut txn = self.context.begin().await?;
@@ -48,21 +48,21 @@ impl Hidden {
         .await
     }
 
-    /// A state in which everything is there that was put.
+    /// Returns a snapshot that includes all rows put so far.
     pub(super) async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
         let snapshot = self.context.snapshot().await?;
         self.refuse_dead(snapshot.get(&self.key()).await?.as_ref())?;
         Ok(snapshot)
     }
 
-    /// Lets go of the clean-up record in the transaction that lets the repository be seen.
+    /// Deletes the clean-up record in the transaction that publishes the repository.
     pub(super) async fn reveal(&self, txn: &mut dyn Transaction) -> Result<()> {
         self.refuse_dead(txn.get(&self.key()).await?.as_ref())?;
         txn.delete(self.key());
         Ok(())
     }
 
-    /// Leaves everything to the clean-up.
+    /// Aborts the restore and leaves its rows to the clean-up.
     pub(super) async fn give_up(&self) -> Result<()> {
         self.context.give_up_restore(self.repository.id, None, |_| true).await
     }
@@ -83,7 +83,7 @@ impl Hidden {
 }
 
 impl Context {
-    /// Makes of a restore that gave no sign of life a deleted repository.
+    /// Turns a dead restore into a deleted repository.
     pub(crate) async fn clean_up_restore(&self, id: RepositoryId, lease: &Lease) -> Result<()> {
         self.give_up_restore(id, Some(lease), |last_sign| self.now() >= last_sign.plus(SILENCE)).await
     }
@@ -105,7 +105,7 @@ impl Context {
         }
         txn.delete(restore);
         txn.put(PendingDeletion::Repository(id).key(), pending_deletion::encode(self.now()));
-        // Whoever came first did this, or is alive.
+        // After a lost race, either another clean-up did this or the restore is alive.
         finish(txn, "clean-up").await.map(|_| ())
     }
 }

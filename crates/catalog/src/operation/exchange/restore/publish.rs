@@ -1,4 +1,4 @@
-//! Letting a restored repository be seen: one transaction, of the same size whatever was restored.
+//! Publishing of a restored repository, in one transaction of constant size.
 
 use braid_types::{Code, Result};
 
@@ -13,7 +13,8 @@ use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
 
 impl Restore {
-    /// Lets the repository's name stand for what was restored. A lost reply is resolved here, by the request's own record.
+    /// Points the repository's name at the restored data. A lost response is resolved here, from the
+    /// request's record.
     pub(super) async fn publish(&self) -> Result<()> {
         let context = &self.hidden.context;
         if self.request.create.as_ref().is_some_and(|create| create.take_over) {
@@ -44,7 +45,7 @@ impl Restore {
         }
     }
 
-    /// Tries to make the repository; what it lost to.
+    /// Makes one attempt to create the repository.
     async fn make(&self) -> Result<Attempt<()>> {
         let (context, made) = (&self.hidden.context, &self.hidden.repository);
         let mut txn = context.begin().await?;
@@ -60,8 +61,8 @@ impl Restore {
         finish(txn, made.name.as_str()).await
     }
 
-    /// Tries to put the restored repository in the place of the empty one; what it lost to. Nobody writes to the empty one
-    /// from then on: its fences are sealed, and its branch is gone.
+    /// Makes one attempt to replace the empty repository with the restored one. The empty one then accepts no
+    /// writes: its fences are sealed, and its branch is deleted.
     async fn replace(&self, empty: &RepositoryRecord) -> Result<Attempt<()>> {
         let (context, restored) = (&self.hidden.context, &self.hidden.repository);
         let wait = context.settings.lock_wait;

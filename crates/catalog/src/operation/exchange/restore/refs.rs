@@ -1,4 +1,4 @@
-//! Records of the dump, made rows in batches: commits, then the branches and tags that point at them.
+//! Batched conversion of dump records to rows: first commits, then the branches and tags that point at them.
 
 use braid_tree::{LabelledReader, LabelledRecord};
 use braid_types::{BranchName, Commit, CommitId, Incarnation, RepositoryId, Result};
@@ -10,14 +10,14 @@ use crate::record::{self, BranchRecord};
 use crate::refs_dump::{invalid, read_branch, read_commit, read_tag};
 use crate::view::Reads;
 
-/// Most records of a batch.
+/// Maximum number of records in a batch.
 const BATCH_RECORDS: usize = 500;
 
-/// A batch takes no further record once it has so many bytes.
+/// Size in bytes at which a batch is full.
 const BATCH_BYTES: usize = 1 << 20;
 
 impl Restore {
-    /// Writes some commits; how many.
+    /// Writes a batch of commits and returns their number.
     pub(super) async fn restore_commits(&mut self) -> Result<usize> {
         let id = &self.hidden.repository.id;
         let mut rows = Vec::new();
@@ -29,7 +29,7 @@ impl Restore {
         put(&self.hidden, rows).await
     }
 
-    /// Writes some branches; how many.
+    /// Writes a batch of branches and returns their number.
     pub(super) async fn restore_branches(&mut self) -> Result<usize> {
         let (context, id) = (&self.hidden.context, &self.hidden.repository.id);
         let found = batch(&mut self.source.branches).await?;
@@ -53,7 +53,7 @@ impl Restore {
         put(&self.hidden, rows).await
     }
 
-    /// Writes some tags; how many.
+    /// Writes a batch of tags and returns their number.
     pub(super) async fn restore_tags(&mut self) -> Result<usize> {
         let id = &self.hidden.repository.id;
         let found = batch(&mut self.source.tags).await?;
@@ -78,7 +78,7 @@ impl Restore {
     }
 }
 
-/// The next records; none at the end.
+/// Reads the next batch, which is empty at the end.
 async fn batch(reader: &mut LabelledReader) -> Result<Vec<LabelledRecord>> {
     let (mut records, mut bytes) = (Vec::new(), 0);
     while records.len() < BATCH_RECORDS
@@ -98,7 +98,7 @@ async fn put(hidden: &Hidden, rows: Vec<(Bytes, Bytes)>) -> Result<usize> {
     Ok(rows.len())
 }
 
-/// The commits that records point at, which must be restored already.
+/// Loads the commits that records point at, which must already be restored.
 async fn commits_of(
     reads: &dyn Reads,
     repository: &RepositoryId,

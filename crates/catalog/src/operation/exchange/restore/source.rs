@@ -8,10 +8,10 @@ use braid_types::{BranchName, Code, Error, MetarangeId, RefsProgress, Repository
 use crate::context::Context;
 use crate::refs_dump::{BRANCHES, COMMITS, RefsManifest, TAGS, read_branch};
 
-/// What a repository's default branch is called where nothing else is said.
+/// Name of the default branch if none is specified.
 const USUAL_DEFAULT_BRANCH: &str = "main";
 
-/// A dump, and how far it was read.
+/// A dump and its read position.
 pub(super) struct Source {
     files: Files,
     manifest: RefsManifest,
@@ -20,7 +20,7 @@ pub(super) struct Source {
     pub(super) tags: LabelledReader,
 }
 
-/// Where its files are.
+/// The location of a dump's files.
 struct Files {
     context: Context,
     ranges: Arc<dyn RangeStore>,
@@ -34,7 +34,7 @@ impl Files {
 }
 
 impl Source {
-    /// Opens a dump in a storage namespace: the one that is asked for, or that which the manifest there names.
+    /// Opens the requested dump in a storage namespace, or else the one that its manifest names.
     ///
     /// # Errors
     /// [`Code::DumpNotFound`]; [`Code::Corrupt`] if any of its three trees is missing or damaged.
@@ -58,7 +58,7 @@ impl Source {
         })
     }
 
-    /// How much it says is in it.
+    /// Returns the record counts that the dump declares.
     pub(super) fn counts(&self) -> RefsProgress {
         let commits = self.commits.count();
         RefsProgress {
@@ -70,7 +70,7 @@ impl Source {
         }
     }
 
-    /// The branch of the dump that is to be the default one: the one that is wanted, else `main`, else the only one.
+    /// Chooses the default branch from the dump: the requested one, else `main`, else the only one.
     ///
     /// # Errors
     /// [`Code::InvalidDump`] if there is no such branch.

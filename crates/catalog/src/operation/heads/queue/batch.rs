@@ -1,7 +1,7 @@
-//! Batches: requests are planned one on top of the other and published together.
+//! Batches of requests, which are planned on top of each other and published together.
 //!
-//! A publish that lost a race is tried again as it is; only if a branch has become another is the batch planned anew, and trees that
-//! were written before are not written again.
+//! A publish that lost a race is retried unchanged. The batch is replanned only if a branch has changed, and
+//! trees that were already written are not written again.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,24 +28,24 @@ use crate::record::request::Answer;
 use crate::request::Request;
 use crate::resolve::resolve;
 
-/// Sources of merges that are read ahead at a time.
+/// Number of merge sources prefetched concurrently.
 const AHEAD: usize = 16;
 
-/// Requests on their way to being published.
+/// Requests that are published together.
 struct Batch<'a> {
     context: &'a Context,
     hooks: &'a Hooks,
-    /// The queue of the only branch; a set has none.
+    /// The branch's queue; `None` for a set.
     queue: Option<&'a BranchQueue>,
-    /// Those without an answer, in order.
+    /// The requests without a result yet, in order.
     requests: Vec<HeadRequest>,
     sealing: Sealing,
-    /// The outcome of a publish was not known: nothing that follows may deny that it happened.
+    /// Whether a publish had an unknown outcome. If so, no later result may claim that it did not happen.
     in_doubt: bool,
 }
 
 impl BranchQueues {
-    /// Answers all of these requests, which are of one branch, or one set.
+    /// Completes all of these requests, which belong to one branch or one set.
     pub(super) async fn run_batch(&self, queue: Option<&BranchQueue>, requests: Vec<HeadRequest>) {
         let Self { context, hooks, .. } = self;
         let mut batch =
@@ -61,7 +61,7 @@ impl BranchQueues {
 }
 
 impl Batch<'_> {
-    /// Plans the requests and publishes them. Those that are left afterwards are to be planned again.
+    /// Plans and publishes the requests. Those that remain must be replanned.
     async fn go_on(&mut self, uploads: &Uploads, attempts: &mut Attempts) -> Result<()> {
         let context = self.context;
         let snapshot = self.read().await?;
@@ -88,7 +88,7 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// A state of the store in which what the batch is going to need was read at once, as far as it can be guessed.
+    /// Returns a snapshot, with the keys that the batch is expected to need prefetched.
     async fn read(&self) -> Result<Arc<dyn Snapshot>> {
         let mut keys: BTreeSet<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         for step in self.steps() {
@@ -107,7 +107,7 @@ impl Batch<'_> {
         self.requests.iter().flat_map(|request| &request.steps)
     }
 
-    /// Answers those that were done before, and those whose id belongs to another request.
+    /// Completes the requests that were already applied, and those whose id belongs to another request.
     async fn answer_done(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
         let keys: Vec<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         let stored = snapshot.get_many(&keys).await?;
@@ -124,7 +124,7 @@ impl Batch<'_> {
                     continue;
                 }
             };
-            // Made by this batch, unless by somebody else to whom the same request was sent.
+            // Applied by this batch, or by another process that received the same request.
             if self.in_doubt {
                 request.tell_hooks(self.hooks, &made).await;
             }
@@ -133,7 +133,7 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// Asks the hooks. A request that they refuse is answered, and leaves.
+    /// Runs the hooks. A rejected request fails and leaves the batch.
     async fn ask_hooks(&mut self) {
         let hooks = self.hooks;
         let asked = std::mem::take(&mut self.requests).into_iter().map(async |mut request: HeadRequest| {
@@ -148,8 +148,8 @@ impl Batch<'_> {
         }
     }
 
-    /// Plans the requests in order and returns what each makes. One that fails is answered, and leaves; so does one whose caller
-    /// went away.
+    /// Plans the requests in order and returns the commits of each. Failed and cancelled requests leave the
+    /// batch.
     async fn plan(&mut self, plan: &mut Plan<'_>) -> Vec<Vec<CommitId>> {
         plan.set_known_ancestors(self.queue.and_then(BranchQueue::take_remembered));
         self.warm(plan).await;
@@ -167,9 +167,9 @@ impl Batch<'_> {
         all
     }
 
-    /// Publishes the plan, trying again what was lost to others as long as the plan may do; returns whether all of it is there, or
-    /// is to be planned again. An outcome that is not known is found out by the next try: each writes the results of the same
-    /// requests, so one gets through at most, and finds them if another did before.
+    /// Publishes the plan, retrying lost races while the plan is still valid. Returns whether it was
+    /// published; otherwise it must be replanned. The next attempt resolves an unknown outcome: all attempts
+    /// write the results of the same requests, so at most one commits, and later ones find its results.
     async fn publish(
         &mut self,
         plan: &Plan<'_>,
@@ -199,8 +199,8 @@ impl Batch<'_> {
         }
     }
 
-    /// Reads what merges are going to read of their sources, side by side: planned one after the other, each would wait for its
-    /// own. What fails here fails again where it counts.
+    /// Prefetches the sources of merges concurrently, since sequential planning would wait for each in turn.
+    /// Errors are ignored here and recur during planning.
     async fn warm(&self, plan: &Plan<'_>) {
         let sources = self.steps().filter_map(|step| Some((step, step.update.source()?)));
         let reads: Vec<BoxFuture<'_, Result<()>>> =
@@ -215,7 +215,7 @@ impl Batch<'_> {
         let repository = load_writable(&plan.draft, &step.repository).await?;
         let found = resolve(self.context, &plan.draft, &repository, source).await?;
         let merged = self.context.load_commit(&plan.draft, &repository, &found.commit).await?;
-        // What it has in common with its parent, the base has as well, as a rule.
+        // Data that it shares with its parent is usually in the base too.
         let Some(parent) = merged.parents.first() else {
             return Ok(());
         };

@@ -1,4 +1,4 @@
-//! The queue of one branch, and the task that works on it.
+//! The queue of one branch, and the task that drains it.
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -15,33 +15,33 @@ use super::request::HeadRequest;
 use crate::branch_address::BranchAddress;
 use crate::graph::KnownAncestors;
 
-/// Requests and slots that may wait for one branch; further ones are refused.
+/// Maximum number of requests and slots waiting for one branch; further ones are rejected.
 const WAITING: usize = 1024;
-/// Most requests of a batch.
+/// Maximum number of requests in a batch.
 const BATCH_REQUESTS: usize = 64;
-/// Most bytes that the texts of several requests of a batch have together.
+/// Maximum total size of the commit texts in a batch of several requests, in bytes.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// After a batch of several requests the queue waits so long for as many to come back: callers that were answered take about that
-/// long to ask for more, and one batch of them all costs less than two.
+/// Maximum wait, after a batch of several requests, for as many new ones. Callers take about this long to
+/// send their next request, and one batch is cheaper than two.
 const LINGER: Duration = Duration::from_millis(2);
-/// What is known of a head's ancestors is forgotten beyond so many.
+/// Maximum number of cached ancestors of a head; a larger set is discarded.
 const REMEMBERED: usize = 200_000;
 
 /// The queue of one branch.
 #[derive(Debug, Default)]
 pub(crate) struct BranchQueue {
     waiting: Mutex<Waiting>,
-    /// Told whenever another comes to wait.
+    /// Notified whenever an entry is queued.
     came: Notify,
-    /// What is known of the ancestors of the last batch's head.
+    /// The known ancestors of the last batch's head.
     reached: Mutex<Option<KnownAncestors>>,
 }
 
 #[derive(Debug, Default)]
 struct Waiting {
     queue: VecDeque<Entry>,
-    /// A task runs, and takes what is in the queue.
+    /// Whether a task is draining the queue.
     running: bool,
 }
 
@@ -51,13 +51,13 @@ enum Entry {
     Slot(oneshot::Sender<QueueSlot>),
 }
 
-/// A slot; it lasts until it is dropped.
+/// A slot in the queue, held until it is dropped.
 #[derive(Debug)]
 pub(crate) struct QueueSlot {
     _ended: oneshot::Sender<()>,
 }
 
-/// What comes next.
+/// The next unit of work.
 #[derive(Debug)]
 enum Next {
     Batch(Vec<HeadRequest>),
@@ -93,7 +93,7 @@ impl BranchQueue {
     fn push(self: &Arc<Self>, queues: &BranchQueues, at: &BranchAddress, entry: Entry) -> Result<()> {
         let mut waiting = self.waiting.lock();
         if waiting.queue.len() >= WAITING {
-            // Those whose callers went away take nobody's place.
+            // Cancelled entries do not count towards the limit.
             waiting.queue.retain(Entry::is_wanted);
         }
         if waiting.queue.len() >= WAITING {
@@ -107,17 +107,17 @@ impl BranchQueue {
         Ok(())
     }
 
-    /// Keeps what is known of the ancestors of the branch's head.
+    /// Caches the known ancestors of the branch's head.
     pub(super) fn remember(&self, reached: Option<KnownAncestors>) {
         *self.reached.lock() = reached.filter(|reached| reached.len() <= REMEMBERED);
     }
 
-    /// What was kept last. It may be of a head that is no longer the branch's.
+    /// Takes the cached ancestors. They may belong to an outdated head.
     pub(super) fn take_remembered(&self) -> Option<KnownAncestors> {
         self.reached.lock().take()
     }
 
-    /// After a batch of so many requests, waits a moment for as many, if they were several.
+    /// After a batch of several requests, waits briefly for as many new ones.
     async fn linger(&self, requests: usize) {
         let come_back = async {
             while self.waiting.lock().queue.len() < requests {
@@ -125,12 +125,12 @@ impl BranchQueue {
             }
         };
         if requests > 1 {
-            // Fewer will do.
+            // On timeout, continue with fewer.
             let _ = tokio::time::timeout(LINGER, come_back).await;
         }
     }
 
-    /// What comes next; nothing, and the task has ended, if nobody waits.
+    /// Takes the next unit of work. If the queue is empty, marks the task as ended and returns `None`.
     fn next(&self) -> Option<Next> {
         let mut waiting = self.waiting.lock();
         let next = waiting.next();
@@ -167,7 +167,7 @@ struct Chosen {
 }
 
 impl Chosen {
-    /// Whether another request may go with those. One that comes twice waits for its own answer.
+    /// Returns whether a request may join the batch. A duplicate waits for the result of the first.
     fn takes(&self, request: &HeadRequest) -> bool {
         self.requests.is_empty()
             || (!self.commits_layers
@@ -186,7 +186,7 @@ impl Chosen {
 }
 
 impl Entry {
-    /// Whether somebody still waits for it.
+    /// Returns whether the caller is still waiting.
     fn is_wanted(&self) -> bool {
         match self {
             Self::Request(request) => request.is_wanted(),
@@ -195,7 +195,7 @@ impl Entry {
     }
 }
 
-/// Does what waits, until nobody does.
+/// Processes the queue until it is empty.
 async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
     let ending = Ending(queue);
     while let Some(next) = ending.0.next() {
@@ -208,7 +208,8 @@ async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
             }
             Next::Slot(begin) => {
                 let (ended, end) = oneshot::channel();
-                // Nothing is ever sent: the slot ends when it is dropped, which it is at once if nobody waits for it.
+                // Nothing is ever sent: the slot ends when it is dropped, which is at once if the caller is
+                // gone.
                 drop(begin.send(QueueSlot { _ended: ended }));
                 let _ = end.await;
             }
@@ -216,7 +217,8 @@ async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
     }
 }
 
-/// Lets the next request start a task again if this one broke off. Those that waited are told by their channels.
+/// Lets the next request start a new task if this one stops unexpectedly. Waiting callers notice through
+/// their channels.
 struct Ending(Arc<BranchQueue>);
 
 impl Drop for Ending {

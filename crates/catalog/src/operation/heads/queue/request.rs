@@ -1,4 +1,4 @@
-//! Requests of a queue: one update, or a set of them that is published as a whole.
+//! Queued requests: one update, or a set of updates that is published atomically.
 
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
@@ -15,20 +15,21 @@ use crate::record::request::Answer;
 use crate::request::Request;
 use crate::request_context::RequestContext;
 
-/// What a caller is answered: the commit that each step made or named.
+/// The result of a request: the commit that each step created or named.
 type Made = Result<Vec<CommitId>>;
 
-/// A request and where its answer goes.
+/// A request and the channel for its result.
 #[derive(Debug)]
 pub(super) struct HeadRequest {
     pub(super) steps: Vec<Step>,
-    /// Its steps are the members of a set. A set of one is stored differently from the one update.
+    /// Whether its steps are the members of a set. The result of a set of one is stored differently from that
+    /// of a single update.
     pub(super) is_set: bool,
     by: RequestContext,
     fingerprint: [u8; 32],
     answer: oneshot::Sender<Made>,
     hooks_asked: bool,
-    /// Of the call that it came with.
+    /// The caller's tracing span.
     pub(super) span: Span,
 }
 
@@ -37,7 +38,7 @@ pub(super) struct HeadRequest {
 pub(crate) struct Step {
     pub(crate) repository: RepositoryName,
     pub(crate) update: Box<dyn HeadUpdate>,
-    /// What errors call a member of a set.
+    /// The name of a set member in errors.
     pub(crate) name: Option<String>,
 }
 
@@ -80,32 +81,32 @@ impl HeadRequest {
         self.request().key()
     }
 
-    /// The answer that is stored when its steps made these commits.
+    /// Returns the result to store for these commits.
     pub(super) fn stored_answer(&self, made: &[CommitId]) -> Answer {
         if self.is_set { Answer::Commits(made.to_vec()) } else { Answer::Commit(made[0]) }
     }
 
-    /// Whether it commits a branch's own layers.
+    /// Returns whether it commits a branch's own layers.
     pub(super) fn commits_layers(&self) -> bool {
         self.steps.iter().any(|step| step.update.commits_layers())
     }
 
-    /// Size of the texts of its commits, in bytes.
+    /// Returns the size of its commit texts, in bytes.
     pub(super) fn text_size(&self) -> usize {
         self.steps.iter().filter_map(|step| step.update.text()).map(CommitText::size).sum()
     }
 
-    /// Whether a caller still waits for the answer.
+    /// Returns whether the caller is still waiting.
     pub(super) fn is_wanted(&self) -> bool {
         !self.answer.is_closed()
     }
 
-    /// Answers the caller, unless it went away.
+    /// Sends the result, unless the caller is gone.
     pub(super) fn answer(self, made: Made) {
         let _ = self.answer.send(made);
     }
 
-    /// Adds its steps to a plan and returns what they make; `None` if the caller went away.
+    /// Adds its steps to a plan and returns their commits; `None` if the caller is gone.
     pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<Made> {
         let (steps, by) = (&self.steps, &self.by);
         let planned = async {
@@ -122,10 +123,10 @@ impl HeadRequest {
         }
     }
 
-    /// Asks the hooks about its steps, once.
+    /// Runs the hooks before its steps, at most once.
     ///
     /// # Errors
-    /// That of the first hook that refuses one.
+    /// The error of the first hook that rejects a step.
     pub(super) async fn ask_hooks(&mut self, hooks: &Hooks) -> Result<()> {
         if std::mem::replace(&mut self.hooks_asked, true) {
             return Ok(());
@@ -138,7 +139,7 @@ impl HeadRequest {
         Ok(())
     }
 
-    /// Tells the hooks what was made of the steps that they were asked about.
+    /// Notifies the hooks of the commits of the steps that they checked.
     pub(super) async fn tell_hooks(&self, hooks: &Hooks, made: &[CommitId]) {
         for (step, made) in self.steps.iter().zip(made).filter(|_| self.hooks_asked) {
             if let Some(event) = step.event(&self.by) {
@@ -147,7 +148,7 @@ impl HeadRequest {
         }
     }
 
-    /// The error of a branch that has uncommitted changes, in the name of the step that needs it to have none.
+    /// Returns the error for a branch with uncommitted changes, attributed to the step that needs it clean.
     pub(super) fn dirty(&self, at: &BranchAddress) -> Error {
         let needs_clean = |step: &&Step| !step.update.commits_layers() && step.address().as_ref() == Some(at);
         let error = dirty(&at.branch);
@@ -159,12 +160,12 @@ impl HeadRequest {
 }
 
 impl Step {
-    /// The branch that it moves.
+    /// Returns the branch that it moves.
     pub(crate) fn address(&self) -> Option<BranchAddress> {
         Some(BranchAddress::new(&self.repository, self.update.branch()?))
     }
 
-    /// Its error, which names the member if it is one of a set.
+    /// Adds the member's name to an error, if the step belongs to a set.
     pub(crate) fn failed(&self, error: Error) -> Error {
         let Some(name) = &self.name else { return error };
         let failed = Error::new(error.code(), error.subject(), format!("{name}: {error}"));
@@ -176,7 +177,7 @@ impl Step {
         self.update.plan(plan, StepContext { repository: &repository, by }).await
     }
 
-    /// What hooks are asked about and told of.
+    /// Returns the event for hooks.
     fn event<'a>(&'a self, by: &'a RequestContext) -> Option<HookEvent<'a>> {
         let update = &self.update;
         let (change, branch, text) = (update.hooked()?, update.branch()?, update.text()?);

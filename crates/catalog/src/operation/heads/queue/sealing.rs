@@ -1,4 +1,4 @@
-//! Sealing for a batch: what its commits take is in sealed layers before it is planned.
+//! Sealing of the layers that a batch commits, before it is planned.
 
 use std::sync::Arc;
 
@@ -12,20 +12,22 @@ use crate::load::{load_branch, load_writable};
 use crate::operation::layers::seal_all::{Branches, Cut};
 use crate::record;
 
-/// What was sealed for a batch.
+/// The layers sealed for a batch.
 #[derive(Debug, Default)]
 pub(super) enum Sealing {
     /// Nothing.
     #[default]
     Nothing,
-    /// The open layer of its branch. What was acknowledged before the commit was asked for is in a sealed layer then.
+    /// The open layer of its branch. Every write acknowledged before the commit request is then in a sealed
+    /// layer.
     Branch,
-    /// The open layers of the branches that a set commits: the cut says where they were divided.
+    /// The open layers of the branches that a set commits, with the resulting cut.
     Set(Cut),
 }
 
 impl Sealing {
-    /// Seals, once, what the requests commit. Returns the state to plan on; `None` if the batch has to begin again on a later one.
+    /// Seals the layers that the requests commit, at most once. Returns the snapshot to plan on; `None` if
+    /// the batch must restart on a later one.
     pub(super) async fn seal(
         &mut self,
         context: &Context,
@@ -56,7 +58,7 @@ impl Sealing {
         }
     }
 
-    /// The part of the branches' layers that is committed.
+    /// Returns the cut that bounds the committed layers.
     pub(super) fn cut(&self) -> Cut {
         match self {
             Self::Set(cut) => cut.clone(),
@@ -64,7 +66,7 @@ impl Sealing {
         }
     }
 
-    /// Whether the cut is in this state. Else the branches are divided, and it is in a later one.
+    /// Returns whether this snapshot contains the cut. If not, seals the branches, so that a later one does.
     async fn seal_set(
         &mut self,
         context: &Context,
@@ -88,7 +90,7 @@ impl Sealing {
     }
 }
 
-/// The branches whose layers a set commits.
+/// Returns the branches whose layers a set commits.
 async fn committed(snapshot: &Arc<dyn Snapshot>, set: &HeadRequest) -> Result<Branches> {
     let mut branches = Branches::new();
     for step in set.steps.iter().filter(|step| step.update.commits_layers()) {

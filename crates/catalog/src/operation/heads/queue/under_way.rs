@@ -1,4 +1,4 @@
-//! How many updates of branches wait or are being made, as a metric.
+//! Metric for the number of queued and in-flight branch updates.
 
 use metrics::Gauge;
 

@@ -1,4 +1,5 @@
-//! The commits that a log by path looks at: all ancestors, or with packs only those that may have changed a path.
+//! Candidate commits for a log by path: all ancestors or, with packs, only those that may have changed a
+//! path.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,10 +17,10 @@ use crate::graph::{Ancestry, Commits, Walk};
 use crate::record::RepositoryRecord;
 use crate::view::Reads;
 
-/// Where a directory has more packed changes, a walk finds the first commits sooner.
+/// Number of packed changes in a directory above which a walk finds the first commits faster.
 const MOST_CHANGES: u64 = 2_000_000;
 
-/// What packs say of a commit.
+/// The classification of a commit by packs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// Its trees must be compared.
@@ -51,7 +52,7 @@ impl Candidates {
 }
 
 impl Context {
-    /// Returns `None` if packs are of no help.
+    /// Returns `None` if packs do not help.
     pub(super) async fn packed_candidates(
         &self,
         reads: &dyn Reads,
@@ -71,12 +72,12 @@ impl Context {
         let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
         let ancestry = Ancestry::of(&commits, graph, start, request.first_parent).await?;
         let reached = graph.reachable(&ancestry.frontier, request.first_parent);
-        // The log must meet the commits that it begins after and ends with.
+        // The log must visit its start and stop commits.
         let ends = [request.after, stop_at].into_iter().filter_map(|id| graph.position(&id?));
         let ends = ends.filter(|position| reached[*position as usize]).map(|position| graph.rank(position));
         let mut chosen: BTreeMap<_, _> =
             ancestry.unpacked.into_iter().chain(ends).map(|rank| (rank, Verdict::Unknown)).collect();
-        // A merge that took one path over may differ from that parent at another.
+        // A merge that took one path from a parent may differ from that parent at another path.
         let is_one_path = request.paths.len() == 1 && request.prefixes.is_empty();
         for span in &spans {
             let visit = |touch: &Touch| {

@@ -1,8 +1,9 @@
-//! Moving the change log of a dropped staging token to where it outlives the token. Rows that the feed has taken are left out.
+//! Relocation of a dropped staging token's change log, so that it outlives the token. Rows already in the
+//! feed are skipped.
 //!
-//! Rows are copied in batches, in the order of their keys; each batch is one transaction under the lease, which also notes how
-//! far it got. The token is destroyed only after its last row was copied, so a run that dies anywhere loses nothing, and the
-//! next one goes on behind the last batch. A batch that is copied twice is the same rows under the same keys.
+//! Rows are copied in batches, in key order. Each batch is one transaction under the lease, which also stores
+//! the progress. The token is destroyed only after its last row was copied, so a crash loses nothing, and the
+//! next run resumes after the last batch. Copying a batch is idempotent.
 
 use std::collections::BTreeMap;
 
@@ -15,13 +16,13 @@ use crate::record::moved_change::{Origin, Owner};
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, path_change};
 
-/// Rows of a batch.
+/// Maximum number of rows in a batch.
 const BATCH_ROWS: usize = 256;
-/// A batch takes no more rows once its values have so many bytes.
+/// Size of the values, in bytes, at which a batch is full.
 const BATCH_BYTES: usize = 4 << 20;
 
 impl Run<'_> {
-    /// Moves out what is left of a token's change log; says how many rows.
+    /// Moves the rest of a token's change log. Returns the number of rows.
     pub(super) async fn move_changes(
         &mut self,
         token: StagingToken,
@@ -52,13 +53,14 @@ impl Run<'_> {
     }
 }
 
-/// Whether the owner's repository is there. One that is being removed has no branches, and its log goes with it.
+/// Returns whether the owner's repository exists. One that is being removed has no branches, and its log is
+/// removed with it.
 async fn is_alive(txn: &dyn Transaction, owner: &Owner) -> Result<bool> {
     let branches = record::branch::range(&owner.repository, "");
     Ok(!txn.scan(&branches, ScanOptions::first(1).keys_only()).await?.is_empty())
 }
 
-/// The rows after `moved` that make the next batch.
+/// Reads the next batch of rows after `moved`.
 async fn next_rows(
     txn: &dyn Transaction,
     token: StagingToken,
@@ -77,7 +79,7 @@ async fn next_rows(
     Ok(rows)
 }
 
-/// The rows that the feed has not taken, under their new keys.
+/// Returns the rows that are not in the feed yet, under their new keys.
 async fn not_in_feed(
     txn: &dyn Transaction,
     owner: &Owner,

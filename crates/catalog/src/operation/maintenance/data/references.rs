@@ -1,7 +1,8 @@
 //! Searching other repositories for addresses of a repository's data.
 //!
-//! All that can be read of them is searched: every commit's tree, what branches lie on, and what is staged. A file is searched once,
-//! however many trees and repositories share it: its name is the hash of its content.
+//! The search covers everything readable: every commit's tree, the trees below branches' layers, and staged
+//! entries. Files are content-addressed, so each is searched once, however many trees and repositories share
+//! it.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -18,22 +19,22 @@ use crate::record::{
     self, BranchRecord, ImportRecord, ImportSource, ImportState, RepositoryRecord, RepositoryState, staged,
 };
 
-/// Rows that are read at a time.
+/// Number of rows read at once.
 const ROWS: usize = 1000;
 
-/// Files that are read and searched at the same time.
+/// Number of files searched concurrently.
 const FILES: usize = 8;
 
-/// A search under way. In memory it has the names of all files that it met, each once, and a few files.
+/// A search in progress. It holds the set of visited file names and a few files in memory.
 pub(super) struct Search {
     context: Context,
-    /// The repository whose data it is.
+    /// The repository that owns the data.
     owner: RepositoryRecord,
-    /// Where the data is: beginnings of addresses.
+    /// The address prefixes of the data.
     places: Vec<String>,
     met: HashSet<[u8; 32]>,
     searched: u64,
-    /// The key of the repository that was begun last; `None` before the first one.
+    /// The key of the most recently started repository; `None` before the first one.
     after: Option<Bytes>,
     under_way: Option<Repository>,
 }
@@ -73,11 +74,11 @@ impl Search {
         }
     }
 
-    /// Searches a little more, and says how many files were searched; `None` when everything was. Called again after that, it
-    /// searches what was written since.
+    /// Advances the search and returns the number of files searched; `None` when it is complete. Later calls
+    /// search what was written since.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] names what uses the data; those of the stores.
+    /// [`Code::PreconditionFailed`] names what uses the data; store errors.
     pub(super) async fn next(&mut self) -> Result<Option<u64>> {
         if let Some(repository) = self.under_way.take() {
             self.search(repository).await?;
@@ -95,7 +96,7 @@ impl Search {
         let Some((key, row)) = rows.into_iter().next() else { return Ok(false) };
         let found = RepositoryRecord::decode(record::repository::parse_key(&key)?, &row)?;
         self.after = Some(key);
-        // Nobody reads one that is being deleted itself, and its trees may be gone.
+        // A repository that is itself being deleted has no readers, and its trees may be gone.
         if found.id == self.owner.id || found.state == RepositoryState::Deleting {
             return Ok(true);
         }
@@ -204,7 +205,7 @@ impl Search {
         is_inside(&self.places, address)
     }
 
-    /// Refuses an import that is under way and may bring addresses of the data.
+    /// Fails if an import in progress may add addresses of the data.
     fn check_import(&self, repository: &Repository, import: &ImportRecord) -> Result<()> {
         let reaches = |source: &ImportSource| match source {
             ImportSource::Object { uri, .. } => self.is_inside(uri),
@@ -232,11 +233,11 @@ impl Search {
     }
 }
 
-/// What is in a file.
+/// The result of searching a file.
 enum Found {
     /// The ranges that a metarange names.
     Ranges(Vec<RangeId>),
-    /// An entry with an address that was looked for, by its path.
+    /// The path of an entry with a matching address.
     Use(Bytes),
     Nothing,
 }
@@ -251,7 +252,7 @@ fn is_inside(places: &[String], address: &str) -> bool {
 }
 
 impl Rows {
-    /// What is to be read of a repository.
+    /// Returns the rows to read for a repository.
     fn of(id: &RepositoryId) -> Vec<Self> {
         vec![
             Self { kind: Kind::Commits, range: record::commit::range(id) },

@@ -1,4 +1,4 @@
-//! Commits: their records, their parents, their generations.
+//! Checks of commits: records, parents and generations.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -77,7 +77,7 @@ impl Fsck {
         Ok(())
     }
 
-    /// The generation of a parent, if that is there and sound.
+    /// Returns the generation of a parent, if it exists and is intact.
     async fn check_parent(
         &mut self,
         snapshot: &Arc<dyn Snapshot>,
@@ -91,7 +91,7 @@ impl Fsck {
                 }
                 Ok(Some(commit.generation))
             }
-            // It is told when it is checked itself.
+            // It is reported when it is checked itself.
             Stored::Damaged(_) => {
                 self.graph.add(parent);
                 Ok(None)

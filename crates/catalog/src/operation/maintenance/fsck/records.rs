@@ -1,4 +1,4 @@
-//! Records as they are stored: never from memory.
+//! Uncached reads of stored records.
 
 use std::sync::Arc;
 
@@ -9,13 +9,13 @@ use crate::context::Context;
 use crate::load::{load_repository, no_repository};
 use crate::record::{self, RepositoryRecord};
 
-/// Where the records of a repository are read.
+/// Reader of a repository's records.
 pub(super) struct Records {
     pub(super) context: Context,
     pub(super) repository: RepositoryRecord,
 }
 
-/// What is stored of a commit.
+/// The stored state of a commit.
 pub(super) enum Stored {
     Sound(Commit),
     Damaged(String),
@@ -23,7 +23,7 @@ pub(super) enum Stored {
 }
 
 impl Records {
-    /// Reads the record of a commit, from the store and not from memory.
+    /// Reads the record of a commit, bypassing the cache.
     ///
     /// # Errors
     /// `repository_not_found` if the commit is gone because the repository is.
@@ -37,7 +37,7 @@ impl Records {
         };
         match record::commit::decode(id, &bytes) {
             Ok(commit) => Ok(Stored::Sound(commit)),
-            // Also a record of a format that this version does not know: its first byte may be what is damaged.
+            // This includes records of an unknown format: the format byte itself may be damaged.
             Err(error) => Ok(Stored::Damaged(error.message().to_owned())),
         }
     }

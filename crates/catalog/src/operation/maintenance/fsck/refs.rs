@@ -1,4 +1,4 @@
-//! Branches and tags: whether their records can be read, and whether the commits that they name are there.
+//! Checks of branches and tags: their records must be readable, and their commits must exist.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use super::records::Stored;
 use super::{FaultPlace, Fsck};
 use crate::record::{self, BranchRecord};
 
-/// How many refs are read at a time.
+/// Number of refs read at once.
 const REFS_AT_ONCE: usize = 100;
 
 /// Refs that are still to be read: branches, then tags.
@@ -41,7 +41,7 @@ impl Refs {
         }
     }
 
-    /// What is to be read behind a page that ended with the key `last`.
+    /// Returns the refs left after a page that ended with the key `last`.
     fn behind(self, last: Option<Bytes>) -> Option<Self> {
         match (last, self.kind) {
             (Some(last), kind) => Some(Self { kind, after: Some(last) }),
@@ -52,7 +52,7 @@ impl Refs {
 }
 
 impl Fsck {
-    /// Reads some of `refs` and takes what they name for checking; the others are left for later.
+    /// Reads a batch of `refs` and queues their targets for checking. The rest is left for later.
     pub(super) async fn read_refs(&mut self, refs: Refs) -> Result<()> {
         let snapshot = self.records.context.snapshot().await?;
         let rows = snapshot.scan(&refs.range(self), ScanOptions::first(REFS_AT_ONCE)).await?;

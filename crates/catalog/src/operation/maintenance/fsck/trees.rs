@@ -1,4 +1,4 @@
-//! Trees: their files, each once.
+//! Checks of tree files, each once.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
@@ -12,7 +12,7 @@ pub(super) struct Trees {
     pool: Pool,
     waiting: Vec<MetarangeId>,
     met: HashSet<MetarangeId>,
-    /// What metaranges said of the ranges that were checked.
+    /// Digests of the descriptors of checked ranges.
     known: Arc<Mutex<HashSet<[u8; 32]>>>,
     check: Option<Check>,
 }
@@ -23,7 +23,7 @@ impl Trees {
         Self { ranges, pool, waiting, met, known: Arc::default(), check: None }
     }
 
-    /// The empty tree has no files.
+    /// Queues a tree. The empty tree has no files to check.
     pub(super) fn add(&mut self, tree: TreeId) {
         if let Some(tree) = tree
             && self.met.insert(tree)
@@ -32,7 +32,7 @@ impl Trees {
         }
     }
 
-    /// Whether there is a tree to check.
+    /// Returns whether there is a tree to check.
     pub(super) fn is_checking(&mut self) -> bool {
         if self.check.is_none() {
             self.check = self.waiting.pop().map(|tree| self.begin(tree));
@@ -40,7 +40,7 @@ impl Trees {
         self.check.is_some()
     }
 
-    /// A range that was checked for another tree, which said the same of it, is not checked again.
+    /// Starts the check of a tree. Ranges already checked with the same descriptor are skipped.
     fn begin(&self, tree: MetarangeId) -> Check {
         let known = Arc::clone(&self.known);
         let is_new = move |range: &RangeDescriptor| {
@@ -49,7 +49,7 @@ impl Trees {
         Check::new(Arc::clone(&self.ranges), &self.pool, Some(tree)).only(is_new)
     }
 
-    /// What is found next in the tree that is being checked; `None` when it is all checked.
+    /// Returns the next event for the current tree; `None` when it is fully checked.
     pub(super) async fn next(&mut self) -> Result<Option<CheckEvent>> {
         match &mut self.check {
             Some(check) => Ok(check.next().await?),
@@ -57,13 +57,13 @@ impl Trees {
         }
     }
 
-    /// Ends the check of a tree, and says how far it came.
+    /// Ends the check of a tree and returns its progress.
     pub(super) fn finish(&mut self) -> CheckProgress {
         self.check.take().map(|check| check.progress()).unwrap_or_default()
     }
 }
 
-/// All that a metarange says of a range.
+/// Hashes a range's descriptor.
 fn digest(range: &RangeDescriptor) -> [u8; 32] {
     let RangeDescriptor { min_key, max_key, id, size, count, data_bytes } = range;
     let hasher = IdentityHasher::new().bytes(min_key).bytes(max_key).bytes(id.as_bytes());

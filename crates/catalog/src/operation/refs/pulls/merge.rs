@@ -1,5 +1,5 @@
-//! Merging pull requests: the merge is a step of the destination's queue, and the transaction that publishes it also marks the pull
-//! request. So one is merged exactly if its merge is there.
+//! Merges of pull requests. The merge is a step in the destination's queue, and the transaction that
+//! publishes it also marks the pull request as merged, so the two always agree.
 
 use async_trait::async_trait;
 use braid_tree::Strategy;
@@ -17,22 +17,22 @@ use crate::operation::heads::plan::{Plan, PlannedRow, StepContext};
 use crate::record::{PullRecord, PullState, pull};
 use crate::view::Reads;
 
-/// A pull request to be merged, and how.
+/// A request to merge a pull request.
 #[derive(Debug, Clone)]
 pub struct MergePull {
-    /// Which.
+    /// The pull request.
     pub id: PullId,
-    /// What to do about conflicts that no choice resolves.
+    /// The strategy for conflicts that no choice resolves.
     pub strategy: Strategy,
-    /// What to do about conflicts of single paths.
+    /// Conflict resolutions by path.
     pub choices: Choices,
     /// The merge commit's text.
     pub text: CommitText,
-    /// Make a commit with the destination as its only parent.
+    /// Create a commit with the destination as its only parent.
     pub squash: bool,
 }
 
-/// A pull request that is to be merged, as a step of its destination's queue.
+/// The merge of a pull request, as a step in its destination's queue.
 #[derive(Debug)]
 pub(crate) struct PullStep {
     merge: MergePull,
@@ -43,12 +43,12 @@ pub(crate) struct PullStep {
 }
 
 impl Context {
-    /// The step that merges a pull request.
+    /// Returns the step that merges a pull request.
     pub(crate) async fn pull_step(&self, repository: &RepositoryName, merge: &MergePull) -> Result<PullStep> {
         merge.check()?;
         let snapshot = self.snapshot().await?;
         let found = load_pull(&snapshot, &load_repository(&snapshot, repository).await?, merge.id).await?;
-        // Whether it is open is for the step to say: a retry of what was done is answered before.
+        // The step checks that it is open, so that a retry of a completed merge gets its stored result first.
         let source = RefExpression::parse(found.source.as_str())?;
         Ok(PullStep { merge: merge.clone(), source, destination: found.destination })
     }
@@ -67,7 +67,7 @@ impl MergePull {
         self.choices.identify(self.text.identify_time(hasher.int64(self.squash.into())))
     }
 
-    /// The merge that it asks for.
+    /// Returns the corresponding merge request.
     fn request(&self, source: &RefExpression, found: &PullRecord) -> MergeRequest {
         MergeRequest {
             source: source.clone(),
@@ -95,13 +95,13 @@ impl HeadUpdate for PullStep {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (repository, id) = (step.repository, self.merge.id);
         let key = pull::key(&repository.id, id);
-        // Not from the snapshot: a step before may have merged it.
+        // Read from the draft, not the snapshot: an earlier step may have merged it.
         let found = plan.draft.get(&key).await?.ok_or_else(|| no_pull(repository, id))?;
         let record = PullRecord::decode(id, &found)?;
         if record.state != PullState::Open {
             return Err(not_open(&record));
         }
-        // A tag may have got the name of a branch that was deleted.
+        // A tag may have taken the name of a deleted branch.
         load_branch(&plan.draft, repository, &record.source).await?;
         let commit = self.merge.request(&self.source, &record).plan(plan, step).await?;
         let state = PullState::Merged { at: plan.context.now(), commit };

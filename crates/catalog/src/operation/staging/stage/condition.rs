@@ -1,13 +1,13 @@
-//! What must hold of a path for a transaction to be done.
+//! Path conditions of transactions.
 
 use braid_search::Query;
 use braid_tree::Value;
 use braid_types::{Entry, ObjectPath, Result};
 
-/// What must hold of a path.
+/// A condition on a path.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Condition {
-    /// Nothing.
+    /// No condition.
     #[default]
     Always,
     /// There is no object.
@@ -21,12 +21,12 @@ pub enum Condition {
 }
 
 impl Condition {
-    /// Whether it depends on what the path maps to.
+    /// Returns whether it depends on the path's value.
     pub(super) fn needs_value(&self) -> bool {
         *self != Self::Always
     }
 
-    /// Why the condition does not hold of a path with this value; `place` names the path.
+    /// Returns the reason why the condition fails for this value, if it does. `place` names the path.
     pub(super) fn refusal(&self, value: Option<&Value>, place: &str) -> Result<Option<String>> {
         let found = match value {
             Some(value) => Some(value.entry().map_err(|error| unreadable(place, &error))?),
@@ -35,7 +35,7 @@ impl Condition {
         Ok(self.reason(found.as_ref(), place))
     }
 
-    /// Whether the condition holds where there is this, or nothing.
+    /// Returns whether the condition holds for this entry, or for a missing one.
     pub fn holds(&self, found: Option<&Entry>) -> bool {
         self.reason(found, "").is_none()
     }
@@ -69,7 +69,7 @@ impl Condition {
         }
     }
 
-    /// The rule as its users call it.
+    /// Returns the user-facing name of the rule.
     pub(super) fn rule(&self) -> &'static str {
         match self {
             Self::Always => "always",

@@ -1,4 +1,4 @@
-//! Deciding what a job does, from what its paths map to: no I/O, nothing written.
+//! Computation of a job's effects from the state of its paths, without I/O.
 
 use std::collections::HashMap;
 
@@ -23,20 +23,20 @@ pub(crate) struct Step {
     pub(crate) new: PathState,
 }
 
-/// What a job does.
+/// The effects of a job.
 #[derive(Debug, Default)]
 pub(super) struct Decision {
-    /// What each operation answers.
+    /// The outcome of each operation.
     pub(super) applied: Vec<Applied>,
     /// The changes, in the order of the operations.
     pub(super) steps: Vec<Step>,
-    /// Branches and paths that the job relies on and may not write.
+    /// Branches and paths that the job depends on but might not write.
     pub(super) relied: Vec<(usize, Bytes)>,
-    /// What the copied entries weigh so far, in bytes.
+    /// Total size of the entries copied so far, in bytes.
     copied_bytes: usize,
 }
 
-/// A job that is being decided: what its own operations made of paths lies over the boards.
+/// A job that is being decided. Its own changes overlay the path states.
 struct Deciding<'a> {
     path_states: &'a [PathStates],
     job: &'a Job,
@@ -46,8 +46,8 @@ struct Deciding<'a> {
     decision: Decision,
 }
 
-/// Decides `job`: its preconditions are about what was there before it, the conditions of its operations about what is
-/// there when their turn comes. `committed` has the sources of its copies that are not staged.
+/// Decides `job`. Preconditions see the state before the job; each operation's condition sees the effects of
+/// earlier operations. `committed` holds the copy sources that are not staged.
 ///
 /// # Errors
 /// [`Code::PreconditionFailed`] names the first path whose condition does not hold, the operation and the rule.
@@ -67,7 +67,7 @@ pub(super) fn decide(path_states: &[PathStates], committed: &Committed, job: &Jo
     Ok(deciding.decision)
 }
 
-/// What a refusal names: the kind, the index and how many there are.
+/// The position of a rejected item: its kind, its index and the total count.
 type Ordinal = (&'static str, usize, usize);
 
 impl<'a> Deciding<'a> {
@@ -81,7 +81,7 @@ impl<'a> Deciding<'a> {
             StagedOperation::Delete { path, condition } => {
                 self.demand(on, path, condition, what)?;
                 if self.value(on, path).is_none() {
-                    // Answering that there was nothing relies on it.
+                    // Reporting the path as missing depends on its state.
                     self.rely(on, path);
                     return Ok(Applied::Missing);
                 }
@@ -164,7 +164,7 @@ impl<'a> Deciding<'a> {
         Ok(Applied::Moved)
     }
 
-    /// What the copy with this index copies.
+    /// Returns the source value of the copy with this index.
     fn copied(&mut self, source: &'a CopySource, index: usize) -> Result<Value> {
         let found = match self.job.source(index) {
             Source::Staged(on) => {

@@ -1,9 +1,10 @@
-//! Group commit: what is to be staged on one branch while a transaction is under way goes into the next one together.
+//! Group commit: writes that arrive for a branch while a transaction is in flight are batched into the next
+//! one.
 //!
-//! The transactions of a branch run one after another in this process, in a task of their own, so that no caller who goes
-//! away leaves the others without an answer. A group closes before its transaction begins: each of its jobs sees
-//! everything that was acknowledged before it came. Jobs are decided one on top of the other, in the order they came in,
-//! and each is answered for itself; an outcome that is not known is not known for all of them.
+//! Within a process, a branch's transactions run sequentially in their own task, so a cancelled caller does
+//! not affect the others. A group closes before its transaction begins, so each job sees everything
+//! acknowledged before it arrived. Jobs are decided on top of each other in arrival order, and each gets its
+//! own result. An unknown outcome applies to the whole group.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -21,19 +22,19 @@ use super::run::JobResult;
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
 
-/// A group takes no more jobs once it has so many operations; a job with more goes alone.
+/// Number of operations at which a group is full. A larger job runs alone.
 const GROUP_OPERATIONS: usize = 512;
-/// The same for the bytes of paths and entries.
+/// Size of paths and entries, in bytes, at which a group is full.
 const GROUP_BYTES: usize = 4 << 20;
-/// About how much an entry weighs that is moved or copied, and not known before it is read.
+/// Estimated size of a moved or copied entry, which is unknown until it is read.
 const MOVED_ENTRY_BYTES: usize = 200;
-/// Operations that wait for one branch; whoever comes with more waits for room first.
+/// Maximum number of operations queued for one branch; further callers wait for room.
 const WAITING_OPERATIONS: usize = 2 * limits::TRANSACTION_OPERATIONS;
 
-/// How often the runtime may turn to others before a group closes.
+/// Maximum number of yields to the runtime before a group closes.
 const SETTLING: usize = 16;
 
-/// Where the jobs of one branch meet.
+/// The job queue of one branch.
 #[derive(Debug)]
 struct GroupCommit {
     /// A permit for each operation that may wait. First come, first served.
@@ -44,9 +45,9 @@ struct GroupCommit {
 #[derive(Debug, Default)]
 struct Waiting {
     queue: VecDeque<Queued>,
-    /// A task runs, and takes what is in the queue.
+    /// Whether a task is draining the queue.
     running: bool,
-    /// How many jobs the last group had.
+    /// Number of jobs in the last group.
     last: usize,
 }
 
@@ -54,7 +55,7 @@ struct Waiting {
 struct Queued {
     job: Job,
     answer: oneshot::Sender<JobResult>,
-    /// Of the call that it came with.
+    /// The caller's tracing span.
     span: Span,
     _room: OwnedSemaphorePermit,
 }
@@ -71,7 +72,7 @@ impl Default for GroupCommit {
     }
 }
 
-/// Where changes of staged entries meet, by their branches. Cheap to clone.
+/// The job queues of all branches. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct GroupCommits {
     context: Context,
@@ -88,7 +89,7 @@ impl GroupCommits {
         self.groups.get_with_by_ref(branch, Arc::default)
     }
 
-    /// Runs a job: one on a single branch together with others there, one on several branches alone.
+    /// Runs a job: in a group if it is on a single branch, alone if it is on several.
     pub(crate) async fn run_job(&self, mut job: Job) -> JobResult {
         self.context.place_sources(&mut job).await?;
         if job.branches.len() > 1 {
@@ -100,8 +101,8 @@ impl GroupCommits {
         answer.await.unwrap_or_else(|_| Err(broke_off(&subject)))
     }
 
-    /// Runs jobs that are on a single branch each, every one for itself; answers in their order. Those of one branch line up
-    /// together, so that one transaction does for them.
+    /// Runs single-branch jobs independently, and returns the results in order. Jobs of the same branch are
+    /// queued together, so that they can share a transaction.
     pub(crate) async fn run_together(&self, jobs: Vec<Job>) -> Vec<JobResult> {
         let mut ended: Vec<Option<JobResult>> = std::iter::repeat_with(|| None).take(jobs.len()).collect();
         let mut of_branch: BTreeMap<BranchAddress, Vec<(usize, Job)>> = BTreeMap::new();
@@ -132,7 +133,8 @@ fn broke_off(subject: &BranchName) -> Error {
 }
 
 impl GroupCommit {
-    /// Lines up jobs together, of no more operations than may wait, and starts a task for them if none runs.
+    /// Queues jobs together, and starts a task if none is running. Their operations must fit within the
+    /// queue's limit.
     async fn enter(self: &Arc<Self>, context: &Context, jobs: Vec<Job>) -> Vec<oneshot::Receiver<JobResult>> {
         let permits: usize = jobs.iter().map(|job| job.operations.len()).sum();
         let permits = u32::try_from(permits).expect("operations are limited");
@@ -152,8 +154,8 @@ impl GroupCommit {
         answers
     }
 
-    /// Lets those that were answered together come back together, if they are quick, before the next group closes. One
-    /// who is alone is not kept.
+    /// Waits briefly for the callers of the last group to return before the next group closes. A single
+    /// request is not delayed.
     async fn settle(&self) {
         for _ in 0..SETTLING {
             if self.waiting.lock().is_settled() {
@@ -163,7 +165,7 @@ impl GroupCommit {
         }
     }
 
-    /// The next group; none, and the task has ended, if nobody waits.
+    /// Takes the next group. If the queue is empty, marks the task as ended and returns `None`.
     fn next(&self) -> Option<Vec<Queued>> {
         let mut waiting = self.waiting.lock();
         let mut group = Vec::new();
@@ -184,7 +186,7 @@ impl GroupCommit {
     }
 }
 
-/// Runs one group after another until nobody waits.
+/// Runs groups until the queue is empty.
 async fn run(context: Context, group: Arc<GroupCommit>) {
     let ending = Ending(group);
     loop {
@@ -193,13 +195,14 @@ async fn run(context: Context, group: Arc<GroupCommit>) {
         let jobs: Vec<&Job> = queued.iter().map(|queued| &queued.job).collect();
         let ended = context.run_jobs(&jobs[0].branches, &jobs).instrument(queued[0].span.clone()).await;
         for (queued, ended) in queued.into_iter().zip(ended) {
-            // Nobody listens any more to one whose caller went away.
+            // Sending fails if the caller is gone.
             let _ = queued.answer.send(ended);
         }
     }
 }
 
-/// Lets the next job start a task again if this one broke off. Those that waited are told by their channels.
+/// Lets the next job start a new task if this one stops unexpectedly. Waiting callers notice through their
+/// channels.
 struct Ending(Arc<GroupCommit>);
 
 impl Drop for Ending {
@@ -210,7 +213,7 @@ impl Drop for Ending {
     }
 }
 
-/// About how many bytes a job writes for its paths and entries.
+/// Estimates the bytes that a job writes for its paths and entries.
 fn weight(job: &Job) -> usize {
     let one = |operation: &StagedOperation| match operation {
         StagedOperation::Put { path, entry, .. } => {

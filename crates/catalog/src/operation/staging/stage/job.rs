@@ -1,4 +1,4 @@
-//! Jobs: the operations and preconditions of one request, done whole or not at all.
+//! Jobs: the operations and preconditions of one request, applied atomically.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ pub(crate) struct OnBranch<T> {
     pub(crate) what: T,
 }
 
-/// What must hold of a path that the job need not write.
+/// A condition on a path that the job need not write.
 #[derive(Debug)]
 pub(crate) struct PathCondition {
     pub(crate) path: ObjectPath,
@@ -31,23 +31,23 @@ pub(crate) struct PathCondition {
 #[derive(Debug)]
 pub(crate) struct Job {
     pub(crate) branches: Vec<BranchAddress>,
-    /// For each branch the only repository that will do, if one is named.
+    /// The required repository id of each branch, if any.
     pub(crate) pins: Vec<Option<RepositoryId>>,
     pub(crate) preconditions: Vec<OnBranch<PathCondition>>,
     pub(crate) operations: Vec<OnBranch<StagedOperation>>,
-    /// Where copies that name a reference find their sources, by the index of the operation.
+    /// Source locations of the copies that name a ref, by operation index.
     pub(super) sources: BTreeMap<usize, Source>,
     by: RequestContext,
     fingerprint: [u8; 32],
 }
 
 impl Job {
-    /// The branches that the job writes to, by index.
+    /// Returns the indexes of the branches that the job writes to.
     pub(super) fn written(&self) -> BTreeSet<usize> {
         self.operations.iter().map(|operation| operation.on).collect()
     }
 
-    /// Operations on one branch.
+    /// Creates a job with operations on one branch.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] names the limit.
@@ -73,7 +73,7 @@ impl Job {
         })
     }
 
-    /// Operations and preconditions on any of `branches`.
+    /// Creates a job with operations and preconditions on any of `branches`.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] names the limit.
@@ -106,17 +106,17 @@ impl Job {
         self.by.with_fingerprint(self.fingerprint)
     }
 
-    /// Who asked for it.
+    /// Returns the request's context.
     pub(crate) fn by(&self) -> &RequestContext {
         &self.by
     }
 
-    /// Where the copy with this index finds its source.
+    /// Returns the source location of the copy with this index.
     pub(super) fn source(&self, index: usize) -> Source {
         self.sources.get(&index).copied().unwrap_or(Source::Staged(self.operations[index].on))
     }
 
-    /// What is stored of what the job answers.
+    /// Converts the job's result to its stored form.
     pub(super) fn answer(applied: &[Applied]) -> Answer {
         let existed = applied.iter().map(|applied| *applied != Applied::Missing).collect();
         let copied = |applied: &Applied| match applied {
@@ -127,10 +127,10 @@ impl Job {
         if copies.is_empty() { Answer::Existed(existed) } else { Answer::Copied { existed, copies } }
     }
 
-    /// What a job answers that was done before.
+    /// Rebuilds the job's result from its stored form.
     ///
     /// # Errors
-    /// [`Code::Corrupt`] if the stored answer is not one of this job.
+    /// [`Code::Corrupt`] if the stored result does not match this job.
     pub(super) fn replayed(&self, answer: &Answer) -> Result<Vec<Applied>> {
         let (existed, copies) = match answer {
             Answer::Existed(existed) => (&existed[..], &[][..]),
@@ -154,7 +154,7 @@ impl Job {
         self.operations.iter().enumerate().map(&mut one).collect()
     }
 
-    /// How messages name a path: with its branch where there are several.
+    /// Formats a path for messages, with its branch if the job has several.
     pub(super) fn place(&self, on: usize, path: &ObjectPath) -> String {
         match self.branches.len() {
             1 => format!("'{path}'"),
@@ -198,10 +198,10 @@ fn operation_identity(hasher: IdentityHasher, operation: &StagedOperation) -> Id
         }
         StagedOperation::Delete { path, condition } => {
             let hasher = hasher.string(path.as_str()).bytes(b"");
-            // One without a condition is hashed as it always was.
+            // An operation without a condition keeps its original hash.
             if condition.needs_value() { condition_identity(hasher, condition) } else { hasher }
         }
-        // Each retry brings another marker.
+        // The marker differs between retries, so it is not hashed.
         StagedOperation::Edit { path, edit, condition, marker: _ } => condition_identity(
             hasher.strings(&["edit", path.as_str()]).map(&edit.set).strings(&edit.remove),
             condition,

@@ -1,4 +1,4 @@
-//! Boards: what the paths of one branch map to, as far as a transaction asks.
+//! The states of the paths that a transaction reads on one branch.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -16,14 +16,14 @@ use crate::record::path_change::PathState;
 use crate::record::{BranchRecord, staged};
 use crate::view::{Reads, Stack, Trace};
 
-/// Most ranges read at once, for the preconditions and deletes of one transaction.
+/// Maximum number of ranges read concurrently for the preconditions and deletes of one transaction.
 const PARALLEL_LOOKUPS: usize = 16;
 
-/// What the paths of one branch map to: all paths that the operations name.
+/// The states of all paths that the operations name on one branch.
 #[derive(Debug, Default)]
 pub(crate) struct PathStates {
     states: HashMap<Bytes, PathState>,
-    /// What the tree below the layers has at those paths of which it matters.
+    /// Values in the tree below the layers, for the paths that need them.
     committed: HashMap<Bytes, Option<Value>>,
 }
 
@@ -36,7 +36,7 @@ impl PathStates {
         self.states.insert(path, state);
     }
 
-    /// The value that `state` of `path` stands for.
+    /// Returns the value of `path` in `state`.
     pub(crate) fn value<'a>(&'a self, path: &[u8], state: &'a PathState) -> Option<&'a Value> {
         match state {
             PathState::Put(value) => Some(value),
@@ -52,12 +52,12 @@ impl PathStates {
 #[derive(Debug, Default)]
 pub(super) struct ReadSet {
     pub(super) all: BTreeSet<Bytes>,
-    /// Those of which the value matters.
+    /// The paths whose values are needed.
     values: BTreeSet<Bytes>,
 }
 
-/// Reads the paths of each branch, and the rows under `keys` in the same step. No range is opened but for a
-/// delete or a precondition of a path that no layer mentions.
+/// Reads the paths of each branch together with the rows under `keys`. Ranges are opened only for deletes and
+/// preconditions on paths that no layer mentions.
 pub(super) async fn read_path_states(
     context: &Context,
     reads: &dyn Reads,
@@ -85,7 +85,7 @@ pub(super) async fn read_path_states(
     Ok((path_states, rows))
 }
 
-/// What jobs ask for, of each of their branches.
+/// Returns the jobs' read set for each branch.
 pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
     let mut asked: Vec<ReadSet> = std::iter::repeat_with(ReadSet::default).take(branches).collect();
     for job in jobs {
@@ -135,7 +135,7 @@ fn keys_of(trace: &Trace) -> impl Iterator<Item = Bytes> {
     trace.staged.iter().map(|(token, path)| staged::key(token, path))
 }
 
-/// What a path maps to by what each staged layer has at it, the newest first. Takes all rows there are.
+/// Returns a path's state, given its row in each staged layer, newest first. Consumes all rows.
 fn newest_state(path: &[u8], layers: impl Iterator<Item = Option<Bytes>>, trace: Trace) -> Result<PathState> {
     match layers.fold(None, Option::or) {
         Some(row) => Ok(PathState::staged(staged::decode(&row)?)),
@@ -143,7 +143,7 @@ fn newest_state(path: &[u8], layers: impl Iterator<Item = Option<Bytes>>, trace:
     }
 }
 
-/// What paths of a branch map to, in their order.
+/// Returns the states of a branch's paths, in order.
 pub(crate) async fn staged_states(
     reads: &dyn Reads,
     branch: &BranchRecord,
@@ -158,7 +158,7 @@ pub(crate) async fn staged_states(
     paths.iter().zip(traces).map(state).collect()
 }
 
-/// Reads from trees what no staged layer tells.
+/// Looks up in trees the paths that no staged layer determines.
 async fn look_up(
     context: &Context,
     branch: &StagingBranch,

@@ -1,4 +1,4 @@
-//! Running jobs: several in one transaction, each answered for itself.
+//! Execution of several jobs in one transaction, each with its own result.
 
 use std::collections::HashMap;
 
@@ -20,18 +20,18 @@ use crate::protection::DirectChange;
 /// The result of one job.
 pub(super) type JobResult = Result<Vec<Applied>>;
 
-/// A transaction that jobs are carried out in, one after another.
+/// A transaction in which jobs are applied in order.
 struct Running<'a> {
     context: &'a Context,
     staging: Staging,
     path_states: Vec<PathStates>,
-    /// Stored results of requests, those of this transaction among them.
+    /// Stored results of requests, including those of this transaction.
     results: HashMap<Bytes, Bytes>,
     writes: bool,
 }
 
 impl Context {
-    /// Runs jobs on these branches until each has its answer.
+    /// Runs jobs on these branches until each has a result.
     pub(super) async fn run_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Vec<JobResult> {
         let mut attempts = Attempts::new(self);
         loop {
@@ -47,7 +47,8 @@ impl Context {
         }
     }
 
-    /// What becomes of jobs whose transaction failed. One of them may be to blame for a refusal: each is tried alone.
+    /// Handles the jobs of a failed transaction. One job may have caused a rejection, so each is retried
+    /// alone.
     async fn run_each(&self, branches: &[BranchAddress], jobs: &[&Job], failed: Error) -> Vec<JobResult> {
         let mut ended = Vec::with_capacity(jobs.len());
         let together = jobs.len() == 1 || failed.may_have_happened() || failed.is_retryable();
@@ -60,7 +61,8 @@ impl Context {
         ended
     }
 
-    /// What a job answered that was done before what is now in its way: its branch may be gone.
+    /// Returns the stored result of a job that completed before the current failure arose: its branch may be
+    /// gone.
     async fn stored_result(&self, job: &Job, failed: &Error) -> Option<JobResult> {
         if !matches!(failed.code(), Code::RepositoryNotFound | Code::BranchNotFound | Code::ReadOnly) {
             return None;
@@ -70,7 +72,7 @@ impl Context {
         Some(job.replayed(&answer))
     }
 
-    /// One attempt: all jobs in one transaction. The inner error is a lost race, in which no job was done.
+    /// Makes one attempt to run all jobs in one transaction. After a lost race, no job was applied.
     async fn try_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Result<Attempt<Vec<JobResult>>> {
         let keys: Vec<Bytes> = jobs.iter().map(|job| job.request().key()).collect();
         let asked = asked(branches.len(), jobs);
@@ -99,7 +101,7 @@ impl Context {
 }
 
 impl Running<'_> {
-    /// Decides a job on what those before it left, and carries it out. One that is refused leaves nothing.
+    /// Decides a job on top of the previous ones and applies it. A rejected job has no effect.
     fn job(&mut self, job: &Job, committed: &Committed) -> JobResult {
         let request = job.request();
         let key = request.key();
@@ -126,7 +128,7 @@ impl Running<'_> {
         Ok(decision.applied)
     }
 
-    /// Only what is written counts: a branch may be looked at by a precondition.
+    /// Checks the protection of written branches only: a precondition may read a protected branch.
     fn check_protection(&self, job: &Job) -> Result<()> {
         for on in job.written() {
             let StagingBranch { repository, at, .. } = &self.staging.branches[on];

@@ -1,4 +1,4 @@
-//! What copies copy: where each source is found, and the sources that are committed.
+//! Sources of copies: their locations, and the values of committed ones.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -18,13 +18,13 @@ use crate::record::{self, RepositoryRecord};
 use crate::resolve::{Resolved, resolve};
 use crate::view::View;
 
-/// Most ranges read at once, for the copies of one job.
+/// Maximum number of ranges read concurrently for the copies of one job.
 const PARALLEL_LOOKUPS: usize = 16;
 
-/// Where a copy finds its source.
+/// The location of a copy's source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// Among what is seen on the branch with this index, as the operations before the copy left it.
+    /// On the branch with this index, including the effects of earlier operations.
     Staged(usize),
     /// In a commit.
     Committed,
@@ -35,32 +35,32 @@ pub(crate) enum Source {
 pub(super) struct Committed {
     /// By the index of the operation.
     values: HashMap<usize, Result<Option<Value>>>,
-    /// Where the refs are kept that the job relies on: whoever moves one meanwhile conflicts with it.
+    /// Keys of the refs that the job depends on. A concurrent update of one conflicts with the job.
     refs: Vec<Bytes>,
 }
 
-/// A commit that sources are looked up in, or why there is none.
+/// A commit in which sources are looked up, or the error from resolving it.
 struct At {
     view: Result<View>,
     refs: Vec<Bytes>,
 }
 
 impl Committed {
-    /// The source of the copy with this index, if there is one.
+    /// Returns the source of the copy with this index, if there is one.
     pub(super) fn value(&self, index: usize) -> Result<Option<Value>> {
         self.values.get(&index).expect("every committed source was read").clone()
     }
 
-    /// The keys of the refs that were relied on.
+    /// Returns the keys of the refs that the job depends on.
     pub(super) fn refs(&self) -> &[Bytes] {
         &self.refs
     }
 }
 
 impl Context {
-    /// Finds out which references of copies are branches with what is staged on them. The job is then on those branches
-    /// too: their lanes are taken before its transaction begins. What no ref is named by is left for the transaction to
-    /// refuse: the request may have been done before.
+    /// Finds the source refs that name branches with their staged changes, and adds those branches to the
+    /// job, so that their lanes are taken before its transaction begins. Unknown refs are left for the
+    /// transaction to reject, since the request may already have completed.
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] when there are too many branches.
@@ -87,7 +87,7 @@ impl Context {
     }
 }
 
-/// The references of copies, each with one branch of its repository, and the copies that name it.
+/// Groups copies by their source ref, paired with one branch of its repository.
 fn named(job: &Job) -> BTreeMap<(usize, String), Vec<usize>> {
     let mut first_on = HashMap::new();
     let mut named: BTreeMap<_, Vec<usize>> = BTreeMap::new();
@@ -109,7 +109,7 @@ fn reference(operation: &StagedOperation) -> Option<(&RefExpression, &ObjectPath
     }
 }
 
-/// Where sources at a reference are found; the job is then on its branch, if it has one.
+/// Returns the source location for a ref, and adds its branch, if any, to the job.
 fn place(job: &mut Job, beside: &BranchAddress, resolved: &Resolved) -> Result<Source> {
     let (Some((branch, _)), true) = (&resolved.branch, resolved.staged_branch().is_some()) else {
         return Ok(Source::Committed);
@@ -165,7 +165,7 @@ async fn commit_at(context: &Context, staging: &Staging, repository: &Repository
         let reference = RefExpression::parse(text)?;
         let resolved = resolve(context, &staging.txn, repository, &reference).await?;
         if resolved.staged_branch().is_some() {
-            // A branch of that name was made since: the next attempt takes a lane of it.
+            // A branch of that name was created meanwhile. The next attempt takes one of its lanes.
             return Err(lost_race(text));
         }
         refs = relied_on(repository, &reference, resolved.kind);
@@ -176,14 +176,14 @@ async fn commit_at(context: &Context, staging: &Staging, repository: &Repository
     At { view, refs }
 }
 
-/// Where the ref is kept that an expression begins with, if it can move.
+/// Returns the keys of an expression's base ref, if that can move.
 fn relied_on(repository: &RepositoryRecord, reference: &RefExpression, kind: RefKind) -> Vec<Bytes> {
     let branch =
         |name: &str| BranchName::new(name).ok().map(|name| record::branch::key(&repository.id, &name));
     let tag = |name: &str| TagName::new(name).ok().map(|name| record::tag::key(&repository.id, &name));
     match kind {
         RefKind::Branch => branch(reference.base()).into_iter().collect(),
-        // A tag may hold characters that look like modifiers.
+        // A tag name may contain characters that look like modifiers.
         RefKind::Tag => [tag(reference.base()), tag(reference.text())].into_iter().flatten().collect(),
         RefKind::Commit => Vec::new(),
     }

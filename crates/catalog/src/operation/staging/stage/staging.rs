@@ -1,4 +1,5 @@
-//! Transactions that write to open layers: inside the fences, in lanes of their own, with their rows in the change log.
+//! Transactions that write to open layers. They pass the fences in their own lanes and write rows to the
+//! change log.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,16 +22,16 @@ use crate::request_context::RequestContext;
 use crate::tails::Tails;
 use crate::view::Reads;
 
-/// A transaction that may write to the open layers of some branches. Nothing of it is committed but by
+/// A transaction that may write to the open layers of some branches. It commits only through
 /// [`Staging::finish`], which passes every fence.
 pub(crate) struct Staging {
     pub(crate) txn: Box<dyn Transaction>,
     pub(crate) branches: Vec<StagingBranch>,
-    /// For each branch its rows in the change log.
+    /// The change log rows of each branch.
     log: Vec<Vec<PathChange>>,
-    /// Where branches are noted on which much is staged.
+    /// The queue for branches with many staged entries.
     fold_queue: Arc<FoldQueue>,
-    /// Much is about so many entries.
+    /// Approximate number of staged entries at which a branch is queued for folding.
     fold_entries: u64,
     tails: Tails,
 }
@@ -45,15 +46,15 @@ pub(crate) struct StagingBranch {
 }
 
 impl Context {
-    /// Begins a transaction that may write to the open layers of these branches, which are all different. One request
-    /// reads what `ahead` names, with all that is read here. The inner error is a lost race.
+    /// Begins a transaction that may write to the open layers of these branches, which must be distinct. One
+    /// request prefetches the keys in `ahead` together with those read here. May lose a race.
     pub(crate) async fn begin_staging(
         &self,
         at: &[BranchAddress],
         ahead: &Ahead,
     ) -> Result<Attempt<Staging>> {
         let hints = self.branch_hints(at).await?;
-        // The lanes come before the transaction: its snapshot must see what the lanes' last transactions put.
+        // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
         let mut lanes = self.acquire_lanes(&hints).await;
         let txn = prefetch_transaction(self.begin().await?, &ahead.keys(at, &hints, &lanes)).await?;
         let seen = load_branches(&txn, at).await?;
@@ -73,7 +74,7 @@ impl Context {
         Ok(Attempt::Done(Staging { txn, branches, log, fold_queue, fold_entries, tails: self.tails.clone() }))
     }
 
-    /// What was last seen of these branches. Those not seen yet are read, to know their lanes.
+    /// Returns the hints for these branches. Uncached ones are read, to learn their lanes.
     async fn branch_hints(&self, at: &[BranchAddress]) -> Result<Vec<Arc<Hint>>> {
         let known = |at: &BranchAddress| self.hints().of(&at.repository, &at.branch);
         if let Some(hints) = at.iter().map(known).collect() {
@@ -86,8 +87,7 @@ impl Context {
         Ok(at.iter().zip(&seen).map(note).collect())
     }
 
-    /// A lane of each branch, by index. They are waited for in the order of the tokens, the same for everybody, so that
-    /// nobody waits in a circle.
+    /// Acquires a lane of each branch, keyed by index. Lanes are acquired in token order to avoid deadlocks.
     async fn acquire_lanes(&self, branches: &[Arc<Hint>]) -> BTreeMap<usize, LaneGuard> {
         let mut order: Vec<usize> = (0..branches.len()).collect();
         order.sort_by_key(|&index| branches[index].open.token);
@@ -100,10 +100,10 @@ impl Context {
     }
 }
 
-/// What an operation is going to read, beside the branches.
+/// The keys to prefetch for an operation, besides the branches.
 #[derive(Debug, Default)]
 pub(crate) struct Ahead {
-    /// Where the answers of requests would be.
+    /// The keys of the requests' stored results.
     pub(crate) requests: Vec<Bytes>,
     /// Paths that are looked up, each on the branch with this index.
     pub(crate) paths: Vec<(usize, Bytes)>,
@@ -127,7 +127,7 @@ impl Ahead {
 }
 
 impl Staging {
-    /// Carries out one step, with its row in the change log.
+    /// Applies one step, with its row in the change log.
     pub(crate) fn step(&mut self, context: &Context, step: Step, by: &RequestContext) {
         let key = staged::key(&self.branches[step.on].record.open.token, &step.path);
         match step.new.encode_staged() {
@@ -145,14 +145,13 @@ impl Staging {
         });
     }
 
-    /// Makes the transaction depend on what a path of a branch maps to: whoever stages the path meanwhile conflicts with
-    /// it. What lies below the open layer changes only under the fence.
+    /// Makes the transaction conflict with any concurrent staging of a path. The layers below the open one
+    /// change only under the fence.
     pub(crate) fn rely_on(&mut self, branch: usize, path: &[u8]) {
         self.txn.lock(staged::key(&self.branches[branch].record.open.token, path));
     }
 
-    /// Passes the fence of every branch, in the order of the tokens, writes the change log and commits. `None` if it was
-    /// committed, else the race that was lost.
+    /// Passes the fence of every branch in token order, writes the change log and commits. May lose a race.
     pub(crate) async fn finish(mut self, subject: &str) -> Result<Attempt<()>> {
         let mut order: Vec<usize> = (0..self.branches.len()).collect();
         order.sort_by_key(|&index| self.branches[index].record.open.token);
@@ -164,14 +163,14 @@ impl Staging {
         ended
     }
 
-    /// Passes the fence of a branch, and numbers its rows in the change log as the fence says.
+    /// Passes the fence of a branch, and gives its change log rows the numbers that the fence assigns.
     pub(crate) async fn pass(&mut self, index: usize) -> Result<()> {
         let StagingBranch { at, repository, record: record @ BranchRecord { open, .. }, lane } =
             &self.branches[index];
         let rows = std::mem::take(&mut self.log[index]);
         let count = rows.len() as u64;
         let pass = open.fence().shared_many(&mut *self.txn, lane.lane(), count).await?;
-        // A lane's share of what is much: it tells when to look at all lanes.
+        // One lane's share of the threshold, which determines when to check all lanes.
         let share = (self.fold_entries / u64::from(open.lanes)).max(1);
         if (pass.number + count) / share > pass.number / share {
             self.fold_queue.note(at);
@@ -181,7 +180,7 @@ impl Staging {
     }
 }
 
-/// The branches at these addresses, for a mutation. Two reads, however many there are.
+/// Loads the branches at these addresses for writing, in two reads regardless of their number.
 async fn load_branches(
     reads: &dyn Reads,
     at: &[BranchAddress],
