@@ -10,7 +10,7 @@ use std::ops::Range;
 
 use braid_tree::{Change, Record};
 
-use dice::Dice;
+use dice::SplitMix64;
 pub(crate) use uploads::{Addresses, Uploads};
 
 /// Incremented whenever the generator's output changes.
@@ -29,7 +29,7 @@ pub(crate) fn path(index: usize) -> String {
     let (day, part) = (index / PARTS_A_DAY, index % PARTS_A_DAY);
     let (month, day) = (day / DAYS, day % DAYS + 1);
     let (year, month) = (2020 + month / 12, month % 12 + 1);
-    let part = part * PART_GAP + Dice::new(index as u64).below(PART_GAP);
+    let part = part * PART_GAP + SplitMix64::new(index as u64).below(PART_GAP);
     format!("lake/events/day={year}-{month:02}-{day:02}/part-{part:06}.parquet")
 }
 
@@ -63,7 +63,7 @@ pub(crate) fn rewritten(seed: u64, indexes: impl IntoIterator<Item = usize>) -> 
 
 /// Returns `len` pseudorandom bytes.
 pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
-    let mut dice = Dice::new(seed);
+    let mut dice = SplitMix64::new(seed);
     let mut bytes: Vec<u8> = (0..len.div_ceil(8)).flat_map(|_| dice.roll().to_le_bytes()).collect();
     bytes.truncate(len);
     bytes
@@ -72,7 +72,7 @@ pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
 /// Returns `count` indexes spread evenly below `among`, one chosen at random from each interval.
 pub(crate) fn spread(seed: u64, count: usize, among: usize) -> impl Iterator<Item = usize> {
     let stride = among / count;
-    let mut dice = Dice::new(seed);
+    let mut dice = SplitMix64::new(seed);
     (0..count).map(move |number| number * stride + dice.below(stride))
 }
 

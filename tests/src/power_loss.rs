@@ -10,7 +10,7 @@ use braid_objects::{Lossy, Synced};
 use braid_types::{ManualClock, Random, SeededRandom, Time};
 
 use machine::Machine;
-use workload::Told;
+use workload::Acknowledged;
 
 const SEEDS: u64 = 60;
 
@@ -25,7 +25,7 @@ fn below(random: &SeededRandom, end: usize) -> usize {
 
 /// Runs on a fresh disk until the power fails, then again on the surviving data, and reports any
 /// inconsistency. The disk ignores syncs of the kind `forgets`.
-async fn lose_power(seed: u64, forgets: Option<Synced>) -> Result<Told, String> {
+async fn lose_power(seed: u64, forgets: Option<Synced>) -> Result<Acknowledged, String> {
     let random = SeededRandom::new(seed);
     let mut disk = Lossy::default();
     // The folders are created and synced once, at the beginning.
@@ -40,7 +40,7 @@ async fn lose_power(seed: u64, forgets: Option<Synced>) -> Result<Told, String> 
     if let Some(forgotten) = forgets {
         disk.forget(forgotten);
     }
-    let mut told = Told::default();
+    let mut told = Acknowledged::default();
     for _life in 0..2 {
         // Tasks left over from the previous boot must not write to the new disk.
         disk = disk.after_crash();

@@ -20,11 +20,11 @@ use crate::lake::{
 };
 
 /// A generous timeout, so that tests fail instead of hanging.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The operations acknowledged to clients.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Told {
+pub(crate) struct Acknowledged {
     /// Paths that were written; each holds its own name.
     pub(crate) paths: Vec<String>,
     /// Commits of `main`.
@@ -50,7 +50,7 @@ async fn timed(turns: &watch::Sender<Turns>, turn: impl Future<Output = ()>) {
 
 /// Clients that run until they are stopped.
 pub(crate) struct Traffic {
-    told: Arc<watch::Sender<Told>>,
+    told: Arc<watch::Sender<Acknowledged>>,
     stop: CancellationToken,
     clients: JoinSet<()>,
     turns: Vec<watch::Sender<Turns>>,
@@ -62,7 +62,7 @@ impl Traffic {
         create_lake(client).await;
         create_branch(client, "trunk", "main").await;
         Self {
-            told: Arc::new(watch::Sender::new(Told::default())),
+            told: Arc::new(watch::Sender::new(Acknowledged::default())),
             stop: CancellationToken::new(),
             clients: JoinSet::new(),
             turns: Vec::new(),
@@ -123,7 +123,7 @@ impl Traffic {
     }
 
     /// Runs `turn` after each acknowledgement to any client.
-    fn repeat<F>(&mut self, turn: impl Fn(Arc<watch::Sender<Told>>) -> F + Send + 'static)
+    fn repeat<F>(&mut self, turn: impl Fn(Arc<watch::Sender<Acknowledged>>) -> F + Send + 'static)
     where
         F: Future<Output = ()> + Send + 'static,
     {
@@ -152,7 +152,7 @@ impl Traffic {
         self.turns.iter().for_each(|turns| turns.send_modify(|turns| turns.count = 0));
         let begun = Instant::now();
         while self.turns.iter().any(|turns| turns.borrow().count < 2) {
-            assert!(begun.elapsed() < PATIENCE, "a client is stuck");
+            assert!(begun.elapsed() < TIMEOUT, "a client is stuck");
             self.more(2, 0, 0).await;
         }
         self.turns.iter().map(|turns| turns.send_replace(Turns::default()).longest).max().unwrap()
@@ -168,13 +168,13 @@ impl Traffic {
                 && told.merges.len() >= before.merges.len() + merges
         });
         tokio::select! {
-            enough = tokio::time::timeout(PATIENCE, enough) => drop(enough.expect("clients get on").unwrap()),
+            enough = tokio::time::timeout(TIMEOUT, enough) => drop(enough.expect("clients get on").unwrap()),
             Some(ended) = self.clients.join_next() => panic!("a client ended: {ended:?}"),
         }
     }
 
     /// Returns the operations acknowledged so far.
-    pub(crate) fn told(&self) -> Told {
+    pub(crate) fn told(&self) -> Acknowledged {
         self.told.borrow().clone()
     }
 
@@ -185,14 +185,14 @@ impl Traffic {
     }
 
     /// Lets the clients finish, commits and merges the remaining changes, and verifies all data.
-    pub(crate) async fn finish(mut self, client: &Client) -> Told {
+    pub(crate) async fn finish(mut self, client: &Client) -> Acknowledged {
         self.stop.cancel();
         let ended = async {
             while let Some(ended) = self.clients.join_next().await {
                 ended.unwrap();
             }
         };
-        tokio::time::timeout(PATIENCE, ended).await.expect("clients finish");
+        tokio::time::timeout(TIMEOUT, ended).await.expect("clients finish");
         settled(commit(client, "main").await);
         settled(merge(client, "main", "trunk").await);
         self.check(client).await;
@@ -208,7 +208,7 @@ impl Traffic {
 }
 
 /// Checks that `client` sees every acknowledged operation and no partial transaction.
-pub(crate) async fn check(told: &Told, client: &Client) {
+pub(crate) async fn check(told: &Acknowledged, client: &Client) {
     let found = listing(client, "main").await;
     for path in &told.paths {
         assert!(found.contains_key(path), "'{path}' was acknowledged and is lost");

@@ -24,7 +24,7 @@ pub(crate) enum Command {
     /// Measure workloads on each target in turn
     Run(Box<Run>),
     /// Fill a repository with a lake, without transferring data. `run` also does this if there is no lake
-    Load(Ground),
+    Load(TargetOptions),
     /// Compare two runs saved with --json
     Compare {
         /// The earlier run
@@ -54,7 +54,7 @@ pub(crate) enum Command {
 
 /// Options that select the servers and the repository.
 #[derive(Debug, Args)]
-pub(crate) struct Ground {
+pub(crate) struct TargetOptions {
     /// A server: grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET. Several are measured in turn and compared
     /// with the first
     #[arg(long = "target", value_name = "[NAME=]URL", required = true)]
@@ -80,7 +80,7 @@ pub(crate) struct Run {
     #[arg(required = true, value_delimiter = ',')]
     pub(crate) workloads: Vec<Workload>,
     #[command(flatten)]
-    pub(crate) ground: Ground,
+    pub(crate) ground: TargetOptions,
     /// Number of clients, each with one call in flight [default: 1 to 32, depending on the workload]
     #[arg(long, value_parser = clients)]
     pub(crate) clients: Option<usize>,

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 
-use crate::arguments::{Ground, Run};
+use crate::arguments::{TargetOptions, Run};
 use crate::call::{Call, Expected, Request};
-use crate::crew::{Crew, Shift};
+use crate::crew::{ClientPool, TurnResult};
 use crate::filling::fill;
 use crate::floor::syncs_per_s;
 use crate::key::{Key, Variables, key_of};
@@ -14,7 +14,7 @@ use crate::lake::Lake;
 use crate::process::{processor_time, resident_bytes};
 use crate::results::{Kind, Latency, Measured, Round, Series};
 use crate::target::{Api, Target};
-use crate::workload::{Scene, Workload, Written};
+use crate::workload::{TurnParams, Workload, Written};
 
 /// Time spent measuring no-op calls in each turn.
 const EMPTY: Duration = Duration::from_millis(300);
@@ -38,16 +38,16 @@ pub(crate) struct Bench<'a> {
 }
 
 /// Returns the name of the repository.
-pub(crate) fn repository(ground: &Ground) -> String {
+pub(crate) fn repository(ground: &TargetOptions) -> String {
     ground.repository.clone().unwrap_or_else(|| format!("bench-{}", ground.objects))
 }
 
 /// Fills the repositories of all targets that have no lake.
-pub(crate) async fn load(ground: &Ground, variable: Variables<'_>) -> anyhow::Result<()> {
+pub(crate) async fn load(ground: &TargetOptions, variable: Variables<'_>) -> anyhow::Result<()> {
     let lake = Lake { objects: ground.objects };
     for target in &ground.targets {
         let key = key_of(target, &ground.keys, variable)?;
-        let mut crew = Crew::new(target, &key, &repository(ground), PREPARING)?;
+        let mut crew = ClientPool::new(target, &key, &repository(ground), PREPARING)?;
         let namespace = ground.namespaces.iter().find(|(name, _)| *name == target.name);
         let namespace = namespace.map(|(_, namespace)| namespace.as_str());
         fill(&mut crew, &target.name, lake, namespace).await.with_context(|| target.name.clone())?;
@@ -102,7 +102,7 @@ impl<'a> Bench<'a> {
         let clients = self.arguments.clients.unwrap_or(workload.clients());
         let mut crews = Vec::with_capacity(self.sides.len());
         for side in &self.sides {
-            crews.push(Crew::new(&side.target, &side.key, &self.repository, clients)?);
+            crews.push(ClientPool::new(&side.target, &side.key, &self.repository, clients)?);
         }
         let (name, rate) = (workload.name(), self.arguments.rate);
         let series = |side: &Side| Series {
@@ -132,9 +132,9 @@ impl<'a> Bench<'a> {
     }
 
     /// Two targets may be the same server, so each gets its own branches.
-    fn scene(&self, target: usize, round: u32, clients: usize) -> Scene {
+    fn scene(&self, target: usize, round: u32, clients: usize) -> TurnParams {
         let arguments = self.arguments;
-        Scene {
+        TurnParams {
             lake: Lake { objects: arguments.ground.objects },
             run: format!("{}-{target}", self.run),
             round,
@@ -149,13 +149,13 @@ impl<'a> Bench<'a> {
     async fn turn(
         &self,
         workload: Workload,
-        scene: &Scene,
+        scene: &TurnParams,
         side: &Side,
-        crew: &mut Crew,
+        crew: &mut ClientPool,
     ) -> anyhow::Result<Round> {
         let plan = workload.plan(scene);
         if !plan.before.is_empty() {
-            let mut preparing = Crew::new(&side.target, &side.key, &self.repository, PREPARING)?;
+            let mut preparing = ClientPool::new(&side.target, &side.key, &self.repository, PREPARING)?;
             for step in plan.before {
                 preparing.each(step).await?;
             }
@@ -196,7 +196,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Deletes the branches of this run.
-    async fn clear(&self, crews: &mut [Crew]) -> anyhow::Result<()> {
+    async fn clear(&self, crews: &mut [ClientPool]) -> anyhow::Result<()> {
         for crew in crews {
             crew.first().ask(&Request::DeleteBranches { prefix: format!("{}-", self.run) }).await?;
         }
@@ -205,7 +205,7 @@ impl<'a> Bench<'a> {
 }
 
 /// Returns the results of a turn.
-fn round(shift: &Shift) -> Round {
+fn round(shift: &TurnResult) -> Round {
     let kinds: Vec<_> = shift.tally.kinds().collect();
     let kind = |times| Kind { calls: hdrhistogram::Histogram::len(times), latency: Latency::of(times) };
     let kinds = match kinds.len() {
@@ -225,7 +225,7 @@ fn round(shift: &Shift) -> Round {
 }
 
 /// Measures no-op calls per second, if the API has such a call.
-async fn empty(scene: &Scene, crew: &mut Crew) -> anyhow::Result<Option<f64>> {
+async fn empty(scene: &TurnParams, crew: &mut ClientPool) -> anyhow::Result<Option<f64>> {
     let call = || Call::new("empty", Request::Empty, Expected::Success);
     let streams = (0..scene.clients).map(|_| Box::new(std::iter::repeat_with(call)) as _).collect();
     let shift = crew.measure(streams, None, EMPTY).await?;
@@ -237,7 +237,7 @@ fn computed(processes: &[u32]) -> anyhow::Result<Duration> {
 }
 
 /// Checks that every successful write is present. A failed write may also have been applied.
-async fn check_written(crew: &mut Crew, written: Written, shift: &Shift) -> anyhow::Result<()> {
+async fn check_written(crew: &mut ClientPool, written: Written, shift: &TurnResult) -> anyhow::Result<()> {
     let succeeded = shift.tally.count();
     let expected = Expected::Items(succeeded..=succeeded + shift.tally.failed);
     let request = Request::ListAll { at: written.branch, prefix: written.prefix };

@@ -16,18 +16,18 @@ use crate::target::Target;
 use crate::workload::Stream;
 
 /// Clients with one connection each, which stays open between turns.
-pub(crate) struct Crew {
+pub(crate) struct ClientPool {
     callers: Vec<Caller>,
 }
 
 /// The clients' results for one measured interval.
-pub(crate) struct Shift {
+pub(crate) struct TurnResult {
     pub(crate) tally: Tally,
     /// Time until the last response.
     pub(crate) time: Duration,
 }
 
-impl Crew {
+impl ClientPool {
     pub(crate) fn new(target: &Target, key: &Key, repository: &str, clients: usize) -> anyhow::Result<Self> {
         let callers = (0..clients).map(|_| Caller::new(target, key, repository));
         Ok(Self { callers: callers.collect::<Result<_, _>>()? })
@@ -61,7 +61,7 @@ impl Crew {
         streams: Vec<Stream>,
         per_second: Option<f64>,
         longest: Duration,
-    ) -> anyhow::Result<Shift> {
+    ) -> anyhow::Result<TurnResult> {
         let pace = Pace::begin(per_second);
         let started = Instant::now();
         let until = started + longest;
@@ -76,7 +76,7 @@ impl Crew {
             self.callers.push(caller);
             tally.add(own);
         }
-        Ok(Shift { tally, time })
+        Ok(TurnResult { tally, time })
     }
 }
 

@@ -4,7 +4,7 @@ use anyhow::{Context, ensure};
 
 use crate::call::{Call, Expected, List, Request};
 use crate::count::grouped;
-use crate::crew::Crew;
+use crate::crew::ClientPool;
 use crate::lake::{self, Lake, ROOT, SEED_BYTES, SEEDS};
 
 const MAIN: &str = "main";
@@ -17,7 +17,7 @@ const BATCH: usize = 1000;
 
 /// Fills the repository, or resumes an incomplete fill. Reports progress on standard error.
 pub(crate) async fn fill(
-    crew: &mut Crew,
+    crew: &mut ClientPool,
     name: &str,
     lake: Lake,
     namespace: Option<&str>,
@@ -38,7 +38,7 @@ pub(crate) async fn fill(
 }
 
 /// Returns whether this path is committed.
-async fn is_there(crew: &mut Crew, path: &str) -> anyhow::Result<bool> {
+async fn is_there(crew: &mut ClientPool, path: &str) -> anyhow::Result<bool> {
     let request = Request::List(List {
         at: COMMITTED.to_owned(),
         prefix: path.to_owned(),
@@ -50,7 +50,7 @@ async fn is_there(crew: &mut Crew, path: &str) -> anyhow::Result<bool> {
 }
 
 /// Uploads the seed objects, whose content all other objects share.
-async fn seed(crew: &mut Crew) -> anyhow::Result<()> {
+async fn seed(crew: &mut ClientPool) -> anyhow::Result<()> {
     if is_there(crew, SEEDS[1]).await? {
         return Ok(());
     }
@@ -63,7 +63,7 @@ async fn seed(crew: &mut Crew) -> anyhow::Result<()> {
     commit(crew).await
 }
 
-async fn fill_part(crew: &mut Crew, numbers: std::ops::Range<u64>) -> anyhow::Result<()> {
+async fn fill_part(crew: &mut ClientPool, numbers: std::ops::Range<u64>) -> anyhow::Result<()> {
     let paths: Vec<String> = numbers.map(lake::path).collect();
     let copy = |paths: &[String]| {
         let (branch, source) = (MAIN.to_owned(), SEEDS[0].to_owned());
@@ -73,7 +73,7 @@ async fn fill_part(crew: &mut Crew, numbers: std::ops::Range<u64>) -> anyhow::Re
     commit(crew).await
 }
 
-async fn commit(crew: &mut Crew) -> anyhow::Result<()> {
+async fn commit(crew: &mut ClientPool) -> anyhow::Result<()> {
     crew.first()
         .ask(&Request::Commit { branch: MAIN.to_owned() })
         .await
@@ -82,7 +82,7 @@ async fn commit(crew: &mut Crew) -> anyhow::Result<()> {
 }
 
 /// Checks the lake's size, since the expected responses depend on it.
-async fn check_end(crew: &mut Crew, lake: Lake) -> anyhow::Result<()> {
+async fn check_end(crew: &mut ClientPool, lake: Lake) -> anyhow::Result<()> {
     let after = lake::path(lake.objects - 1);
     let list =
         List { at: COMMITTED.to_owned(), prefix: ROOT.to_owned(), after, amount: 1, directories: false };

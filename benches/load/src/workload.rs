@@ -11,7 +11,7 @@ use clap::ValueEnum;
 
 use crate::call::Call;
 use crate::target::Api;
-pub(crate) use scene::Scene;
+pub(crate) use scene::TurnParams;
 
 /// The available workloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -111,7 +111,7 @@ impl Workload {
     }
 
     /// Returns the plan for a turn.
-    pub(crate) fn plan(self, scene: &Scene) -> Plan {
+    pub(crate) fn plan(self, scene: &TurnParams) -> Plan {
         match self {
             Self::Stat => reading::committed(scene),
             Self::StatStaged => reading::staged(scene),
@@ -152,7 +152,7 @@ impl Plan {
 }
 
 /// Distributes these calls round-robin among the clients.
-fn dealt(scene: &Scene, calls: Vec<Call>) -> Vec<Stream> {
+fn dealt(scene: &TurnParams, calls: Vec<Call>) -> Vec<Stream> {
     let mut hands: Vec<Vec<Call>> = (0..scene.clients).map(|_| Vec::new()).collect();
     for (number, call) in calls.into_iter().enumerate() {
         hands[number % scene.clients].push(call);

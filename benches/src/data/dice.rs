@@ -2,9 +2,9 @@
 
 /// A pseudorandom number generator. Source: `SplitMix64`, Steele, Lea and Flood, "Fast splittable
 /// pseudorandom number generators", 2014.
-pub(crate) struct Dice(u64);
+pub(crate) struct SplitMix64(u64);
 
-impl Dice {
+impl SplitMix64 {
     pub(crate) fn new(seed: u64) -> Self {
         Self(seed)
     }

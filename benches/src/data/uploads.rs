@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{AddressType, Entry, Time};
 
-use super::dice::Dice;
+use super::dice::SplitMix64;
 
 /// Addresses per partition, as in the service.
 const BATCH_ADDRESSES: u32 = 50_000;
@@ -28,7 +28,7 @@ pub(crate) enum Addresses {
 
 /// An infinite sequence of entries, determined by the seed.
 pub(crate) struct Uploads {
-    dice: Dice,
+    dice: SplitMix64,
     addresses: Addresses,
     partition: [u8; 12],
     /// Distinguishes batches in the second part of the address too.
@@ -38,7 +38,7 @@ pub(crate) struct Uploads {
 
 impl Uploads {
     pub(crate) fn new(seed: u64, addresses: Addresses) -> Self {
-        Self { dice: Dice::new(seed), addresses, partition: [0; 12], mark: [0; 5], done: 0 }
+        Self { dice: SplitMix64::new(seed), addresses, partition: [0; 12], mark: [0; 5], done: 0 }
     }
 
     pub(crate) fn next_entry(&mut self) -> Entry {

@@ -7,7 +7,7 @@ use braid_sstable::{Compression, WriterOptions};
 use braid_tree::{Folded, Summary, build};
 
 use super::generator::Generator;
-use super::room::{Cores, Room, format, small_cache};
+use super::room::{Cores, BenchEnv, format, small_cache};
 use super::settings::Settings;
 use crate::data::{self, Addresses};
 use crate::figures::Figures;
@@ -29,7 +29,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     let mut peak = 0;
     let mut storing = Vec::new();
     let built = median_of(ROUNDS, |round| {
-        let room = Room::empty(settings, Cores::One)?;
+        let room = BenchEnv::empty(settings, Cores::One)?;
         machine::forget_peak()?;
         let (took, folded) = build_once(&room, settings.entries, round as u64)?;
         peak = peak.max(machine::peak_bytes()?);
@@ -46,7 +46,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 }
 
 /// Measures a build, minus the time spent generating records on the same core.
-fn build_once(room: &Room, entries: usize, seed: u64) -> anyhow::Result<(Duration, Folded)> {
+fn build_once(room: &BenchEnv, entries: usize, seed: u64) -> anyhow::Result<(Duration, Folded)> {
     let store = room.store(small_cache());
     let records = Generator::new(data::records(seed, entries, Addresses::Batched));
     let cost = records.cost();

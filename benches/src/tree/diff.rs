@@ -7,7 +7,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Change, Diff, RangeStore, TreeId};
 
 use super::lake::Lake;
-use super::room::{Cores, Room, small_cache};
+use super::room::{Cores, BenchEnv, small_cache};
 use super::scan::scan;
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
@@ -25,7 +25,7 @@ const LONG_ROUNDS: usize = 3;
 
 /// Two trees and the environment in which they are compared.
 struct Bench {
-    room: Room,
+    room: BenchEnv,
     store: Arc<dyn RangeStore>,
     left: TreeId,
     right: TreeId,
@@ -77,7 +77,7 @@ impl Bench {
         cache: CacheOptions,
         changes: Vec<Change>,
     ) -> anyhow::Result<Self> {
-        let room = Room::over(lake, settings, Cores::Both)?;
+        let room = BenchEnv::over(lake, settings, Cores::Both)?;
         let store = room.store(cache);
         let differences = changes.len();
         let right = room.fold(&store, lake.tree, changes)?.tree;

@@ -7,7 +7,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Folded, RangeStore, TreeId};
 
 use super::lake::Lake;
-use super::room::{Cores, Room};
+use super::room::{Cores, BenchEnv};
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
 use crate::figures::Figures;
@@ -16,7 +16,7 @@ use crate::timing::{ROUNDS, median_of, timed};
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = Room::over(&lake, settings, Cores::Both)?;
+    let room = BenchEnv::over(&lake, settings, Cores::Both)?;
     let store = room.store(CacheOptions::default());
     // Brings the metarange and the directory's ranges into memory.
     fold(&room, &store, &lake, 0)?;
@@ -48,7 +48,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 /// Measures the same fold on the small lake.
 fn small(settings: &Settings) -> anyhow::Result<Duration> {
     let lake = Lake::open_small(settings)?;
-    let room = Room::over(&lake, settings, Cores::Both)?;
+    let room = BenchEnv::over(&lake, settings, Cores::Both)?;
     let store = room.store(CacheOptions::default());
     fold(&room, &store, &lake, 0)?;
     median_of(ROUNDS, |round| Ok(fold(&room, &store, &lake, 1 + round)?.0))
@@ -57,7 +57,7 @@ fn small(settings: &Settings) -> anyhow::Result<Duration> {
 /// Changes the directory in the middle of the lake. Each seed produces a different tree, so no written file
 /// exists already.
 fn fold(
-    room: &Room,
+    room: &BenchEnv,
     store: &Arc<dyn RangeStore>,
     lake: &Lake,
     seed: usize,

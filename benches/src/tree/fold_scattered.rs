@@ -5,7 +5,7 @@ use std::sync::Arc;
 use braid_tree::{RangeStore, TreeId};
 
 use super::lake::Lake;
-use super::room::{Cores, Room, new_ranges, small_cache};
+use super::room::{Cores, BenchEnv, new_ranges, small_cache};
 use super::settings::Settings;
 use crate::data;
 use crate::figures::Figures;
@@ -20,7 +20,7 @@ const ONE_IN: usize = 100;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = Room::over(&lake, settings, Cores::Both)?;
+    let room = BenchEnv::over(&lake, settings, Cores::Both)?;
     let store = room.store(small_cache());
     let (mut rewritten, mut bytes) = (0, 0);
     machine::forget_peak()?;
@@ -43,7 +43,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 
 /// Counts the entries in the ranges of `new` that are not in `base`.
 fn rewritten_entries(
-    room: &Room,
+    room: &BenchEnv,
     store: &Arc<dyn RangeStore>,
     base: TreeId,
     new: TreeId,

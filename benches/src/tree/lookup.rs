@@ -8,7 +8,7 @@ use braid_objects::Counts;
 use braid_tree::{EntryView, RangeStore, TreeId, lookup, open_tree};
 
 use super::lake::Lake;
-use super::room::{Cores, Room};
+use super::room::{Cores, BenchEnv};
 use super::settings::Settings;
 use crate::data;
 use crate::figures::Figures;
@@ -31,7 +31,7 @@ struct Cold {
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = Room::over(&lake, settings, Cores::One)?;
+    let room = BenchEnv::over(&lake, settings, Cores::One)?;
     let paths = |seed, count| data::spread(seed, count, lake.entries).map(data::path).collect::<Vec<_>>();
     let warm = warm(&room, lake.tree, &paths(1, WARM_PATHS))?;
     figures.short_time("lookup_warm_us", warm)?;
@@ -43,7 +43,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 }
 
 /// Returns the median time of a repeated lookup.
-fn warm(room: &Room, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration> {
+fn warm(room: &BenchEnv, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration> {
     let store = room.store(CacheOptions::default());
     room.runtime.block_on(async {
         let mut times = Vec::with_capacity(WARM_ROUNDS * paths.len());
@@ -62,7 +62,7 @@ fn warm(room: &Room, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration>
 }
 
 /// Looks up each path with empty caches, or with only the metarange cached.
-fn cold(room: &Room, tree: TreeId, paths: &[String], has_metarange: bool) -> anyhow::Result<Cold> {
+fn cold(room: &BenchEnv, tree: TreeId, paths: &[String], has_metarange: bool) -> anyhow::Result<Cold> {
     let mut cold = Cold { times: Vec::new(), most: Counts::default() };
     for path in paths {
         let (store, counters) = room.far_store();

@@ -8,7 +8,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Conflicts, Merge, MergeResult, RangeStore, Strategy, merge};
 
 use super::lake::Lake;
-use super::room::{Cores, Room, small_cache};
+use super::room::{Cores, BenchEnv, small_cache};
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
 use crate::figures::Figures;
@@ -27,7 +27,7 @@ const LONG_ROUNDS: usize = 3;
 
 /// A merge and the environment in which it runs.
 struct Bench {
-    room: Room,
+    room: BenchEnv,
     store: Arc<dyn RangeStore>,
     merge: Merge,
     /// Number of conflicts.
@@ -78,7 +78,7 @@ impl Bench {
         (source, dest): (impl Iterator<Item = usize>, impl Iterator<Item = usize>),
         conflicts: usize,
     ) -> anyhow::Result<Self> {
-        let room = Room::over(lake, settings, Cores::Both)?;
+        let room = BenchEnv::over(lake, settings, Cores::Both)?;
         let store = room.store(cache);
         let base = lake.tree;
         let source = room.fold(&store, base, data::rewritten(3001, source))?.tree;
@@ -115,7 +115,7 @@ impl Bench {
     }
 
     fn run(&self, what: &Merge) -> anyhow::Result<MergeResult> {
-        let Room { runtime, pool, format, .. } = &self.room;
+        let BenchEnv { runtime, pool, format, .. } = &self.room;
         Ok(runtime.block_on(merge(&self.store, pool, format, what))?)
     }
 }

@@ -10,7 +10,7 @@ use braid_cache::{CacheOptions, RangeMemory};
 use braid_tree::{RangeStore, TreeId, lookup, open_tree};
 
 use super::lake::Lake;
-use super::room::{Cores, Room};
+use super::room::{Cores, BenchEnv};
 use super::settings::Settings;
 use crate::figures::Figures;
 use crate::machine;
@@ -21,10 +21,10 @@ const COUNTED_AFTER: Duration = Duration::from_millis(500);
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let (lake, small) = (Lake::open(settings)?, Lake::open_small(settings)?);
     // Excludes the process's fixed overhead for lookups.
-    let warm = Room::over(&small, settings, Cores::One)?;
+    let warm = BenchEnv::over(&small, settings, Cores::One)?;
     find_in_each_range(&warm, &warm.store(CacheOptions::default()), small.tree)?;
     drop(warm);
-    let room = Room::over(&lake, settings, Cores::One)?;
+    let room = BenchEnv::over(&lake, settings, Cores::One)?;
     let memory =
         Arc::new(RangeMemory::new(CacheOptions { block_bytes: 0, file_bytes: 0, ..CacheOptions::default() }));
     let store = room.store_in(Arc::clone(&memory));
@@ -40,7 +40,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     figures.kib("resident_counted_kib_per_million", counted as f64 / millions)
 }
 
-fn find_in_each_range(room: &Room, store: &Arc<dyn RangeStore>, tree: TreeId) -> anyhow::Result<()> {
+fn find_in_each_range(room: &BenchEnv, store: &Arc<dyn RangeStore>, tree: TreeId) -> anyhow::Result<()> {
     room.runtime.block_on(async {
         for range in open_tree(&**store, tree).await?.ranges() {
             let found = lookup(&**store, tree, &range.min_key).await?;

@@ -40,7 +40,7 @@ pub(super) enum Cores {
 }
 
 /// A benchmark environment. Writes to its stores are discarded on drop.
-pub(super) struct Room {
+pub(super) struct BenchEnv {
     pub(super) runtime: Runtime,
     pub(super) pool: Pool,
     pub(super) format: TreeFormat,
@@ -48,7 +48,7 @@ pub(super) struct Room {
     scratch: TempDir,
 }
 
-impl Room {
+impl BenchEnv {
     /// Creates an environment on top of a lake, which is not modified.
     pub(super) fn over(lake: &Lake, settings: &Settings, cores: Cores) -> anyhow::Result<Self> {
         Self::new(local_store(&lake.objects())?, settings, cores)

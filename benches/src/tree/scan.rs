@@ -7,7 +7,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Cursor, EntryView, FileId, RangeStore, TreeCursor, TreeId, open_tree};
 
 use super::lake::Lake;
-use super::room::{Cores, Room, small_cache};
+use super::room::{Cores, BenchEnv, small_cache};
 use super::settings::Settings;
 use crate::figures::Figures;
 use crate::timing::{median, median_of, timed};
@@ -20,7 +20,7 @@ const IN_MEMORY: usize = 1_000_000;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = Room::over(&lake, settings, Cores::One)?;
+    let room = BenchEnv::over(&lake, settings, Cores::One)?;
     let scan = |store: &Arc<dyn RangeStore>, most: usize| {
         timed(|| room.runtime.block_on(scan(store, lake.tree, most)))
     };

@@ -57,7 +57,7 @@ impl Workers {
 
 impl Member {
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
-        let _under_way = UnderWay::begin(&self.computing.under_way);
+        let _under_way = InFlight::begin(&self.computing.under_way);
         let computed = self.worker.compute(task).await;
         match &computed {
             Ok(_) => {
@@ -75,16 +75,16 @@ impl Member {
 }
 
 /// Guard that counts a part as in flight until it is dropped.
-struct UnderWay<'a>(&'a AtomicUsize);
+struct InFlight<'a>(&'a AtomicUsize);
 
-impl<'a> UnderWay<'a> {
+impl<'a> InFlight<'a> {
     fn begin(count: &'a AtomicUsize) -> Self {
         count.fetch_add(1, Ordering::Relaxed);
         Self(count)
     }
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for InFlight<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }

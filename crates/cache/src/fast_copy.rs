@@ -19,7 +19,7 @@ use crate::outcome::Outcome;
 const READS: &str = "express_reads_total";
 
 /// Time that a read waits for the copy before it also queries the durable store.
-const PATIENCE: Duration = Duration::from_millis(250);
+const READ_TIMEOUT: Duration = Duration::from_millis(250);
 
 /// Maximum number of concurrent background writes to the copy. Further files are skipped until they are read.
 const WRITTEN_AT_ONCE: usize = 64;
@@ -70,7 +70,7 @@ impl FastCopy {
                 other => other,
             };
         }
-        let copy = match select(self.store.get(key, range), Box::pin(sleep(PATIENCE))).await {
+        let copy = match select(self.store.get(key, range), Box::pin(sleep(READ_TIMEOUT))).await {
             Either::Left((answer, _)) => answer,
             Either::Right(((), copy)) => return self.race(copy, durable.get(key, range)).await,
         };

@@ -20,7 +20,7 @@ use foyer::{
 use crate::disk_space::{DiskSpace, FreeBytes, free_bytes};
 use crate::file_reads::{FileCacheFigures, Place};
 use crate::flights::Flights;
-use crate::kept_pieces::{KeptPieces, Part, Wanted};
+use crate::kept_pieces::{CachedPieces, Part, Wanted};
 use crate::pieces::{PieceName, join, pieces};
 use crate::range_cache::{RangeCache, check_content};
 
@@ -48,7 +48,7 @@ pub struct FileCacheOptions {
 /// A cache of files by id. Ids are content hashes, so an entry is valid forever and for every storage
 /// namespace.
 pub struct FileCache {
-    kept: Arc<KeptPieces>,
+    kept: Arc<CachedPieces>,
     /// In-flight reads from the object store, by file and byte range.
     flights: Flights<(FileId, Range<u64>), Part>,
     options: FileCacheOptions,
@@ -103,7 +103,7 @@ impl FileCache {
         let room = options.disk.as_ref().map_or(options.memory_bytes, |(_, bytes)| *bytes);
         let reserve = WAITING_BYTES.min(room / 16);
         let disk = options.disk.clone().map(|(folder, _)| DiskSpace::new(folder, reserve, free_bytes));
-        let kept = Arc::new(KeptPieces::new(kept, room, disk));
+        let kept = Arc::new(CachedPieces::new(kept, room, disk));
         Ok(Self { kept, flights: Flights::new(), options, _lock: lock })
     }
 

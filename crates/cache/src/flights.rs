@@ -49,7 +49,7 @@ where
             Entry::Occupied(flight) => return (flight.get().clone(), false),
             Entry::Vacant(place) => place,
         };
-        let landing = Landing { key, under_way: Arc::clone(&self.under_way) };
+        let landing = FlightGuard { key, under_way: Arc::clone(&self.under_way) };
         let landed = async move {
             let _landing = landing;
             work.await
@@ -63,12 +63,12 @@ where
 }
 
 /// Guard that removes a flight, however its work ended.
-struct Landing<K: Hash + Eq, V> {
+struct FlightGuard<K: Hash + Eq, V> {
     key: K,
     under_way: Arc<DashMap<K, Flight<V>>>,
 }
 
-impl<K: Hash + Eq, V> Drop for Landing<K, V> {
+impl<K: Hash + Eq, V> Drop for FlightGuard<K, V> {
     fn drop(&mut self) {
         self.under_way.remove(&self.key);
     }

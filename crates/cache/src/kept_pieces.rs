@@ -53,7 +53,7 @@ pub(crate) struct Part {
 pub(crate) type Found = Option<(Bytes, Place)>;
 
 /// Pieces of files, by name.
-pub(crate) struct KeptPieces {
+pub(crate) struct CachedPieces {
     pub(crate) pieces: HybridCache<PieceName, Bytes>,
     pub(crate) reads: FileReads,
     turnover: Turnover,
@@ -81,7 +81,7 @@ impl Part {
     }
 }
 
-impl KeptPieces {
+impl CachedPieces {
     /// Wraps a cache with a capacity of `room` bytes.
     pub(crate) fn new(pieces: HybridCache<PieceName, Bytes>, room: usize, disk: Option<DiskSpace>) -> Self {
         Self {

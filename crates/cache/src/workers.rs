@@ -23,7 +23,7 @@ use crate::ring::{Ring, task_owner};
 const READS: &str = "worker_reads_total";
 
 /// Timeout of a read from a worker, which may itself have to read from the object store.
-const PATIENCE: Duration = Duration::from_secs(1);
+const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Time that a write waits for the worker once the file is stored. After that, the transfer continues in the
 /// background.
@@ -137,7 +137,7 @@ impl Workers {
             zone: None,
             members,
             hot: HotFiles::new(),
-            patience: PATIENCE,
+            patience: READ_TIMEOUT,
             handing_over: HANDING_OVER,
         }
     }

@@ -62,9 +62,9 @@ impl Context {
         let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
         let stands_by = self.part_workers().is_some_and(|workers| workers.have_task(task.name()));
         let (record, is_taken) = match next_turn(found, self.holder(), self.now(), lifetime, stands_by) {
-            Turn::Wait => return Ok(None),
-            Turn::GiveBack(record) => (record, false),
-            Turn::Take(record) => (record, true),
+            LeaseAction::Wait => return Ok(None),
+            LeaseAction::GiveBack(record) => (record, false),
+            LeaseAction::Take(record) => (record, true),
         };
         txn.put(key, record.encode());
         // After a lost race, the winner holds the lease.
@@ -131,7 +131,7 @@ impl Lease {
 
 /// A process's next action on a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Turn {
+enum LeaseAction {
     /// Another process holds the lease, or may still claim it.
     Wait,
     /// Marks the lease as free from now on.
@@ -147,15 +147,15 @@ fn next_turn(
     now: Time,
     lifetime: Duration,
     stands_by: bool,
-) -> Turn {
+) -> LeaseAction {
     match found {
         // It is unknown how long the task has waited, so start counting now.
-        None if stands_by => Turn::GiveBack(LeaseRecord { holder, fence: 0, expires: now }),
+        None if stands_by => LeaseAction::GiveBack(LeaseRecord { holder, fence: 0, expires: now }),
         Some(found) if stands_by && found.holder == holder && now < found.expires => {
-            Turn::GiveBack(LeaseRecord { expires: now, ..found })
+            LeaseAction::GiveBack(LeaseRecord { expires: now, ..found })
         }
-        Some(found) if stands_by && now < found.expires.plus(lifetime) => Turn::Wait,
-        _ => taken(found, holder, now, lifetime).map_or(Turn::Wait, Turn::Take),
+        Some(found) if stands_by && now < found.expires.plus(lifetime) => LeaseAction::Wait,
+        _ => taken(found, holder, now, lifetime).map_or(LeaseAction::Wait, LeaseAction::Take),
     }
 }
 
@@ -186,7 +186,7 @@ mod tests {
         (Holder::random(random), Holder::random(random))
     }
 
-    fn turn(found: Option<LeaseRecord>, holder: Holder, seconds: i64, stands_by: bool) -> Turn {
+    fn turn(found: Option<LeaseRecord>, holder: Holder, seconds: i64, stands_by: bool) -> LeaseAction {
         next_turn(found, holder, Time::from_seconds(seconds), LIFETIME, stands_by)
     }
 
@@ -198,11 +198,11 @@ mod tests {
     fn a_lease_goes_to_another_when_its_time_is_over_and_its_number_grows() {
         let (one, two) = two_holders();
         let first = lease(one, 1, 100);
-        assert_eq!(turn(None, one, 0, false), Turn::Take(first));
-        assert_eq!(turn(Some(first), two, 99, false), Turn::Wait);
+        assert_eq!(turn(None, one, 0, false), LeaseAction::Take(first));
+        assert_eq!(turn(Some(first), two, 99, false), LeaseAction::Wait);
         let again = lease(one, 2, 199);
-        assert_eq!(turn(Some(first), one, 99, false), Turn::Take(again), "each run has a number of its own");
-        assert_eq!(turn(Some(again), two, 199, false), Turn::Take(lease(two, 3, 299)));
+        assert_eq!(turn(Some(first), one, 99, false), LeaseAction::Take(again), "each run has a number of its own");
+        assert_eq!(turn(Some(again), two, 199, false), LeaseAction::Take(lease(two, 3, 299)));
     }
 
     #[test]
@@ -210,12 +210,12 @@ mod tests {
         let (one, two) = two_holders();
         let held = lease(one, 4, 100);
         let free = lease(one, 4, 20);
-        assert_eq!(turn(Some(held), one, 20, true), Turn::GiveBack(free));
-        assert_eq!(turn(Some(free), two, 20, false), Turn::Take(lease(two, 5, 120)), "at once");
+        assert_eq!(turn(Some(held), one, 20, true), LeaseAction::GiveBack(free));
+        assert_eq!(turn(Some(free), two, 20, false), LeaseAction::Take(lease(two, 5, 120)), "at once");
         for holder in [one, two] {
-            assert_eq!(turn(Some(free), holder, 119, true), Turn::Wait);
-            assert_eq!(turn(Some(free), holder, 120, true), Turn::Take(lease(holder, 5, 220)));
+            assert_eq!(turn(Some(free), holder, 119, true), LeaseAction::Wait);
+            assert_eq!(turn(Some(free), holder, 120, true), LeaseAction::Take(lease(holder, 5, 220)));
         }
-        assert_eq!(turn(None, one, 20, true), Turn::GiveBack(lease(one, 0, 20)), "it is free from now on");
+        assert_eq!(turn(None, one, 20, true), LeaseAction::GiveBack(lease(one, 0, 20)), "it is free from now on");
     }
 }

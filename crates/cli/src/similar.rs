@@ -8,12 +8,12 @@ use futures::{StreamExt, TryStreamExt};
 
 /// Limits on the number of names compared and on the time spent, so that the error is not delayed.
 const COMPARED: usize = 1000;
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Suggests an alternative to the repository, branch or tag that `error` reports as not found.
 pub(crate) async fn suggestion(client: &Client, error: &Error) -> Option<String> {
     let name = error.subject().split(['~', '^', '@', '$']).next().unwrap_or_default();
-    let names = tokio::time::timeout(PATIENCE, candidates(client, error)).await.ok().flatten()?;
+    let names = tokio::time::timeout(TIMEOUT, candidates(client, error)).await.ok().flatten()?;
     if error.code() == Code::RepositoryNotFound && names.is_empty() {
         return Some("there is no repository yet: create one with `braid repo create`".to_owned());
     }

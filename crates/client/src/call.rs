@@ -94,7 +94,7 @@ impl Client {
         &self,
         message: M,
         kind: Call,
-        patience: Duration,
+        timeout: Duration,
         call: impl Fn(Request<M>) -> F,
     ) -> Result<A, Error>
     where
@@ -103,7 +103,7 @@ impl Client {
     {
         let mut retries = self.retries();
         loop {
-            match self.attempt(message.clone(), kind, patience, &call).await {
+            match self.attempt(message.clone(), kind, timeout, &call).await {
                 Ok(answer) => return Ok(answer),
                 Err(error) => retries.after(error).await?,
             }
@@ -115,15 +115,15 @@ impl Client {
         &self,
         message: M,
         kind: Call,
-        patience: Duration,
+        timeout: Duration,
         call: impl FnOnce(Request<M>) -> F,
     ) -> Result<A, Error>
     where
         F: Future<Output = Result<Response<A>, Status>>,
     {
         let mut request = self.request(message);
-        request.set_timeout(patience);
-        Ok(within(patience, kind, call(request)).await?.into_inner())
+        request.set_timeout(timeout);
+        Ok(within(timeout, kind, call(request)).await?.into_inner())
     }
 
     fn request<M>(&self, message: M) -> Request<M> {
@@ -154,7 +154,7 @@ impl Client {
     }
 
     /// Like `stream`, for a mutating call that reports its progress. Uses a new request id.
-    pub(crate) fn mutate_telling<M, A, T, F, C>(&self, message: M, open: C) -> Entries<T>
+    pub(crate) fn mutate_with_progress<M, A, T, F, C>(&self, message: M, open: C) -> Entries<T>
     where
         M: Mutation + Clone + Send + Sync + 'static,
         A: Send + 'static,
@@ -245,14 +245,14 @@ pub(crate) fn malformed(reason: &str) -> Error {
 }
 
 async fn within<T>(
-    patience: Duration,
+    timeout: Duration,
     kind: Call,
     call: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, Error> {
-    match tokio::time::timeout(patience, call).await {
+    match tokio::time::timeout(timeout, call).await {
         Ok(answered) => answered.map_err(|status| error_from_status(&status, kind)),
         Err(_) => {
-            let message = format!("the server did not answer within {patience:?}");
+            let message = format!("the server did not answer within {timeout:?}");
             Err(error_from_status(&Status::deadline_exceeded(message), kind))
         }
     }

@@ -169,7 +169,7 @@ impl Client {
 
     /// Returns whether calls are made on behalf of a user named in their extensions. Such calls must not be
     /// batched with those of other users.
-    pub(crate) fn for_somebody(&self) -> bool {
+    pub(crate) fn is_on_behalf_of_user(&self) -> bool {
         !self.extensions.is_empty()
     }
 

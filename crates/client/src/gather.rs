@@ -23,7 +23,7 @@ use crate::client::Client;
 /// Maximum number of calls in flight, unless one of them is slow.
 const LANES: usize = 2;
 /// Maximum time that a link waits for a call in flight to finish.
-const PATIENCE: Duration = Duration::from_millis(5);
+const MAX_WAIT: Duration = Duration::from_millis(5);
 /// Maximum size in bytes of a call with several links.
 const CALL_BYTES: usize = 1 << 20;
 
@@ -57,7 +57,7 @@ impl Client {
     /// Stages an uploaded object in one attempt, possibly batched with others.
     pub(crate) async fn link_together(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
         let (number, mut answer) = self.line_up(call.clone());
-        let ended = match tokio::time::timeout(PATIENCE, &mut answer).await {
+        let ended = match tokio::time::timeout(MAX_WAIT, &mut answer).await {
             Ok(ended) => ended,
             Err(_) => {
                 self.hurry(number);

@@ -136,7 +136,7 @@ impl Client {
         let message = self.named(proto::LinkUploadRequest::from(request));
         let mut retries = self.retries();
         loop {
-            let linked = match self.for_somebody() {
+            let linked = match self.is_on_behalf_of_user() {
                 true => self.link_alone(&message).await,
                 false => self.link_together(&message).await,
             };

@@ -72,7 +72,7 @@ impl Client {
     /// `precondition_failed` if another repository uses any of the data; nothing is deleted then.
     pub fn delete_repository_data(&self, repository: &RepositoryName) -> Entries<RepositoryDataProgress> {
         let request = DeleteRepositoryData { repository: repository.clone() };
-        self.mutate_telling(proto::DeleteRepositoryDataRequest::from(request), |client, request| async move {
+        self.mutate_with_progress(proto::DeleteRepositoryDataRequest::from(request), |client, request| async move {
             client.repository_service().delete_repository_data(request).await
         })
     }
@@ -99,7 +99,7 @@ impl Client {
     /// # Errors
     /// `repository_not_empty`, `dump_not_found`, `invalid_dump`, and `corrupt` for a damaged one.
     pub fn restore_refs(&self, request: RestoreRefs) -> Entries<RestoreEvent> {
-        self.mutate_telling(proto::RestoreRefsRequest::from(request), |client, request| async move {
+        self.mutate_with_progress(proto::RestoreRefsRequest::from(request), |client, request| async move {
             client.repository_service().restore_refs(request).await
         })
     }

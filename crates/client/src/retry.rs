@@ -56,7 +56,7 @@ impl Retries {
 
     /// Waits until the next attempt is due, or returns the operation's final error.
     pub(crate) async fn after(&mut self, error: Error) -> Result<(), Error> {
-        let delay = self.next_delay(&error).ok_or_else(|| self.last_word(error))?;
+        let delay = self.next_delay(&error).ok_or_else(|| self.final_error(error))?;
         tokio::time::sleep(delay).await;
         Ok(())
     }
@@ -81,7 +81,7 @@ impl Retries {
     /// Returns the operation's final error. A final rejection of a known request id settles the outcome.
     /// Otherwise, an earlier attempt whose response was lost leaves the outcome unknown, whatever the last
     /// attempt returned.
-    fn last_word(&self, error: Error) -> Error {
+    fn final_error(&self, error: Error) -> Error {
         if self.unsure && error.is_retryable() { error.that_may_have_happened() } else { error }
     }
 }
@@ -123,8 +123,8 @@ mod tests {
         let mut lost = retries();
         lost.next_delay(&Error::new(Code::OutcomeUnknown, "", ""));
         let unreachable = Error::new(Code::Unavailable, "", "connection refused");
-        assert!(lost.last_word(unreachable.clone()).may_have_happened());
-        assert!(!lost.last_word(Error::new(Code::BranchExists, "", "")).may_have_happened());
-        assert!(!retries().last_word(unreachable).may_have_happened());
+        assert!(lost.final_error(unreachable.clone()).may_have_happened());
+        assert!(!lost.final_error(Error::new(Code::BranchExists, "", "")).may_have_happened());
+        assert!(!retries().final_error(unreachable).may_have_happened());
     }
 }

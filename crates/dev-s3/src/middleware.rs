@@ -48,13 +48,13 @@ pub(crate) struct Middleware {
 pub(crate) struct LostReply;
 
 /// A parsed request.
-struct Asked {
+struct ParsedRequest {
     parts: Parts,
     target: Target,
     operation: Operation,
 }
 
-impl Asked {
+impl ParsedRequest {
     fn of(parts: Parts) -> Self {
         let target = Target::of(&parts);
         let operation = Operation::of(&parts, &target);
@@ -76,7 +76,7 @@ impl Middleware {
     /// Handles a request for a bucket or object.
     pub(crate) async fn answer(&self, request: Request<Body>) -> Result<Response<Body>, LostReply> {
         let (parts, body) = request.into_parts();
-        let asked = Asked::of(parts);
+        let asked = ParsedRequest::of(parts);
         let settings = self.settings.read().clone();
         let row = self.counters.request(asked.target.kind, asked.operation);
         let faults = self.faults.draw(&settings.faults, &asked.fault_target());
@@ -104,7 +104,7 @@ impl Middleware {
     }
 
     /// Returns the response for a fault that prevents the request from being executed.
-    fn answer_fault(&self, asked: &Asked, faults: &BTreeSet<Fault>) -> Option<Response<Body>> {
+    fn answer_fault(&self, asked: &ParsedRequest, faults: &BTreeSet<Fault>) -> Option<Response<Body>> {
         let injects = |fault| {
             faults.contains(&fault) && {
                 self.counters.fault(fault);
@@ -153,7 +153,7 @@ impl Middleware {
         ))
     }
 
-    async fn carry_out(&self, asked: Asked, body: Body, life: Duration) -> Response<Body> {
+    async fn carry_out(&self, asked: ParsedRequest, body: Body, life: Duration) -> Response<Body> {
         if asked.parts.method == Method::OPTIONS {
             return refused(s3_error!(AccessDenied, "CORSResponse: CORS is not enabled for this bucket."));
         }
@@ -176,14 +176,14 @@ impl Middleware {
         }
     }
 
-    fn check(&self, asked: &Asked) -> S3Result<Signed> {
+    fn check(&self, asked: &ParsedRequest) -> S3Result<Signed> {
         let signed = self.authentication.check(&asked.parts, &asked.target, asked.operation)?;
         check_headers(&asked.parts.headers)?;
         Ok(signed)
     }
 
     /// Converts the request to the form that the protocol library accepts.
-    async fn handed_on(&self, asked: Asked, signed: &Signed, body: Body) -> S3Result<Request<Body>> {
+    async fn handed_on(&self, asked: ParsedRequest, signed: &Signed, body: Body) -> S3Result<Request<Body>> {
         let body = match asked.operation {
             Operation::DeleteObjects => check_deletion(&asked.parts.headers, body).await?,
             _ => body,
@@ -193,7 +193,7 @@ impl Middleware {
 
     /// Creates a session, even if the bucket does not exist yet: SDKs request one before they create the
     /// bucket.
-    fn new_session(&self, asked: &Asked, life: Duration) -> Response<Body> {
+    fn new_session(&self, asked: &ParsedRequest, life: Duration) -> Response<Body> {
         let mode = match asked.parts.headers.get("x-amz-create-session-mode").map(HeaderValue::as_bytes) {
             None | Some(b"ReadWrite") => Mode::ReadWrite,
             Some(b"ReadOnly") => Mode::ReadOnly,

@@ -11,7 +11,7 @@ use crate::operations::{Operation, Operations};
 pub struct Waiting {
     request: Answering,
     begun: Instant,
-    _under_way: UnderWay,
+    _under_way: InFlightGuard,
 }
 
 /// A request whose response has started. Dropping it counts the request as cancelled.
@@ -23,12 +23,12 @@ pub struct Answering {
 
 /// A guard that counts a request as in flight.
 #[derive(Debug)]
-struct UnderWay(Arc<Operation>);
+struct InFlightGuard(Arc<Operation>);
 
 impl Waiting {
     pub(crate) fn begin(operation: Arc<Operation>) -> Self {
         operation.meters().under_way.increment(1.0);
-        let _under_way = UnderWay(Arc::clone(&operation));
+        let _under_way = InFlightGuard(Arc::clone(&operation));
         Self { request: Answering { operation, code: CANCELLED }, begun: Instant::now(), _under_way }
     }
 
@@ -60,7 +60,7 @@ impl Drop for Answering {
     }
 }
 
-impl Drop for UnderWay {
+impl Drop for InFlightGuard {
     fn drop(&mut self) {
         self.0.meters().under_way.decrement(1.0);
     }

@@ -11,7 +11,7 @@ pub(crate) use collect::collect;
 
 use crate::core::Core;
 use crate::failure::Failure;
-use crate::locks::{EncounteredLock, Seeker};
+use crate::locks::{EncounteredLock, ResolverRole};
 use crate::proto::kvrpcpb::{ScanLockRequest, ScanLockResponse};
 use crate::range::{KeyRange, after, lesser_end};
 use crate::retry::RetryBudget;
@@ -88,7 +88,7 @@ async fn resolve(core: &Core, locks: Vec<EncounteredLock>, budget: &RetryBudget)
     if locks.is_empty() {
         return Ok(());
     }
-    let resolution = core.resolver.resolve(locks, Seeker::Sweeper, budget).await?;
+    let resolution = core.resolver.resolve(locks, ResolverRole::Sweeper, budget).await?;
     match resolution.held {
         None => Ok(()),
         Some(held) => {

@@ -7,4 +7,4 @@ mod resolver;
 mod state;
 
 pub(crate) use encountered_lock::EncounteredLock;
-pub(crate) use resolver::{Resolver, Seeker};
+pub(crate) use resolver::{Resolver, ResolverRole};

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-pub(crate) use obstacle::Obstacle;
+pub(crate) use obstacle::LockWaiter;
 
 use crate::core::Core;
 use crate::range::{KeyRange, ScanOptions};

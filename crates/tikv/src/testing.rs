@@ -42,7 +42,7 @@ pub use call::{Call, Counts};
 pub use cluster::{HeldLock, Record, RegionView, TestCluster};
 pub use fault::{Effect, Filter, RegionFault};
 pub use faults::Fault;
-pub use journal::{EndingCall, Role, Said};
+pub use journal::{EndingCall, Role, ResponseKind};
 pub use options::{Options, Release, TlsIdentity};
 pub use stop::{Held, Stop, When};
 pub use wires::Lifeline;

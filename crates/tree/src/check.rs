@@ -74,7 +74,7 @@ pub struct Check {
     ranges: vec::IntoIter<RangeDescriptor>,
     wanted: Wanted,
     /// Files being read and checked, in order.
-    under_way: FuturesOrdered<BoxFuture<'static, Result<Report, TreeError>>>,
+    in_flight: FuturesOrdered<BoxFuture<'static, Result<Report, TreeError>>>,
     found: VecDeque<CheckEvent>,
     progress: CheckProgress,
 }
@@ -88,7 +88,7 @@ impl Check {
             tree,
             ranges: Vec::new().into_iter(),
             wanted: Box::new(|_| true),
-            under_way: FuturesOrdered::new(),
+            in_flight: FuturesOrdered::new(),
             found: VecDeque::new(),
             progress: CheckProgress { files_total: tree.iter().len() as u64, ..CheckProgress::default() },
         }
@@ -119,7 +119,7 @@ impl Check {
                 return Ok(Some(event));
             }
             self.read_on();
-            let Some(report) = self.under_way.next().await else {
+            let Some(report) = self.in_flight.next().await else {
                 return Ok(None);
             };
             self.receive(report?);
@@ -131,7 +131,7 @@ impl Check {
         if let Some(tree) = self.tree.take() {
             self.begin(tree.into(), move |file| file::check_metarange(tree, file));
         }
-        while self.under_way.len() < FILES_AT_ONCE
+        while self.in_flight.len() < FILES_AT_ONCE
             && let Some(range) = self.ranges.next()
         {
             self.begin(range.id.into(), move |file| file::check_range(&range, file));
@@ -148,7 +148,7 @@ impl Check {
                 Err(error) => Err(error),
             }
         };
-        self.under_way.push_back(checked.boxed());
+        self.in_flight.push_back(checked.boxed());
     }
 
     fn receive(&mut self, mut report: Report) {

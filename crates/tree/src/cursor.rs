@@ -304,7 +304,7 @@ impl TreeCursor {
     }
 
     /// Polls the read in flight without waiting for it.
-    async fn tend(&mut self) {
+    async fn poll_fetch(&mut self) {
         let Some(fetch) = &mut self.fetch else {
             return;
         };
@@ -347,7 +347,7 @@ impl Cursor for TreeCursor {
                 Some(Step::Fetch) => self.fetch().await?,
                 Some(Step::Record { record, is_new_block }) => {
                     if is_new_block {
-                        self.tend().await;
+                        self.poll_fetch().await;
                     }
                     return Ok(Some(record));
                 }

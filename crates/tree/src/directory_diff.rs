@@ -124,7 +124,7 @@ impl DirectoryDiff {
         let Some(prefix) = self.rolled.open() else {
             return Ok(false);
         };
-        let next = self.scan.goes_on_at().await?;
+        let next = self.scan.next_key_bound().await?;
         Ok(next.is_none_or(|next| !next.starts_with(prefix)))
     }
 }
@@ -151,10 +151,10 @@ impl ItemScan {
         }
     }
 
-    async fn goes_on_at(&mut self) -> Result<Option<&Bytes>, TreeError> {
+    async fn next_key_bound(&mut self) -> Result<Option<&Bytes>, TreeError> {
         match self {
-            Self::Plain(scan) => scan.goes_on_at().await,
-            Self::Merge(scan) => scan.goes_on_at().await,
+            Self::Plain(scan) => scan.next_key_bound().await,
+            Self::Merge(scan) => scan.next_key_bound().await,
         }
     }
 }

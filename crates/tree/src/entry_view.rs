@@ -3,7 +3,7 @@
 use braid_types::{AddressType, Entry, Time};
 
 use crate::ValueError;
-use crate::protobuf::{Fields, Refusal};
+use crate::protobuf::{Fields, DecodeError};
 use crate::stored_entry::{ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE};
 
 /// An entry that borrows its strings from its stored form.
@@ -100,7 +100,7 @@ struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    fn read(&mut self, data: &'a [u8]) -> Result<(), Refusal> {
+    fn read(&mut self, data: &'a [u8]) -> Result<(), DecodeError> {
         let mut fields = Fields::new(data);
         let mut metadata = None;
         loop {
@@ -126,7 +126,7 @@ impl<'a> Parts<'a> {
     }
 
     /// Reads a `google.protobuf.Timestamp`.
-    fn read_time(&mut self, mut fields: Fields<'_>) -> Result<(), Refusal> {
+    fn read_time(&mut self, mut fields: Fields<'_>) -> Result<(), DecodeError> {
         while let Some((number, wire_type)) = fields.next()? {
             match number {
                 1 => self.seconds = fields.number(wire_type)?.cast_signed(),
@@ -139,7 +139,7 @@ impl<'a> Parts<'a> {
 }
 
 /// Returns the next metadata pair among the fields of an entry.
-fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, Refusal> {
+fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, DecodeError> {
     while let Some((number, wire_type)) = fields.next()? {
         if number == METADATA {
             return pair(fields.map_entry()?).map(Some);
@@ -150,7 +150,7 @@ fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, 
 }
 
 /// Reads an entry of a string-to-string map.
-fn pair(mut fields: Fields<'_>) -> Result<(&str, &str), Refusal> {
+fn pair(mut fields: Fields<'_>) -> Result<(&str, &str), DecodeError> {
     let mut pair = ("", "");
     while let Some((number, wire_type)) = fields.next()? {
         match number {

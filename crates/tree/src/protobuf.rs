@@ -4,7 +4,7 @@
 //! the two.
 
 /// The reason why the bytes are invalid.
-pub(crate) type Refusal = &'static str;
+pub(crate) type DecodeError = &'static str;
 
 pub(crate) const VARINT: u8 = 0;
 pub(crate) const LENGTH_DELIMITED: u8 = 2;
@@ -37,7 +37,7 @@ impl<'a> Fields<'a> {
     /// Returns the number and wire type of the next field; `None` at the end. The field's content must be
     /// read next.
     #[inline]
-    pub(crate) fn next(&mut self) -> Result<Option<(u32, u8)>, Refusal> {
+    pub(crate) fn next(&mut self) -> Result<Option<(u32, u8)>, DecodeError> {
         if self.rest.is_empty() {
             return Ok(None);
         }
@@ -51,32 +51,32 @@ impl<'a> Fields<'a> {
 
     /// Reads a numeric field.
     #[inline]
-    pub(crate) fn number(&mut self, wire_type: u8) -> Result<u64, Refusal> {
+    pub(crate) fn number(&mut self, wire_type: u8) -> Result<u64, DecodeError> {
         expect_type(VARINT, wire_type)?;
         self.take_varint()
     }
 
     /// Reads a string field.
     #[inline]
-    pub(crate) fn text(&mut self, wire_type: u8) -> Result<&'a str, Refusal> {
+    pub(crate) fn text(&mut self, wire_type: u8) -> Result<&'a str, DecodeError> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
         std::str::from_utf8(self.take_bytes()?).map_err(|_| "a text is not UTF-8")
     }
 
     /// Reads a message field.
-    pub(crate) fn message(&mut self, wire_type: u8) -> Result<Self, Refusal> {
+    pub(crate) fn message(&mut self, wire_type: u8) -> Result<Self, DecodeError> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
         self.map_entry()
     }
 
     /// Reads a map entry. Like `prost`, it ignores the wire type.
-    pub(crate) fn map_entry(&mut self) -> Result<Self, Refusal> {
+    pub(crate) fn map_entry(&mut self) -> Result<Self, DecodeError> {
         Ok(Self { rest: self.take_bytes()?, depth: self.depth + 1 })
     }
 
     /// Skips a field of any type.
     #[inline]
-    pub(crate) fn skip(&mut self, number: u32, wire_type: u8) -> Result<(), Refusal> {
+    pub(crate) fn skip(&mut self, number: u32, wire_type: u8) -> Result<(), DecodeError> {
         match wire_type {
             VARINT => self.take_varint().map(|_| ()),
             LENGTH_DELIMITED => self.take_bytes().map(|_| ()),
@@ -90,7 +90,7 @@ impl<'a> Fields<'a> {
 
     /// Skips a group and its nested groups, without recursion.
     #[cold]
-    fn skip_group(&mut self, number: u32) -> Result<(), Refusal> {
+    fn skip_group(&mut self, number: u32) -> Result<(), DecodeError> {
         let mut open = vec![number];
         while let Some(&innermost) = open.last() {
             let (number, wire_type) = self.next()?.ok_or("a group does not end")?;
@@ -110,20 +110,20 @@ impl<'a> Fields<'a> {
     }
 
     #[inline]
-    fn take_bytes(&mut self) -> Result<&'a [u8], Refusal> {
+    fn take_bytes(&mut self) -> Result<&'a [u8], DecodeError> {
         let len = self.take_varint()?;
         self.take(usize::try_from(len).unwrap_or(usize::MAX))
     }
 
     #[inline]
-    fn take(&mut self, len: usize) -> Result<&'a [u8], Refusal> {
+    fn take(&mut self, len: usize) -> Result<&'a [u8], DecodeError> {
         let (taken, rest) = self.rest.split_at_checked(len).ok_or("a field is cut short")?;
         self.rest = rest;
         Ok(taken)
     }
 
     #[inline]
-    fn take_varint(&mut self) -> Result<u64, Refusal> {
+    fn take_varint(&mut self) -> Result<u64, DecodeError> {
         match self.rest {
             [byte @ 0..0x80, rest @ ..] => {
                 self.rest = rest;
@@ -133,7 +133,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    fn take_long_varint(&mut self) -> Result<u64, Refusal> {
+    fn take_long_varint(&mut self) -> Result<u64, DecodeError> {
         let mut value = 0;
         for (index, &byte) in self.rest.iter().enumerate().take(10) {
             value |= u64::from(byte & 0x7f) << (7 * index);
@@ -151,6 +151,6 @@ impl<'a> Fields<'a> {
 }
 
 #[inline]
-fn expect_type(expected: u8, found: u8) -> Result<(), Refusal> {
+fn expect_type(expected: u8, found: u8) -> Result<(), DecodeError> {
     if expected == found { Ok(()) } else { Err("a field has another type than it should") }
 }

@@ -125,7 +125,7 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
     }
 
     /// Returns a lower bound on the keys of results after the ready ones; `None` if there are no more.
-    pub(crate) async fn goes_on_at(&mut self) -> Result<Option<&Bytes>, TreeError> {
+    pub(crate) async fn next_key_bound(&mut self) -> Result<Option<&Bytes>, TreeError> {
         Ok(self.go_ahead().await?.starts.front())
     }
 

@@ -59,7 +59,7 @@ pub async fn usage_between(
     let described = |range: &RangeDescriptor| {
         range.data_bytes.map(|data_bytes| Usage { entries: range.count, data_bytes })
     };
-    sum_up(store, tree, Stretch { from, until }, described).await
+    sum_up(store, tree, KeyInterval { from, until }, described).await
 }
 
 /// Counts the paths of a tree from `from` (inclusive) to `until` (exclusive), if given. Reads at most the
@@ -74,14 +74,14 @@ pub async fn count_between(
     until: Option<&[u8]>,
 ) -> Result<u64, TreeError> {
     let described = |range: &RangeDescriptor| Some(Usage { entries: range.count, data_bytes: 0 });
-    Ok(sum_up(store, tree, Stretch { from, until }, described).await?.entries)
+    Ok(sum_up(store, tree, KeyInterval { from, until }, described).await?.entries)
 }
 
 /// Sums an interval. Ranges entirely inside it are read only if they are not `described`.
 async fn sum_up(
     store: &dyn RangeStore,
     tree: TreeId,
-    stretch: Stretch<'_>,
+    stretch: KeyInterval<'_>,
     described: fn(&RangeDescriptor) -> Option<Usage>,
 ) -> Result<Usage, TreeError> {
     let metarange = open_tree(store, tree).await?;
@@ -103,12 +103,12 @@ async fn sum_up(
 
 /// A half-open interval of paths.
 #[derive(Clone, Copy)]
-struct Stretch<'a> {
+struct KeyInterval<'a> {
     from: &'a [u8],
     until: Option<&'a [u8]>,
 }
 
-impl Stretch<'_> {
+impl KeyInterval<'_> {
     fn ends_before(&self, key: &[u8]) -> bool {
         self.until.is_some_and(|until| key >= until)
     }
@@ -122,7 +122,7 @@ impl Stretch<'_> {
 async fn usage_in(
     store: &dyn RangeStore,
     range: &RangeDescriptor,
-    stretch: Stretch<'_>,
+    stretch: KeyInterval<'_>,
 ) -> Result<Usage, TreeError> {
     let index = index_described(store, range).await?;
     let mut next = index.find(stretch.from).ok_or_else(|| TreeError::ends_early(range.id))?;
@@ -145,7 +145,7 @@ fn span_len(index: &TableIndex, blocks: Range<usize>) -> u64 {
 }
 
 /// Sums the records of a block that are within the interval.
-fn usage_of(range: &RangeDescriptor, block: &DataBlock, stretch: Stretch<'_>) -> Result<Usage, TreeError> {
+fn usage_of(range: &RangeDescriptor, block: &DataBlock, stretch: KeyInterval<'_>) -> Result<Usage, TreeError> {
     let corrupted = |corruption| TreeError::corruption(range.id, &corruption);
     let mut records = block.cursor();
     records.seek(stretch.from).map_err(corrupted)?;

@@ -11,7 +11,7 @@ use futures::future::{BoxFuture, FutureExt, poll_fn};
 ///
 /// The caller polls all of them when it takes a result. Dropping the window drops them.
 pub(crate) struct Window<T> {
-    under_way: VecDeque<Slot<T>>,
+    in_flight: VecDeque<Slot<T>>,
     size: usize,
     most: usize,
 }
@@ -24,40 +24,40 @@ enum Slot<T> {
 impl<T> Window<T> {
     /// Creates a window for one future that doubles each time a result is taken, up to `most`.
     pub(crate) fn growing(most: usize) -> Self {
-        Self { under_way: VecDeque::new(), size: 1, most }
+        Self { in_flight: VecDeque::new(), size: 1, most }
     }
 
     /// Creates a window for `most` futures.
     pub(crate) fn new(most: usize) -> Self {
-        Self { under_way: VecDeque::new(), size: most, most }
+        Self { in_flight: VecDeque::new(), size: most, most }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.under_way.is_empty()
+        self.in_flight.is_empty()
     }
 
     /// Returns whether another future may be started.
     pub(crate) fn has_room(&self) -> bool {
-        self.under_way.len() < self.size
+        self.in_flight.len() < self.size
     }
 
     /// Adds a future, which starts the next time the window is polled.
     pub(crate) fn begin(&mut self, work: BoxFuture<'static, T>) {
         debug_assert!(self.has_room(), "who begins work asks for room first");
-        self.under_way.push_back(Slot::Running(work));
+        self.in_flight.push_back(Slot::Running(work));
     }
 
     /// Polls for the result of the oldest future; `None` if the window is empty.
     pub(crate) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Option<T>> {
         self.advance(context);
-        match self.under_way.pop_front() {
+        match self.in_flight.pop_front() {
             None => Poll::Ready(None),
             Some(Slot::Done(result)) => {
                 self.size = (self.size * 2).min(self.most);
                 Poll::Ready(Some(result))
             }
             Some(running) => {
-                self.under_way.push_front(running);
+                self.in_flight.push_front(running);
                 Poll::Pending
             }
         }
@@ -80,7 +80,7 @@ impl<T> Window<T> {
 
     /// Polls the futures.
     pub(crate) fn advance(&mut self, context: &mut Context<'_>) {
-        for slot in &mut self.under_way {
+        for slot in &mut self.in_flight {
             if let Slot::Running(work) = slot
                 && let Poll::Ready(result) = work.poll_unpin(context)
             {

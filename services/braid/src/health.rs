@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use crate::server::reachable;
 
 /// Timeout for the server's response.
-const PATIENCE: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum number of response bytes read.
 const ANSWER_BYTES: u64 = 64 * 1024;
@@ -38,7 +38,7 @@ impl Health {
         // The variable may hold the wildcard address that the server listens on.
         let address =
             self.http.parse().map_or(self.http, |address: SocketAddr| reachable(address).to_string());
-        let answer = timeout(PATIENCE, ask(&address, path)).await;
+        let answer = timeout(TIMEOUT, ask(&address, path)).await;
         let answer = answer.with_context(|| format!("the server at {address} does not answer"))?;
         let answer = answer.with_context(|| format!("no server can be reached at {address}"))?;
         let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));

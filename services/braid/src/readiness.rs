@@ -31,7 +31,7 @@ pub(crate) struct Report {
 
 /// The dependencies of a process, registered as they become available.
 pub(crate) struct Readiness {
-    kv: RwLock<Ground>,
+    kv: RwLock<KvState>,
     storage: Arc<dyn ObjectStore>,
     stopping: CancellationToken,
     last: Mutex<Option<(Instant, Report)>>,
@@ -39,7 +39,7 @@ pub(crate) struct Readiness {
 
 /// The key-value store, or the reason it is not available yet.
 #[derive(Clone)]
-enum Ground {
+enum KvState {
     Missing(String),
     There { kv: Arc<dyn Kv>, home: String },
 }
@@ -48,18 +48,18 @@ impl Readiness {
     /// Creates the state of a process that has `storage` but no key-value store yet. It is no longer ready
     /// once `stopping` is cancelled.
     pub(crate) fn new(storage: Arc<dyn ObjectStore>, stopping: CancellationToken) -> Self {
-        let kv = RwLock::new(Ground::Missing("not opened yet".to_owned()));
+        let kv = RwLock::new(KvState::Missing("not opened yet".to_owned()));
         Self { kv, storage, stopping, last: Mutex::default() }
     }
 
     /// Records why the key-value store cannot be opened.
     pub(crate) fn kv_is_missing(&self, reason: String) {
-        *self.kv.write() = Ground::Missing(reason);
+        *self.kv.write() = KvState::Missing(reason);
     }
 
     /// Records the open key-value store and its name.
     pub(crate) fn kv_is(&self, kv: Arc<dyn Kv>, home: &str) {
-        *self.kv.write() = Ground::There { kv, home: home.to_owned() };
+        *self.kv.write() = KvState::There { kv, home: home.to_owned() };
     }
 
     /// Probes every dependency, unless a recent report is cached.
@@ -90,8 +90,8 @@ impl Readiness {
         let not_reached = |reason| (Err(reason), Err("not known: the key-value store is missing".to_owned()));
         let ground = self.kv.read().clone();
         let (kv, home) = match ground {
-            Ground::Missing(reason) => return not_reached(reason),
-            Ground::There { kv, home } => (kv, home),
+            KvState::Missing(reason) => return not_reached(reason),
+            KvState::There { kv, home } => (kv, home),
         };
         let check = async { installation::check(&*kv.snapshot().await?, &home).await };
         match timeout(PROBE_TIMEOUT, check).await {

@@ -15,7 +15,7 @@ use crate::members::Worker;
 use crate::record::worker_from_wire;
 
 /// Timeout for a membership change, including the time a new coordinator needs to catch up.
-const GROUP_PATIENCE: Duration = Duration::from_secs(30);
+const GROUP_CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// All workers that the coordinators know.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Coordinators {
     pub async fn change_group(&self, change: GroupChange) -> Result<(), Error> {
         // Find the leader first, so that unresponsive coordinators cost only the usual timeout.
         self.coordinators().await?;
-        let asked = self.ask_leader_within(GROUP_PATIENCE, |connection| {
+        let asked = self.ask_leader_within(GROUP_CHANGE_TIMEOUT, |connection| {
             let (mut client, change) = (CoordinatorServiceClient::new(connection), change.clone());
             async move {
                 match change {

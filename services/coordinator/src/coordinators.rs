@@ -13,7 +13,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
 /// Timeout for one coordinator, after which another is tried.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Maximum number of redirects to another leader in one call.
 const MOST_REFERRALS: usize = 3;
@@ -93,7 +93,7 @@ impl Coordinators {
         address: &str,
         call: impl FnOnce(Connection) -> F,
     ) -> Result<T, Status> {
-        self.ask_within(PATIENCE, address, call).await
+        self.ask_within(TIMEOUT, address, call).await
     }
 
     pub(crate) async fn ask_within<T, F: Future<Output = Result<Response<T>, Status>>>(
@@ -113,7 +113,7 @@ impl Coordinators {
         &self,
         call: impl Fn(Connection) -> F,
     ) -> Result<T, AskError> {
-        self.ask_leader_within(PATIENCE, call).await
+        self.ask_leader_within(TIMEOUT, call).await
     }
 
     /// Like `ask_leader`, with a custom timeout.

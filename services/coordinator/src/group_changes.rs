@@ -14,7 +14,7 @@ use crate::members::Change;
 
 /// Time allowed for a removed coordinator to learn of its removal. If it does not, it starts elections and
 /// loses them.
-const FAREWELL: Duration = Duration::from_secs(1);
+const REMOVAL_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl Core {
     /// Returns all coordinators, by address.
@@ -84,7 +84,7 @@ impl Core {
             metrics.membership_config.voter_ids().filter(|voter| *voter != id).collect();
         // First demote it to a learner, so that it is notified; then stop replicating to it.
         self.change_group(ChangeMembers::ReplaceAllVoters(rest), true).await?;
-        let _ = timeout(FAREWELL, self.has_all(id)).await;
+        let _ = timeout(REMOVAL_TIMEOUT, self.has_all(id)).await;
         self.change_group(ChangeMembers::RemoveNodes([id].into()), false).await
     }
 

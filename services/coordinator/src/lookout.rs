@@ -19,13 +19,13 @@ pub(crate) type Beats = DashMap<ProcessId, Instant>;
 /// A leader's failure detector. A new leader has received no heartbeats, so it restarts every worker's
 /// timeout.
 #[derive(Debug)]
-pub(crate) struct Lookout {
+pub(crate) struct FailureDetector {
     /// Heartbeats missed before this time do not count.
     since: Instant,
     last_look: Instant,
 }
 
-impl Lookout {
+impl FailureDetector {
     pub(crate) fn new(now: Instant) -> Self {
         Self { since: now, last_look: now }
     }
@@ -72,21 +72,21 @@ mod tests {
     fn who_misses_its_beats_is_lost_and_a_new_leader_waits_for_all() {
         let (members, beats, start) = (members(&[1, 2]), Beats::new(), Instant::now());
         beats.insert(ProcessId([9; 16]), start);
-        let mut lookout = Lookout::new(start);
+        let mut lookout = FailureDetector::new(start);
         for tick in 1..=4 {
             assert_eq!(lookout.lost(&members, &beats, start + TICK * tick), []);
             beats.insert(ProcessId([1; 16]), start + TICK * tick);
         }
         assert_eq!(lookout.lost(&members, &beats, start + TICK * 5), [left(2)]);
         assert!(!beats.contains_key(&ProcessId([9; 16])), "nobody waits for a run that is over");
-        let mut next = Lookout::new(start + TICK * 60);
+        let mut next = FailureDetector::new(start + TICK * 60);
         assert_eq!(next.lost(&members, &beats, start + TICK * 61), []);
     }
 
     #[test]
     fn a_leader_that_was_stopped_itself_blames_nobody() {
         let (members, beats, start) = (members(&[1]), Beats::new(), Instant::now());
-        let mut lookout = Lookout::new(start);
+        let mut lookout = FailureDetector::new(start);
         assert_eq!(lookout.lost(&members, &beats, start + TICK * 60), []);
         let lost = (61..=65).map(|tick| lookout.lost(&members, &beats, start + TICK * tick).len());
         assert_eq!(lost.collect::<Vec<_>>(), [0, 0, 0, 0, 1]);

@@ -19,7 +19,7 @@ use tonic::{Request, Status};
 
 use crate::consensus::Consensus;
 use crate::coordinator::{CoordinatorOptions, Core, StartError};
-use crate::lookout::Lookout;
+use crate::lookout::FailureDetector;
 use crate::service::Service;
 
 /// Interval at which the leader checks for lost workers.
@@ -127,7 +127,7 @@ impl Core {
     async fn lead(&self) {
         let mut ticks = interval(LOOK_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut lookout: Option<(u64, Lookout)> = None;
+        let mut lookout: Option<(u64, FailureDetector)> = None;
         loop {
             ticks.tick().await;
             let (now, term) = (Instant::now(), self.metrics().current_term);
@@ -137,7 +137,7 @@ impl Core {
             }
             self.finish_change().await;
             let current = lookout.take().filter(|(known, _)| *known == term);
-            let (_, looking) = lookout.insert(current.unwrap_or_else(|| (term, Lookout::new(now))));
+            let (_, looking) = lookout.insert(current.unwrap_or_else(|| (term, FailureDetector::new(now))));
             let lost = looking.lost(&self.members.borrow(), &self.beats, now);
             for change in lost {
                 tracing::warn!(?change, "a worker is lost");

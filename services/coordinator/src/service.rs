@@ -41,7 +41,7 @@ impl Service {
     }
 
     /// Runs `work` to completion, even if the caller stops waiting.
-    async fn to_its_end<F>(&self, work: impl FnOnce(Arc<Core>) -> F) -> Result<(), Status>
+    async fn run_to_completion<F>(&self, work: impl FnOnce(Arc<Core>) -> F) -> Result<(), Status>
     where
         F: Future<Output = Result<(), Status>> + Send + 'static,
     {
@@ -138,7 +138,7 @@ impl CoordinatorService for Service {
         request: Request<AddCoordinatorRequest>,
     ) -> Result<Response<AddCoordinatorResponse>, Status> {
         let address = request.into_inner().address;
-        self.to_its_end(async move |core| core.add(&address).await).await?;
+        self.run_to_completion(async move |core| core.add(&address).await).await?;
         Ok(Response::new(AddCoordinatorResponse {}))
     }
 
@@ -147,7 +147,7 @@ impl CoordinatorService for Service {
         request: Request<RemoveCoordinatorRequest>,
     ) -> Result<Response<RemoveCoordinatorResponse>, Status> {
         let address = request.into_inner().address;
-        self.to_its_end(async move |core| core.remove(&address).await).await?;
+        self.run_to_completion(async move |core| core.remove(&address).await).await?;
         Ok(Response::new(RemoveCoordinatorResponse {}))
     }
 
@@ -156,7 +156,7 @@ impl CoordinatorService for Service {
         request: Request<TransferLeadershipRequest>,
     ) -> Result<Response<TransferLeadershipResponse>, Status> {
         let address = request.into_inner().address;
-        self.to_its_end(async move |core| core.transfer_to(&address).await).await?;
+        self.run_to_completion(async move |core| core.transfer_to(&address).await).await?;
         Ok(Response::new(TransferLeadershipResponse {}))
     }
 

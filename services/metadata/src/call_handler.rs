@@ -170,7 +170,7 @@ impl CallHandler {
 
     /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
     /// the stream ends.
-    pub(crate) async fn write_telling<W, T, S, I, B, F>(
+    pub(crate) async fn write_with_progress<W, T, S, I, B, F>(
         &self,
         span: Span,
         request: Request<W>,

@@ -8,7 +8,7 @@ use tonic::metadata::MetadataMap;
 
 /// Upper bound on the margin subtracted from the caller's timeout, so that the timeout error still arrives in
 /// time. The margin is a twentieth of the timeout.
-const MOST_KEPT_BACK: Duration = Duration::from_millis(100);
+const MAX_DEADLINE_MARGIN: Duration = Duration::from_millis(100);
 
 /// The deadline of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,8 +18,8 @@ impl Deadline {
     /// Returns the deadline of the call with this metadata, counted from now. A malformed timeout is ignored.
     pub(crate) fn of(metadata: &MetadataMap) -> Self {
         let text = metadata.get("grpc-timeout").and_then(|value| value.to_str().ok());
-        let patience = text.and_then(parse).map(|timeout| timeout - (timeout / 20).min(MOST_KEPT_BACK));
-        Self(patience.and_then(|patience| Instant::now().checked_add(patience)))
+        let timeout = text.and_then(parse).map(|timeout| timeout - (timeout / 20).min(MAX_DEADLINE_MARGIN));
+        Self(timeout.and_then(|timeout| Instant::now().checked_add(timeout)))
     }
 
     /// Waits for the deadline; forever if there is none.

@@ -190,7 +190,7 @@ impl Weigh for CommitInfo {
 }
 
 /// Returns a page from `read`, shorter than requested if it would be too large.
-pub(crate) async fn light_page<I, F>(
+pub(crate) async fn size_limited_page<I, F>(
     mut request: PageRequest,
     read: impl Fn(PageRequest) -> F,
 ) -> Result<Page<I>, Error>

@@ -23,7 +23,7 @@ use tonic::{Request, Status};
 use crate::convert::{file_to_wire, part_to_wire};
 
 /// Silence after which a computing worker is considered lost. It sends a heartbeat twice a second.
-const MOST_SILENCE: Duration = Duration::from_secs(2);
+const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Connects to workers with the installation's key.
 #[derive(Debug, Clone)]
@@ -108,7 +108,7 @@ impl RemoteWorker {
 
     /// Waits for a worker's next message, with a timeout.
     async fn heard<T>(&self, next: impl Future<Output = Result<T, Status>>) -> Result<T, Error> {
-        let next = timeout(MOST_SILENCE, next).await;
+        let next = timeout(HEARTBEAT_TIMEOUT, next).await;
         next.unwrap_or_else(|_| Err(Status::deadline_exceeded("it is silent")))
             .map_err(|status| self.error(status))
     }

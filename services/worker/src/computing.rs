@@ -15,7 +15,7 @@ use tonic::Status;
 use tracing::{Instrument, Span};
 
 /// Interval between heartbeats during a computation.
-const SIGN_OF_LIFE: Duration = Duration::from_millis(500);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Maximum number of bytes in one message.
 const PIECE_BYTES: usize = 1 << 20;
@@ -36,7 +36,7 @@ pub(crate) fn answer(computer: Arc<dyn Computer>, task: Bytes) -> ComputedPart {
     Box::pin(try_stream! {
         let mut computing = computer.compute(task).instrument(span);
         let mut part = loop {
-            match timeout(SIGN_OF_LIFE, &mut computing).await {
+            match timeout(HEARTBEAT_INTERVAL, &mut computing).await {
                 Ok(part) => break part.map_err(|error| Status::internal(error.to_string()))?,
                 Err(_) => yield ComputePartResponse::default(),
             }

@@ -25,7 +25,7 @@ use crate::convert::{figures_to_wire, file_from_wire, part_from_wire};
 use crate::files::{Files, Trees};
 
 /// Time that a node waits for a read from the object store, which it could also do itself.
-const PATIENCE: Duration = Duration::from_millis(300);
+const TIMEOUT: Duration = Duration::from_millis(300);
 
 /// An error that ended serving.
 #[derive(Debug, thiserror::Error)]
@@ -53,7 +53,7 @@ impl WorkerServer {
         key: impl Into<InstallationKey>,
         computer: Option<Arc<dyn Computer>>,
     ) -> Self {
-        Self::waiting(stores, cache, key, computer, PATIENCE)
+        Self::waiting(stores, cache, key, computer, TIMEOUT)
     }
 
     /// Like `new`, with a custom time for which nodes wait.

@@ -28,7 +28,7 @@ type Pair = (&'static str, usize);
 
 /// The operations acknowledged to clients.
 #[derive(Default)]
-pub(super) struct Told {
+pub(super) struct Acknowledged {
     /// The allowed values of each pair: the last acknowledged one, and later writes with an unknown outcome.
     pairs: BTreeMap<Pair, Vec<Option<String>>>,
     /// Commits and merges, with their branch and observed content.
@@ -38,7 +38,7 @@ pub(super) struct Told {
     texts: usize,
 }
 
-impl Told {
+impl Acknowledged {
     fn text(&mut self) -> String {
         self.texts += 1;
         format!("text {}", self.texts)
@@ -63,13 +63,13 @@ fn alive<T>(result: Result<T, Error>) -> Result<Option<T>, Dead> {
 }
 
 impl Machine {
-    pub(super) async fn work_until_death(&self, random: &SeededRandom, told: &mut Told) {
+    pub(super) async fn work_until_death(&self, random: &SeededRandom, told: &mut Acknowledged) {
         while let Ok(()) = self.step(random, told).await {
             self.clock.advance(Duration::from_secs(1));
         }
     }
 
-    async fn step(&self, random: &SeededRandom, told: &mut Told) -> Result<(), Dead> {
+    async fn step(&self, random: &SeededRandom, told: &mut Acknowledged) -> Result<(), Dead> {
         match below(random, 10) {
             0..7 => self.write_and_commit(random, told).await,
             7..9 => {
@@ -84,7 +84,7 @@ impl Machine {
     }
 
     /// Runs several transactions concurrently with a commit.
-    async fn write_and_commit(&self, random: &SeededRandom, told: &mut Told) -> Result<(), Dead> {
+    async fn write_and_commit(&self, random: &SeededRandom, told: &mut Acknowledged) -> Result<(), Dead> {
         let pairs: BTreeSet<Pair> =
             (0..WRITERS).map(|_| (BRANCHES[below(random, 2)], below(random, PAIRS))).collect();
         let wanted = pairs.into_iter().map(|pair| (pair, (below(random, 5) > 0).then(|| told.text())));
@@ -123,7 +123,7 @@ impl Machine {
         self.catalog.stage(&lake(), &branch(pair.0), &operations, &self.by()).await.map(|_| ())
     }
 
-    async fn commit(&self, on: &'static str, told: &mut Told) -> Result<(), Dead> {
+    async fn commit(&self, on: &'static str, told: &mut Acknowledged) -> Result<(), Dead> {
         let request = CommitRequest {
             branch: branch(on),
             text: CommitText::new("tester", "commit"),
@@ -135,7 +135,7 @@ impl Machine {
     }
 
     /// Merges, once nothing is staged on either branch.
-    async fn merge(&self, from: &'static str, into: &'static str, told: &mut Told) -> Result<(), Dead> {
+    async fn merge(&self, from: &'static str, into: &'static str, told: &mut Acknowledged) -> Result<(), Dead> {
         self.commit(from, told).await?;
         self.commit(into, told).await?;
         let request = MergeRequest {
@@ -153,7 +153,7 @@ impl Machine {
         Ok(())
     }
 
-    async fn remember(&self, on: &'static str, id: Option<CommitId>, told: &mut Told) {
+    async fn remember(&self, on: &'static str, id: Option<CommitId>, told: &mut Acknowledged) {
         if let Some(id) = id {
             // The power may be off by now, but the commit was acknowledged.
             told.commits.push((on, id, self.content(&id.to_hex()).await.ok()));
@@ -161,7 +161,7 @@ impl Machine {
     }
 
     /// Checks the recovered state against the acknowledged operations.
-    pub(super) async fn check(&self, told: &Told) -> Result<(), String> {
+    pub(super) async fn check(&self, told: &Acknowledged) -> Result<(), String> {
         for on in BRANCHES {
             let found = self.content(on).await?;
             self.check_data(on).await?;
@@ -178,7 +178,7 @@ impl Machine {
     }
 
     /// Checks that every commit from the head backwards is readable, and that none is missing or altered.
-    async fn check_history(&self, on: &str, told: &Told) -> Result<(), String> {
+    async fn check_history(&self, on: &str, told: &Acknowledged) -> Result<(), String> {
         let history = self.history(on).await?;
         for id in &history {
             self.check_whole(&id.to_hex()).await?;
@@ -206,7 +206,7 @@ impl Machine {
     }
 
     /// Checks that writes, commits and merges succeed after recovery.
-    pub(super) async fn go_on(&self, told: &mut Told) -> Result<(), String> {
+    pub(super) async fn go_on(&self, told: &mut Acknowledged) -> Result<(), String> {
         self.settle(told).await?;
         for on in BRANCHES {
             let (pair, text) = ((on, 0), Some(told.text()));
@@ -222,7 +222,7 @@ impl Machine {
     }
 
     /// Records the outcome of the writes that got no response.
-    async fn settle(&self, told: &mut Told) -> Result<(), String> {
+    async fn settle(&self, told: &mut Acknowledged) -> Result<(), String> {
         for on in BRANCHES {
             let found = self.content(on).await?;
             for (pair, may_be) in told.pairs.iter_mut().filter(|((of, _), _)| *of == on) {
@@ -233,7 +233,7 @@ impl Machine {
     }
 }
 
-impl Told {
+impl Acknowledged {
     fn learn(&mut self, pair: Pair, text: Option<String>, answer: Result<(), Error>) -> Result<(), Dead> {
         let may_be = self.pairs.entry(pair).or_insert_with(|| vec![None]);
         match &answer {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use super::server::{Key, Server};
 use super::workers::counted;
 use crate::lake::{commit, create_lake, listing, write};
@@ -22,7 +22,7 @@ async fn workers(key: &Key, node: &Server) -> Vec<Value> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn workers_and_coordinators_are_shown_and_changed_through_any_node() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let key = ground.key();
     let coordinator = ground.coordinator(&[]).await;
     let address = coordinator.grpc.to_string();
@@ -46,7 +46,7 @@ async fn workers_and_coordinators_are_shown_and_changed_through_any_node() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_coordinators_the_fixed_workers_are_shown_and_cannot_be_drained() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let (key, worker) = (ground.key(), ground.worker(&[]).await);
     let name = worker.grpc.to_string();
     let node = ground.node_with(&["--workers", &name]).await;

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use serde_json::{Value, json};
 
 use super::binary::run;
-use super::ground::{Ground, create_key};
+use super::ground::{ClusterFixture, create_key};
 use super::server::Server;
 use crate::lake::{commit, create_lake, listing, read, write};
 
@@ -17,7 +17,7 @@ async fn ready(server: &Server) -> (u16, Value) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_are_one_service_and_one_of_them_is_enough() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let (first, second) = tokio::join!(ground.node(), ground.node());
     let key = ground.key();
     let (one, two) = (key.client(&first), key.client(&second));
@@ -56,7 +56,7 @@ async fn nodes_are_one_service_and_one_of_them_is_enough() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_refuses_what_it_cannot_serve_and_says_why() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let without_key = ["metadata", "--kv", "tikv://pd", "--storage", "s3://bucket"];
     run(&without_key, &ground.environment()).refused(1, &["--master-key-file", "BRAID_MASTER_KEY"]);
     ground.refused("--kv", "tikv://pd:x").refused(2, &["'x' of 'pd:x' is not a port"]);
@@ -75,7 +75,7 @@ async fn a_node_refuses_what_it_cannot_serve_and_says_why() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_a_newer_version_wrote_is_left_alone() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let kv = ground.kv().await;
     let newer = b"\x01\0\0\0\x02whatever".as_slice();
     let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
@@ -89,7 +89,7 @@ async fn what_a_newer_version_wrote_is_left_alone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn everything_in_one_process_can_keep_its_refs_in_a_cluster() {
-    let (ground, data) = (Ground::new().await, tempfile::tempdir().unwrap());
+    let (ground, data) = (ClusterFixture::new().await, tempfile::tempdir().unwrap());
     let kv = ground.kv_options();
     let mut server = Server::start_with(data.path(), &kv, &[]).await;
     let key = server.key().await;

@@ -1,7 +1,7 @@
 //! `braid coordinator`: worker discovery, and nodes that keep working without a coordinator.
 
 use super::binary::run;
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use super::workers::counted;
 use crate::lake::{commit, create_lake, listing, write};
 
@@ -9,7 +9,7 @@ const FOUND: &str = "worker_reads_total{outcome=\"found\"}";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_find_registered_workers_and_keep_them_without_a_coordinator() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let key = ground.key();
     let coordinator = ground.coordinator(&[]).await;
     let address = coordinator.grpc.to_string();
@@ -38,7 +38,7 @@ async fn nodes_find_registered_workers_and_keep_them_without_a_coordinator() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_cannot_be_used_is_refused_by_name() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let (key_file, data) = (ground.folder.path().join("master.key"), ground.folder.path().join("c"));
     let coordinator = |options: &[&str]| {
         let free = ["coordinator", "--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0"];

@@ -7,7 +7,7 @@ use std::pin::pin;
 use tempfile::TempDir;
 
 use super::binary::{Ended, run};
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use super::server::{Key, Server};
 use crate::tcp_proxy::TcpProxy;
 
@@ -36,7 +36,7 @@ async fn demo(key: &Key, proxy: &TcpProxy, node: &Server, folder: &Path) -> Ende
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_demonstration_goes_on_when_one_of_two_nodes_is_killed_in_the_middle() {
-    let (ground, folder) = (Ground::new().await, small_folder());
+    let (ground, folder) = (ClusterFixture::new().await, small_folder());
     let key = ground.key();
     let (mut first, second) = tokio::join!(ground.node(), ground.node());
     let proxy = TcpProxy::open().await;

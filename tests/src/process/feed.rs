@@ -8,7 +8,7 @@ use futures::TryStreamExt;
 use futures::future::{join_all, try_join_all};
 use tokio::sync::mpsc;
 
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use crate::lake::{branch, commit, create_lake, lake, listing, path, patient, write};
 
 const NODES: usize = 4;
@@ -56,7 +56,7 @@ async fn produce(client: Client, writer: usize, written: mpsc::UnboundedSender<(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_consumer_replays_the_state_in_one_order() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let mut nodes = join_all((0..NODES).map(|_| ground.node())).await;
     let (key, endpoints) = (
         ground.key(),

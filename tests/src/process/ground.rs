@@ -12,7 +12,7 @@ use super::binary::{Ended, run};
 use super::server::{Key, Server};
 
 /// A cluster and an object store, with the settings that processes need to use them.
-pub(super) struct Ground {
+pub(super) struct ClusterFixture {
     pub(super) place: TestPlace,
     /// The cluster URI passed to processes.
     kv: String,
@@ -22,7 +22,7 @@ pub(super) struct Ground {
     pub(super) variables: Vec<(&'static str, String)>,
 }
 
-impl Ground {
+impl ClusterFixture {
     /// Uses the test cluster, which may be a real one.
     pub(super) async fn new() -> Self {
         Self::on(TestPlace::new().await, "").await

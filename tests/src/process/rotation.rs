@@ -6,7 +6,7 @@ use braid_client::{Body, UploadOptions, UploadTarget};
 use bytes::Bytes;
 
 use super::binary::run;
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use super::server::{Key, Server};
 use crate::lake::{branch, create_lake, lake, path, read, write};
 
@@ -22,7 +22,7 @@ async fn upload_across(key: &Key, first: &Server, second: &Server) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn processes_work_together_at_each_step_of_a_rotation_of_the_master_key() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let key = ground.key();
     let (old, new) = (fs::read_to_string(ground.key_file()).unwrap(), "6".repeat(64));
     let set = |keys: &[&str]| fs::write(ground.key_file(), keys.join("\n")).unwrap();

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use braid_tikv::testing::{Authority, Certified, Options};
 
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use crate::lake::{create_lake, read, write};
 
 /// Returns options for a cluster with a certificate from `authority` for `tikv.example`.
@@ -33,7 +33,7 @@ async fn nodes_reach_a_cluster_by_tls_and_show_who_they_are_where_it_asks() {
     for is_asked in [true, false] {
         let (authority, folder) = (Authority::generate(), tempfile::tempdir().unwrap());
         let options = cluster(&authority, is_asked.then_some(&authority));
-        let ground = Ground::over(options, &files(folder.path(), &authority, is_asked)).await;
+        let ground = ClusterFixture::over(options, &files(folder.path(), &authority, is_asked)).await;
         let (key, node) = (ground.key(), ground.node().await);
         let client = key.client(&node);
         create_lake(&client).await;
@@ -56,7 +56,7 @@ fn cluster_options(folder: &Path, authority: &Authority, trusted: &Authority) ->
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn processes_of_a_cluster_prove_themselves_to_each_other() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let key = ground.key();
     let (authority, stranger) = (Authority::generate(), Authority::generate());
     let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];

@@ -22,7 +22,7 @@ use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
 use super::binary::run;
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use super::server::Server;
 use crate::lake::{create_lake, write};
 
@@ -101,7 +101,7 @@ impl TraceService for Collector {
 async fn one_trace_goes_from_a_command_through_node_and_worker_to_the_stores() {
     let collector = Collector::default();
     let (http, grpc) = (collector.http().await, collector.grpc().await);
-    let mut ground = Ground::new().await;
+    let mut ground = ClusterFixture::new().await;
     ground.variables = vec![
         ("OTEL_EXPORTER_OTLP_ENDPOINT", format!("http://{grpc}")),
         ("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc".to_owned()),

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::binary::{Ended, run};
-use super::ground::Ground;
+use super::ground::ClusterFixture;
 use super::server::{Key, Server};
 use crate::lake::{commit, create_lake, listing, write};
 
@@ -32,7 +32,7 @@ async fn demo(key: &Key, nodes: &[&Server]) -> Ended {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_demonstration_works_with_workers_and_when_they_are_killed() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let key = ground.key();
     let (first, second) = tokio::join!(ground.worker(&[]), ground.worker(&[]));
     let workers = format!("{},{}", first.grpc, second.grpc);
@@ -52,7 +52,7 @@ async fn the_demonstration_works_with_workers_and_when_they_are_killed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_reads_from_a_worker_what_another_wrote_also_after_a_restart() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let key = ground.key();
     let folder = ground.folder.path().join("cache");
     let disk = ["--cache-dir", folder.to_str().unwrap(), "--cache-disk", "1GiB"];
@@ -80,7 +80,7 @@ async fn a_node_reads_from_a_worker_what_another_wrote_also_after_a_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_worker_refuses_what_it_cannot_use_and_says_why() {
-    let ground = Ground::new().await;
+    let ground = ClusterFixture::new().await;
     let worker = |options: &[&str]| {
         let fixed = ["worker", "--storage", "s3://lake/x", "--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0"];
         run(&[&fixed, options].concat(), &ground.environment())

@@ -1,6 +1,6 @@
 //! Commit, merge, diff and log workloads.
 
-use super::scene::{MAIN, Scene, branch, commit, copies};
+use super::scene::{MAIN, TurnParams, branch, commit, copies};
 use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
@@ -15,7 +15,7 @@ const TRAIN: usize = 50;
 const COMMITS: u32 = 100;
 
 /// Commits branches with staged changes.
-pub(super) fn commits(scene: &Scene) -> Plan {
+pub(super) fn commits(scene: &TurnParams) -> Plan {
     let names = names(scene, "commit", HEADS);
     let commits = names.iter().map(|name| {
         let branch = name.clone();
@@ -25,7 +25,7 @@ pub(super) fn commits(scene: &Scene) -> Plan {
 }
 
 /// Merges one branch with committed changes into many unchanged branches of `main`.
-pub(super) fn merges(scene: &Scene) -> Plan {
+pub(super) fn merges(scene: &TurnParams) -> Plan {
     let (sources, destinations) = ([scene.branch("merge")], names(scene, "into", MERGES));
     let mut before = changed(scene, &sources);
     before[0].extend(destinations.iter().map(|name| branch(name, MAIN)));
@@ -35,7 +35,7 @@ pub(super) fn merges(scene: &Scene) -> Plan {
 }
 
 /// Merges branches with one new object each into one branch.
-pub(super) fn train(scene: &Scene) -> Plan {
+pub(super) fn train(scene: &TurnParams) -> Plan {
     let (sources, into) = (names(scene, "train", TRAIN), scene.branch("into"));
     let mut before = vec![vec![branch(&into, MAIN)], Vec::new(), Vec::new()];
     for (number, name) in sources.iter().enumerate() {
@@ -47,7 +47,7 @@ pub(super) fn train(scene: &Scene) -> Plan {
     Plan::of(scene.each(merges.collect())).after(before).writing(into, "merged/".to_owned())
 }
 
-pub(super) fn diffs(scene: &Scene) -> Plan {
+pub(super) fn diffs(scene: &TurnParams) -> Plan {
     let name = scene.branch("diff");
     let mut before = changed(scene, std::slice::from_ref(&name));
     before.push(vec![commit(&name)]);
@@ -62,7 +62,7 @@ pub(super) fn diffs(scene: &Scene) -> Plan {
     Plan::of(streams).after(before)
 }
 
-pub(super) fn log(scene: &Scene) -> Plan {
+pub(super) fn log(scene: &TurnParams) -> Plan {
     let name = scene.branch("log");
     let path = [lake::path(0)];
     // One path alternates between the two seeds.
@@ -86,12 +86,12 @@ fn merge(source: &str, into: &str) -> Call {
 }
 
 /// Returns `each` branch names per client.
-fn names(scene: &Scene, kind: &str, each: usize) -> Vec<String> {
+fn names(scene: &TurnParams, kind: &str, each: usize) -> Vec<String> {
     (0..scene.clients * each).map(|number| scene.branch(&format!("{kind}-{number}"))).collect()
 }
 
 /// Creates branches with uncommitted changes spread over the lake.
-fn changed(scene: &Scene, names: &[String]) -> Vec<Vec<Call>> {
+fn changed(scene: &TurnParams, names: &[String]) -> Vec<Vec<Call>> {
     let paths = scene.changed();
     let branches = names.iter().map(|name| branch(name, MAIN)).collect();
     vec![branches, names.iter().flat_map(|name| copies(name, 1, &paths)).collect()]

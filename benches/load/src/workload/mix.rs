@@ -3,7 +3,7 @@
 use rand::{Rng, RngExt};
 
 use super::reading::{PAGE, stat};
-use super::scene::{MAIN, Scene, branch};
+use super::scene::{MAIN, TurnParams, branch};
 use super::writing::FILL;
 use super::{Call, Plan};
 use crate::call::{Expected, List, Request};
@@ -46,15 +46,15 @@ pub(super) const SPOTIFY: [(Operation, u32); 10] = [
 const LAKEFS: [(Operation, u32); 3] =
     [(Operation::StatFile, 90), (Operation::Upload, 9), (Operation::Branch, 1)];
 
-pub(super) fn spotify(scene: &Scene) -> Plan {
+pub(super) fn spotify(scene: &TurnParams) -> Plan {
     mix(scene, &SPOTIFY)
 }
 
-pub(super) fn lakefs(scene: &Scene) -> Plan {
+pub(super) fn lakefs(scene: &TurnParams) -> Plan {
     mix(scene, &LAKEFS)
 }
 
-fn mix(scene: &Scene, shares: &'static [(Operation, u32)]) -> Plan {
+fn mix(scene: &TurnParams, shares: &'static [(Operation, u32)]) -> Plan {
     let name = scene.branch("mix");
     let zipf = Zipf::new(scene.lake.objects);
     let streams = scene.streams(|client| {

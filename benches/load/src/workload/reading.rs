@@ -2,7 +2,7 @@
 
 use rand::{Rng, RngExt};
 
-use super::scene::{MAIN, Scene, branch, copies};
+use super::scene::{MAIN, TurnParams, branch, copies};
 use super::{Call, Plan};
 use crate::call::{Expected, List, Request};
 use crate::lake::{self, Lake, ROOT, SEED_BYTES};
@@ -22,7 +22,7 @@ fn any(lake: Lake, random: &mut impl Rng) -> String {
     lake::path(random.random_range(0..lake.objects))
 }
 
-pub(super) fn committed(scene: &Scene) -> Plan {
+pub(super) fn committed(scene: &TurnParams) -> Plan {
     let lake = scene.lake;
     Plan::of(scene.streams(|client| {
         let mut random = scene.random(client);
@@ -30,16 +30,16 @@ pub(super) fn committed(scene: &Scene) -> Plan {
     }))
 }
 
-pub(super) fn staged(scene: &Scene) -> Plan {
+pub(super) fn staged(scene: &TurnParams) -> Plan {
     reads_of_staged(scene, 1.0)
 }
 
-pub(super) fn mixed(scene: &Scene) -> Plan {
+pub(super) fn mixed(scene: &TurnParams) -> Plan {
     reads_of_staged(scene, 0.5)
 }
 
 /// Reads from a branch; a fraction `share` of the reads go to staged objects.
-fn reads_of_staged(scene: &Scene, share: f64) -> Plan {
+fn reads_of_staged(scene: &TurnParams, share: f64) -> Plan {
     let (lake, name) = (scene.lake, scene.branch("staged"));
     let path = |number: u64| format!("staged/{}", lake::path(number));
     let paths: Vec<String> = (0..STAGED).map(path).collect();
@@ -56,14 +56,14 @@ fn reads_of_staged(scene: &Scene, share: f64) -> Plan {
 }
 
 /// Reads one file from each directory, in scattered order.
-pub(super) fn cold(scene: &Scene) -> Plan {
+pub(super) fn cold(scene: &TurnParams) -> Plan {
     let directories = crate::zipf::Zipf::new(scene.lake.directories());
     let first = |rank| scene.lake.files(directories.place(rank)).start;
     let calls = (0..scene.lake.directories()).map(|rank| stat(MAIN, lake::path(first(rank))));
     Plan::of(scene.each(calls.collect()))
 }
 
-pub(super) fn pages(scene: &Scene) -> Plan {
+pub(super) fn pages(scene: &TurnParams) -> Plan {
     let lake = scene.lake;
     Plan::of(scene.streams(|client| {
         let mut random = scene.random(client);
@@ -80,7 +80,7 @@ fn page(lake: Lake, first: u64) -> Call {
     Call::new("list", Request::List(list), Expected::Page { items, first, last })
 }
 
-pub(super) fn all(scene: &Scene) -> Plan {
+pub(super) fn all(scene: &TurnParams) -> Plan {
     let objects = scene.lake.objects;
     let call = move || {
         let request = Request::ListAll { at: MAIN.to_owned(), prefix: ROOT.to_owned() };
@@ -90,7 +90,7 @@ pub(super) fn all(scene: &Scene) -> Plan {
     Plan::of(scene.streams(|_| std::iter::repeat_with(call)))
 }
 
-pub(super) fn directories(scene: &Scene) -> Plan {
+pub(super) fn directories(scene: &TurnParams) -> Plan {
     let lake = scene.lake;
     Plan::of(scene.streams(|client| {
         let mut random = scene.random(client);

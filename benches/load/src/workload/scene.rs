@@ -14,7 +14,7 @@ const COPIES: usize = 100;
 
 /// The parameters of one target's turn in one round.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Scene {
+pub(crate) struct TurnParams {
     pub(crate) lake: Lake,
     /// Prefix of all branch names in this run.
     pub(crate) run: String,
@@ -30,7 +30,7 @@ pub(crate) struct Scene {
     pub(crate) import_from: String,
 }
 
-impl Scene {
+impl TurnParams {
     /// Returns a branch name specific to this turn.
     pub(super) fn branch(&self, name: &str) -> String {
         format!("{}-{}-{name}", self.run, self.round)

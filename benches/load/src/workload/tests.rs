@@ -10,8 +10,8 @@ use super::*;
 use crate::call::{Expected, Request};
 use crate::lake::{self, Lake};
 
-fn scene(round: u32) -> Scene {
-    Scene {
+fn scene(round: u32) -> TurnParams {
+    TurnParams {
         lake: Lake { objects: 5050 },
         run: "bench-1".to_owned(),
         round,

@@ -1,6 +1,6 @@
 //! Uploads, new branches, renames and imports.
 
-use super::scene::{MAIN, Scene, branch};
+use super::scene::{MAIN, TurnParams, branch};
 use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
@@ -11,7 +11,7 @@ pub(super) const FILL: u8 = b'x';
 /// Number of branches that a client creates per turn. They are deleted one by one afterwards.
 const BRANCHES: u64 = 32;
 
-pub(super) fn put(scene: &Scene, presigned: bool) -> Plan {
+pub(super) fn put(scene: &TurnParams, presigned: bool) -> Plan {
     let (name, bytes) = (scene.branch("put"), scene.bytes);
     let prefix = format!("put/{}/", scene.branch("files"));
     let streams = scene.streams(|client| {
@@ -29,7 +29,7 @@ pub(super) fn put(scene: &Scene, presigned: bool) -> Plan {
     Plan::of(streams).after(vec![vec![branch(&name, MAIN)]]).writing(name, prefix)
 }
 
-pub(super) fn branches(scene: &Scene) -> Plan {
+pub(super) fn branches(scene: &TurnParams) -> Plan {
     Plan::of(scene.streams(|client| {
         let begins = scene.branch(&format!("new-{client}"));
         (0..BRANCHES).map(move |number| {
@@ -41,7 +41,7 @@ pub(super) fn branches(scene: &Scene) -> Plan {
 }
 
 /// Each client moves its own directory back and forth.
-pub(super) fn renames(scene: &Scene) -> Plan {
+pub(super) fn renames(scene: &TurnParams) -> Plan {
     let name = scene.branch("renames");
     let directories = scene.lake.directories();
     let streams = scene.streams(|client| {
@@ -59,7 +59,7 @@ pub(super) fn renames(scene: &Scene) -> Plan {
 }
 
 /// Each client imports into its own branch.
-pub(super) fn imports(scene: &Scene) -> Plan {
+pub(super) fn imports(scene: &TurnParams) -> Plan {
     let name = |client: usize| scene.branch(&format!("import-{client}"));
     let streams = scene.streams(|client| {
         let (branch, from) = (name(client), scene.import_from.clone());

@@ -20,7 +20,7 @@ const ROUNDS: usize = 21;
 /// Objects deleted per call.
 const BATCH: usize = 1000;
 /// Timeout for the background fold.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Listings of one branch.
 struct Listings<'a> {
@@ -125,7 +125,7 @@ impl Listings<'_> {
     /// Waits until a page takes at most twice as long as on `plain`, or until the fold's timeout.
     async fn wait_until_folded(&self, plain: &Listings<'_>) -> anyhow::Result<Duration> {
         let started = Instant::now();
-        while started.elapsed() < PATIENCE && self.list(None).await? > 2 * plain.list(None).await? {
+        while started.elapsed() < TIMEOUT && self.list(None).await? > 2 * plain.list(None).await? {
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
         Ok(started.elapsed())

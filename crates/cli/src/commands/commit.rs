@@ -16,7 +16,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::Tally;
 use crate::view::CommitLine;
-use crate::working_copy::{Goal, Means, Prefer, Text, WorkingCopy};
+use crate::working_copy::{Goal, UpdateContext, Prefer, Text, WorkingCopy};
 
 /// Arguments of `commit`.
 #[derive(Debug, Args)]
@@ -135,7 +135,7 @@ impl Commit {
         }
         let text = Text { message: self.message, metadata: map(self.metadata) };
         let Session { client, console, clock, random, .. } = &mut session;
-        let means = Means { client, clock: &**clock, random: &**random, parallel: self.parallel.get() };
+        let means = UpdateContext { client, clock: &**clock, random: &**random, parallel: self.parallel.get() };
         let mut uploaded = Tally::new("uploaded");
         let commit = copy.publish(&branch, &scan.changes, text, &means, (&mut uploaded, console)).await?;
         if !uploaded.is_empty() {

@@ -11,7 +11,7 @@ use crate::session::Session;
 use crate::text::{Count, Few};
 use crate::transfer::Tally;
 use crate::view::{BroughtView, FileChangeView};
-use crate::working_copy::{Brought, Goal, Means, Prefer, Scan, WorkingCopy};
+use crate::working_copy::{UpdateResult, Goal, UpdateContext, Prefer, Scan, WorkingCopy};
 
 /// Number of conflicting paths named in an error. The full list is printed before it.
 const NAMED: usize = 3;
@@ -27,7 +27,7 @@ pub(crate) async fn bring(
     session: &mut Session<'_>,
 ) -> Result<Exit, Failure> {
     let Session { client, console, clock, random, .. } = session;
-    let means = Means { client, clock: &**clock, random: &**random, parallel: parallel.get() };
+    let means = UpdateContext { client, clock: &**clock, random: &**random, parallel: parallel.get() };
     let mut tally = Tally::new("downloaded");
     let brought = Box::pin(copy.bring(goal, &means, &mut tally, console)).await;
     if brought.is_err() {
@@ -63,7 +63,7 @@ pub(crate) async fn finish(
     }
 }
 
-async fn refuse_conflicts(brought: &Brought, goal: &Goal, console: &mut Console) -> Result<(), Failure> {
+async fn refuse_conflicts(brought: &UpdateResult, goal: &Goal, console: &mut Console) -> Result<(), Failure> {
     if brought.conflicts.is_empty() {
         return Ok(());
     }

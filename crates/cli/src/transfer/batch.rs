@@ -63,7 +63,7 @@ pub(crate) fn batches(
     selection: &Selection,
     prefix: &PathPrefix,
 ) -> impl Stream<Item = Batch> {
-    stream::unfold(walk_aside(folder, selection), move |mut found| async move {
+    stream::unfold(walk_in_thread(folder, selection), move |mut found| async move {
         Some((next_batch(&mut found, prefix).await?, found))
     })
 }
@@ -84,7 +84,7 @@ pub(crate) fn batches_of(files: Vec<(ObjectPath, LocalFile)>) -> impl Iterator<I
 
 /// Walks `folder` on a separate thread, which blocks when the channel is full and ends when the receiver is
 /// dropped.
-fn walk_aside(folder: &Path, selection: &Selection) -> mpsc::Receiver<Found> {
+fn walk_in_thread(folder: &Path, selection: &Selection) -> mpsc::Receiver<Found> {
     let (sender, receiver) = mpsc::channel(PAGE_ITEMS);
     let found = walk(folder, selection);
     spawn_blocking(move || {

@@ -6,7 +6,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::text::{Count, Plain};
-use crate::working_copy::{Brought, Change, Changes, Link, Plan, Row, WorkingCopy};
+use crate::working_copy::{UpdateResult, Change, Changes, Link, Plan, Row, WorkingCopy};
 
 /// Number of digits of a commit id in text output.
 const SHORT_ID: usize = 12;
@@ -142,7 +142,7 @@ struct Place {
 }
 
 impl BroughtView {
-    pub(crate) fn new(copy: &WorkingCopy, brought: &Brought) -> Self {
+    pub(crate) fn new(copy: &WorkingCopy, brought: &UpdateResult) -> Self {
         Self {
             working_copy: Place {
                 folder: copy.folder.to_string_lossy().into_owned(),

@@ -9,7 +9,7 @@ use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{Meter, Tally};
 use crate::working_copy::WorkingCopy;
-use crate::working_copy::carry_out::Carrying;
+use crate::working_copy::carry_out::PlanExecutor;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::decide::Prefer;
 use crate::working_copy::index::{Row, Seen, Tree};
@@ -20,7 +20,7 @@ use crate::working_copy::remote::{self, Targets};
 use crate::working_copy::stamp::Stamp;
 
 /// Dependencies of an update.
-pub(crate) struct Means<'a> {
+pub(crate) struct UpdateContext<'a> {
     pub(crate) client: &'a Client,
     pub(crate) clock: &'a dyn Clock,
     pub(crate) random: &'a dyn Random,
@@ -42,7 +42,7 @@ pub(crate) struct Goal {
 
 /// Result of an update.
 #[derive(Debug, Default)]
-pub(crate) struct Brought {
+pub(crate) struct UpdateResult {
     /// Paths at which the folder and the commit both have changes. If there are any, nothing was done.
     pub(crate) conflicts: BTreeSet<String>,
     /// Number of deleted files.
@@ -53,7 +53,7 @@ pub(crate) struct Brought {
 
 /// The work needed to update a folder to a commit.
 #[derive(Debug)]
-pub(crate) struct Outlook {
+pub(crate) struct UpdatePreview {
     pub(crate) plan: Plan,
     /// Differences between the recorded commit and the target commit.
     targets: Targets,
@@ -75,20 +75,20 @@ impl WorkingCopy {
     pub(crate) async fn bring(
         &mut self,
         goal: &Goal,
-        means: &Means<'_>,
+        means: &UpdateContext<'_>,
         tally: &mut Tally,
         console: &mut Console,
-    ) -> Result<Brought, Failure> {
+    ) -> Result<UpdateResult, Failure> {
         let now = means.clock.now();
         let changes = self.scan(now).await?.changes;
         let (source, commit) = (&goal.source, &goal.commit);
         let outlook = self.look_ahead(source, commit, goal.prefer, &changes, means.client, now).await?;
-        let Outlook { plan, targets, mut stamps, left_out } = outlook;
+        let UpdatePreview { plan, targets, mut stamps, left_out } = outlook;
         for (path, reason) in left_out {
             console.note(format_args!("left out: {path}: {reason}"));
         }
         if !plan.conflicts.is_empty() {
-            return Ok(Brought { conflicts: plan.conflicts, ..Brought::default() });
+            return Ok(UpdateResult { conflicts: plan.conflicts, ..UpdateResult::default() });
         }
         let (deleted, kept) = (plan.delete.len() as u64, plan.kept.len() as u64);
         let failed = tally.failed();
@@ -99,7 +99,7 @@ impl WorkingCopy {
         if tally.failed() == failed {
             self.arrive(goal, targets, &stamps, now)?;
         }
-        Ok(Brought { deleted, kept, ..Brought::default() })
+        Ok(UpdateResult { deleted, kept, ..UpdateResult::default() })
     }
 
     /// Computes the work needed to update the folder, which has these changes, to a commit.
@@ -111,7 +111,7 @@ impl WorkingCopy {
         changes: &Changes,
         client: &Client,
         now: Time,
-    ) -> Result<Outlook, Failure> {
+    ) -> Result<UpdatePreview, Failure> {
         let mut targets = match self.is_cloning() {
             true => remote::files(client, source, commit).await?,
             false => remote::changes(client, source, &self.link.commit, commit).await?,
@@ -119,7 +119,7 @@ impl WorkingCopy {
         let left_out = leave_out(&self.index.rows, &mut targets);
         let alike = self.alike(changes, &targets, now).await?;
         let plan = plan(&self.index.rows, changes, &targets, &alike, prefer);
-        Ok(Outlook { plan, stamps: stamps_of(changes, &alike), targets, left_out })
+        Ok(UpdatePreview { plan, stamps: stamps_of(changes, &alike), targets, left_out })
     }
 
     fn begin(&mut self, goal: &Goal) -> Result<(), Failure> {
@@ -136,12 +136,12 @@ impl WorkingCopy {
         &self,
         plan: &Plan,
         goal: &Goal,
-        means: &Means<'_>,
+        means: &UpdateContext<'_>,
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<BTreeMap<String, Stamp>, Failure> {
         let bytes = plan.fetch.values().map(|version| version.size).sum();
-        let carrying = Carrying {
+        let carrying = PlanExecutor {
             client: means.client,
             folder: &self.folder,
             source: &goal.source,

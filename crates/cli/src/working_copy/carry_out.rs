@@ -29,7 +29,7 @@ use crate::working_copy::version::Version;
 const ASKED_ONE_BY_ONE: usize = 200;
 
 /// Parameters for applying a plan.
-pub(crate) struct Carrying<'a> {
+pub(crate) struct PlanExecutor<'a> {
     pub(crate) client: &'a Client,
     pub(crate) folder: &'a Path,
     pub(crate) source: &'a Source,
@@ -46,7 +46,7 @@ pub(crate) struct Carrying<'a> {
     pub(crate) parallel: usize,
 }
 
-impl Carrying<'_> {
+impl PlanExecutor<'_> {
     /// Deletes files, then downloads the others. A failure at one path is counted and printed, and does not
     /// stop the rest. Returns the stamps of the new files.
     ///

@@ -55,7 +55,7 @@ impl WorkingCopy {
         let index = match found {
             _ if link.unfinished == CLONE => Index { toward: Some(link.commit.to_hex()), ..Index::new(tree) },
             Some(found) if found.tree == tree => found,
-            found => made_again(client, &link, tree, found).await?,
+            found => rebuild_index(client, &link, tree, found).await?,
         };
         Ok(Self { folder, link, index, sent: BTreeMap::new(), place })
     }
@@ -101,7 +101,7 @@ impl WorkingCopy {
 }
 
 /// Rebuilds the index from the server. File stamps from an older index remain valid.
-async fn made_again(client: &Client, link: &Link, tree: Tree, old: Option<Index>) -> Result<Index, Error> {
+async fn rebuild_index(client: &Client, link: &Link, tree: Tree, old: Option<Index>) -> Result<Index, Error> {
     let mut old = old.unwrap_or_else(|| Index::new(tree.clone()));
     let mut files = remote::files(client, &link.source, &link.commit).await?;
     leave_out(&BTreeMap::new(), &mut files);

@@ -18,7 +18,7 @@ use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{LocalFile, Meter, Sending, Skip, Tally, UploadLog, send_files};
 use crate::working_copy::WorkingCopy;
-use crate::working_copy::bring::Means;
+use crate::working_copy::bring::UpdateContext;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::index::Row;
 use crate::working_copy::link::{LINK_FILE, Source};
@@ -74,7 +74,7 @@ impl WorkingCopy {
         branch: &BranchName,
         changes: &Changes,
         text: Text,
-        means: &Means<'_>,
+        means: &UpdateContext<'_>,
         (tally, console): (&mut Tally, &mut Console),
     ) -> Result<CommitInfo, Failure> {
         self.check_branch(branch, means.client).await?;
@@ -118,7 +118,7 @@ impl WorkingCopy {
 
     /// Returns the hidden branch to upload changes to. Reuses that of an interrupted commit if it starts at
     /// the recorded commit.
-    async fn upload_branch(&mut self, means: &Means<'_>) -> Result<BranchName, Failure> {
+    async fn upload_branch(&mut self, means: &UpdateContext<'_>) -> Result<BranchName, Failure> {
         let repository = self.link.source.repository.clone();
         if let Some(name) = self.index.upload.clone() {
             let name = BranchName::new(name)?;
@@ -151,7 +151,7 @@ impl WorkingCopy {
         &self,
         upload: &BranchName,
         changes: &Changes,
-        means: &Means<'_>,
+        means: &UpdateContext<'_>,
     ) -> Result<BTreeSet<String>, Failure> {
         let (mut staged, now) = (BTreeSet::new(), means.clock.now());
         let prefix = self.link.source.prefix.as_str();
@@ -192,7 +192,7 @@ impl WorkingCopy {
         &self,
         upload: &BranchName,
         changes: &[(&String, &Change)],
-        means: &Means<'_>,
+        means: &UpdateContext<'_>,
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {

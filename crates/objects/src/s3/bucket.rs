@@ -20,7 +20,7 @@ use tokio::sync::OnceCell;
 
 use super::conditional::{self, Attempt, Creation, Found, WRITER};
 use super::config::{S3Config, S3Encryption, S3Timeouts};
-use super::regions::{Regions, Way};
+use super::regions::{Regions, Route};
 use super::traffic::Traffic;
 use super::{decode_name, directory_listing, request_error};
 use crate::port::ABSENT_KEY;
@@ -61,10 +61,10 @@ impl S3Buckets {
 
     pub(crate) fn open(&self, name: &str) -> S3Bucket {
         let is_directory = is_directory_bucket(name);
-        let way = is_directory.then(|| OnceLock::from(self.regions.to_directory(name)));
+        let route = is_directory.then(|| OnceLock::from(self.regions.to_directory(name)));
         S3Bucket {
             regions: Arc::clone(&self.regions),
-            way: Arc::new(way.unwrap_or_default()),
+            route: Arc::new(route.unwrap_or_default()),
             conditions: Arc::default(),
             // A directory bucket encrypts all its objects the same way.
             encryption: self.encryption.clone().filter(|_| !is_directory),
@@ -87,7 +87,7 @@ impl Buckets for S3Buckets {
 pub(crate) struct S3Bucket {
     regions: Arc<Regions>,
     /// Set once the bucket's region is known.
-    way: Arc<OnceLock<Way>>,
+    route: Arc<OnceLock<Route>>,
     /// Set once conditional writes were seen to work.
     conditions: Arc<OnceCell<()>>,
     encryption: Option<S3Encryption>,
@@ -105,27 +105,27 @@ impl S3Bucket {
     }
 
     pub(super) async fn traffic(&self) -> &Traffic {
-        &self.way().await.traffic
+        &self.route().await.traffic
     }
 
     /// Returns the route to the bucket. Until the region is known, each request looks it up concurrently
     /// instead of waiting for another's lookup.
-    async fn way(&self) -> &Way {
-        if let Some(way) = self.way.get() {
-            return way;
+    async fn route(&self) -> &Route {
+        if let Some(route) = self.route.get() {
+            return route;
         }
-        match self.regions.way_to(&self.bucket).await {
-            Some(way) => self.way.get_or_init(|| way),
+        match self.regions.route_to(&self.bucket).await {
+            Some(route) => self.route.get_or_init(|| route),
             None => self.regions.home(),
         }
     }
 
     pub(super) async fn client(&self) -> &Client {
-        &self.way().await.client
+        &self.route().await.client
     }
 
     pub(super) async fn presigner(&self) -> &Presigner {
-        &self.way().await.presigner
+        &self.route().await.presigner
     }
 
     pub(super) async fn put_request(

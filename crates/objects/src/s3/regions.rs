@@ -20,11 +20,11 @@ use super::{Addition, SigningCredentials, client};
 use crate::presign::Presigner;
 
 /// Timeout for looking up a bucket's region.
-const PATIENCE: Duration = Duration::from_secs(5);
+const REGION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The route for requests to the buckets of one region, or to one directory bucket.
 #[derive(Debug, Clone)]
-pub(super) struct Way {
+pub(super) struct Route {
     pub(super) client: Client,
     pub(super) presigner: Presigner,
     pub(super) traffic: Arc<Traffic>,
@@ -35,8 +35,8 @@ pub(super) struct Way {
 pub(super) struct Regions {
     config: S3Config,
     clock: Arc<dyn Clock>,
-    home: Way,
-    others: Option<DashMap<String, Way>>,
+    home: Route,
+    others: Option<DashMap<String, Route>>,
 }
 
 impl Regions {
@@ -47,12 +47,12 @@ impl Regions {
         Self { config: config.clone(), clock, home, others: is_aws.then(DashMap::default) }
     }
 
-    pub(super) fn home(&self) -> &Way {
+    pub(super) fn home(&self) -> &Route {
         &self.home
     }
 
     /// Returns the route to an ordinary bucket, or `None` if its region cannot be determined now.
-    pub(super) async fn way_to(&self, bucket: &str) -> Option<Way> {
+    pub(super) async fn route_to(&self, bucket: &str) -> Option<Route> {
         let Some(others) = &self.others else {
             return Some(self.home.clone());
         };
@@ -66,7 +66,7 @@ impl Regions {
 
     /// Returns the route to a directory bucket. Its requests are signed with sessions, and its URLs with IAM
     /// credentials, which last longer.
-    pub(super) fn to_directory(&self, bucket: &str) -> Way {
+    pub(super) fn to_directory(&self, bucket: &str) -> Route {
         let traffic = Traffic::new(bucket, self.config.concurrency);
         let http = through(Arc::clone(&traffic), http_client());
         let with_iam = Client::from_conf(settings(&self.config, &traffic, &http).build());
@@ -79,12 +79,12 @@ impl Regions {
             .interceptor(sessions.clone())
             .retry_classifier(sessions);
         let presigner = self.home.presigner.to_directory();
-        Way { client: Client::from_conf(settings.build()), presigner, traffic }
+        Route { client: Client::from_conf(settings.build()), presigner, traffic }
     }
 
     /// Looks up a bucket's region. S3 names it in every response, unless the bucket does not exist.
     async fn region_of(&self, bucket: &str) -> Option<String> {
-        let limits = TimeoutConfig::builder().operation_timeout(PATIENCE).build();
+        let limits = TimeoutConfig::builder().operation_timeout(REGION_TIMEOUT).build();
         let once = aws_sdk_s3::Config::builder().retry_config(RetryConfig::disabled()).timeout_config(limits);
         let head = self.home.client.head_bucket().bucket(bucket).customize().config_override(once);
         match head.send().await {
@@ -94,14 +94,14 @@ impl Regions {
     }
 }
 
-fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Way {
+fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Route {
     let traffic = Traffic::new(region, config.concurrency);
     let http = through(Arc::clone(&traffic), http_client());
     let mut settings = settings(config, &traffic, &http).region(Region::new(region.to_owned()));
     if config.requester_pays {
         settings = settings.interceptor(Addition::REQUESTER_PAYS);
     }
-    Way { client: Client::from_conf(settings.build()), presigner, traffic }
+    Route { client: Client::from_conf(settings.build()), presigner, traffic }
 }
 
 /// Returns the settings for a client whose requests go through `traffic`, which alone limits retries.

@@ -48,7 +48,7 @@ impl Kept {
     }
 
     /// Returns whether, at `now`, the credentials need no refresh for a URL that should be valid until `end`.
-    fn will_do(&self, now: i64, end: i64) -> bool {
+    fn is_fresh_enough(&self, now: i64, end: i64) -> bool {
         let age = now - self.asked_at;
         match self.ends_at {
             None => age < REREAD,
@@ -88,7 +88,7 @@ impl ProvideCredentials for SigningCredentials {
 impl Shared {
     async fn kept(&self, end: i64) -> Result<Kept, CredentialsError> {
         let now = self.clock.now().seconds;
-        if let Some(kept) = self.kept_if(|kept| kept.will_do(now, end)) {
+        if let Some(kept) = self.kept_if(|kept| kept.is_fresh_enough(now, end)) {
             return Ok(kept);
         }
         let _renewal = match self.renewal.try_lock() {
@@ -98,7 +98,7 @@ impl Shared {
                 None => self.renewal.lock().await,
             },
         };
-        if let Some(kept) = self.kept_if(|kept| kept.will_do(now, end)) {
+        if let Some(kept) = self.kept_if(|kept| kept.is_fresh_enough(now, end)) {
             return Ok(kept);
         }
         let found = self.source.provide_credentials().await;

@@ -24,7 +24,7 @@ const KEYS: usize = 256;
 
 /// The kind of operation that ran into locks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Seeker {
+pub(crate) enum ResolverRole {
     /// A read at a timestamp. Live transactions are made to commit after it, and their locks are then ignored.
     Reader(Timestamp),
     /// A write.
@@ -69,7 +69,7 @@ impl Resolver {
     pub(crate) async fn resolve(
         &self,
         locks: Vec<EncounteredLock>,
-        seeker: Seeker,
+        seeker: ResolverRole,
         budget: &RetryBudget,
     ) -> Result<Resolution, Error> {
         let now = self.pd.timestamp(budget).await?;
@@ -98,7 +98,7 @@ impl Resolver {
     async fn resolve_one(
         &self,
         locks: Vec<EncounteredLock>,
-        seeker: Seeker,
+        seeker: ResolverRole,
         now: Timestamp,
         mut budget: RetryBudget,
     ) -> Result<Left, Error> {
@@ -110,7 +110,7 @@ impl Resolver {
             State::Alive { left, floor } => {
                 count("alive");
                 return Ok(match seeker {
-                    Seeker::Reader(at) if floor >= at => Left::Pushed(lock.start),
+                    ResolverRole::Reader(at) if floor >= at => Left::Pushed(lock.start),
                     _ => Left::Held(Held { key: lock.key.clone(), holder: lock.start, left }),
                 });
             }
@@ -134,18 +134,18 @@ impl Resolver {
     async fn look(
         &self,
         lock: &EncounteredLock,
-        seeker: Seeker,
+        seeker: ResolverRole,
         now: Timestamp,
         budget: &mut RetryBudget,
     ) -> Result<State, Error> {
         if let Some(ended) = self.outcomes.get(lock.start) {
             return Ok(ended.map_or(State::RolledBack, State::Committed));
         }
-        let at_once = lock.ttl == 0 || seeker == Seeker::Sweeper;
+        let at_once = lock.ttl == 0 || seeker == ResolverRole::Sweeper;
         let request = CheckTxnStatusRequest {
             caller_start_ts: match seeker {
-                Seeker::Reader(at) => at.into(),
-                Seeker::Writer | Seeker::Sweeper => 0,
+                ResolverRole::Reader(at) => at.into(),
+                ResolverRole::Writer | ResolverRole::Sweeper => 0,
             },
             current_ts: if at_once { u64::MAX } else { now.into() },
             rollback_if_not_exist: at_once || lock.start.left_of(lock.ttl, now).is_none(),
@@ -161,12 +161,12 @@ impl Resolver {
     async fn end_ordinary(
         &self,
         lock: &EncounteredLock,
-        seeker: Seeker,
+        seeker: ResolverRole,
         now: Timestamp,
         budget: &mut RetryBudget,
     ) -> Result<Option<Timestamp>, Error> {
         // Its client may still extend it, which does not matter to a sweeper.
-        let now = if seeker == Seeker::Sweeper { Timestamp::MAX } else { now };
+        let now = if seeker == ResolverRole::Sweeper { Timestamp::MAX } else { now };
         let request = CheckTxnStatusRequest {
             current_ts: now.into(),
             rollback_if_not_exist: true,
@@ -205,7 +205,7 @@ impl Resolver {
             for_update: start,
             pessimistic: false,
         };
-        match self.look(&lock, Seeker::Sweeper, Timestamp::MAX, budget).await? {
+        match self.look(&lock, ResolverRole::Sweeper, Timestamp::MAX, budget).await? {
             State::Committed(commit) => Ok(Some(commit)),
             State::RolledBack => Ok(None),
             state => Err(Error::Malformed { call: state::CALL, what: format!("{state:?} of what is over") }),

@@ -27,12 +27,12 @@ const BATCH: usize = 4096;
 /// Callers have their own deadlines.
 const FOREVER: Duration = Duration::from_secs(1 << 32);
 
-type Asker = oneshot::Sender<Timestamp>;
+type TimestampSender = oneshot::Sender<Timestamp>;
 
 /// Hands out timestamps.
 #[derive(Debug)]
 pub(crate) struct Timestamps {
-    askers: mpsc::Sender<Asker>,
+    askers: mpsc::Sender<TimestampSender>,
     /// The error of the last request, if it failed.
     trouble: Arc<Mutex<String>>,
 }
@@ -67,7 +67,7 @@ impl Timestamps {
 }
 
 async fn serve(
-    mut asked: mpsc::Receiver<Asker>,
+    mut asked: mpsc::Receiver<TimestampSender>,
     mut source: Source,
     backoff: Backoff,
     trouble: Arc<Mutex<String>>,
@@ -76,7 +76,7 @@ async fn serve(
     while asked.recv_many(&mut batch, BATCH).await > 0 {
         let mut budget = backoff.budget("timestamp", FOREVER);
         loop {
-            batch.retain(|asker: &Asker| !asker.is_closed());
+            batch.retain(|asker: &TimestampSender| !asker.is_closed());
             if batch.is_empty() {
                 break;
             }
@@ -91,7 +91,7 @@ async fn serve(
     }
 }
 
-fn hand_out(batch: &mut Vec<Asker>, first: Timestamp) {
+fn hand_out(batch: &mut Vec<TimestampSender>, first: Timestamp) {
     let mut next = first;
     for asker in batch.drain(..) {
         let _asker_left = asker.send(next);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::Obstacle;
+use super::LockWaiter;
 use crate::core::Core;
 use crate::failure::Failure;
 use crate::locks::EncounteredLock;
@@ -18,7 +18,7 @@ use crate::{Error, Timestamp};
 /// Returns the value of a key.
 pub(super) async fn get(core: &Core, at: Timestamp, key: Bytes) -> Result<Option<Bytes>, Error> {
     let mut budget = core.read_budget("get");
-    let mut obstacle = Obstacle::of_reader(at);
+    let mut obstacle = LockWaiter::of_reader(at);
     loop {
         let region = core.sender.directory().region(&key, &mut budget).await?;
         let request = GetRequest { key: key.clone(), version: at.into(), ..GetRequest::default() };
@@ -46,7 +46,7 @@ pub(super) async fn batch_get(
     mut keys: Vec<Bytes>,
 ) -> Result<HashMap<Bytes, Bytes>, Error> {
     let mut budget = core.read_budget("batch_get");
-    let mut obstacle = Obstacle::of_reader(at);
+    let mut obstacle = LockWaiter::of_reader(at);
     let mut values = HashMap::with_capacity(keys.len());
     let batch_limits = BatchLimits::of_items(core.settings.get_batch, core.settings.concurrency);
     keys.sort_unstable();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::core::Core;
-use crate::locks::{EncounteredLock, Seeker};
+use crate::locks::{EncounteredLock, ResolverRole};
 use crate::retry::RetryBudget;
 use crate::store::Extras;
 use crate::{Error, Timestamp};
@@ -18,8 +18,8 @@ const YOUNG_WAIT: Duration = Duration::from_millis(2);
 
 /// State of an operation that runs into locks of others.
 #[derive(Debug)]
-pub(crate) struct Obstacle {
-    seeker: Seeker,
+pub(crate) struct LockWaiter {
+    seeker: ResolverRole,
     /// A recent timestamp, used to recognize young transactions.
     now: Timestamp,
     tried_twice: bool,
@@ -30,19 +30,19 @@ pub(crate) struct Obstacle {
     waited: Duration,
 }
 
-impl Obstacle {
-    fn new(seeker: Seeker, now: Timestamp) -> Self {
+impl LockWaiter {
+    fn new(seeker: ResolverRole, now: Timestamp) -> Self {
         Self { seeker, now, tried_twice: false, read_past: Vec::new(), limit: None, waited: Duration::ZERO }
     }
 
     /// Creates the state for a read at a timestamp.
     pub(crate) fn of_reader(at: Timestamp) -> Self {
-        Self::new(Seeker::Reader(at), at)
+        Self::new(ResolverRole::Reader(at), at)
     }
 
     /// Creates the state for a transaction that began at `start` and waits for locks up to `limit`.
     pub(crate) fn of_writer(start: Timestamp, limit: Duration) -> Self {
-        Self { limit: Some(limit), ..Self::new(Seeker::Writer, start) }
+        Self { limit: Some(limit), ..Self::new(ResolverRole::Writer, start) }
     }
 
     /// Returns the remaining time to wait for locks.

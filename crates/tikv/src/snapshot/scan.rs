@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::Obstacle;
+use super::LockWaiter;
 use super::get::locks_of;
 use crate::core::Core;
 use crate::failure::Failure;
@@ -24,7 +24,7 @@ pub(super) async fn scan(
     options: ScanOptions,
 ) -> Result<Vec<(Bytes, Bytes)>, Error> {
     let mut budget = core.read_budget("scan");
-    let mut obstacle = Obstacle::of_reader(at);
+    let mut obstacle = LockWaiter::of_reader(at);
     let mut walk = Walk { left: range, reverse: options.reverse, done: false };
     let mut page = core.settings.scan_page;
     let mut pairs = Vec::new();

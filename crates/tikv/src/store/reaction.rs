@@ -12,7 +12,7 @@ const MAX_BUSY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Routing information in a region error.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum News {
+pub(super) enum RoutingHint {
     /// No information.
     None,
     /// The current leader.
@@ -32,7 +32,7 @@ pub(super) enum News {
 pub(super) struct Reaction {
     /// The error's name in metrics and messages.
     pub(super) kind: &'static str,
-    pub(super) news: News,
+    pub(super) news: RoutingHint,
     pub(super) pause: Pause,
     /// Whether the request may have been executed, or may still be: it was proposed to the region's peers
     /// before the error.
@@ -44,8 +44,8 @@ pub(super) fn react(error: &errorpb::Error, region: &Region) -> Reaction {
     let sure = |kind, news, pause| Reaction { kind, news, pause, unsure: false };
     if let Some(NotLeader { leader, .. }) = &error.not_leader {
         return match leader.as_ref().filter(|leader| leader.id != 0) {
-            Some(leader) => sure("not_leader", News::Leader(*leader), Pause::None),
-            None => sure("no_leader", News::Stale, Pause::Growing),
+            Some(leader) => sure("not_leader", RoutingHint::Leader(*leader), Pause::None),
+            None => sure("no_leader", RoutingHint::Stale, Pause::Growing),
         };
     }
     if let Some(EpochNotMatch { current_regions }) = &error.epoch_not_match {
@@ -59,12 +59,12 @@ pub(super) fn react(error: &errorpb::Error, region: &Region) -> Reaction {
             0 => Pause::Overload,
             asked => Pause::AtLeast(Duration::from_millis(asked).min(MAX_BUSY_PAUSE)),
         };
-        return sure("server_is_busy", News::Busy, pause);
+        return sure("server_is_busy", RoutingHint::Busy, pause);
     }
     other(error)
 }
 
-fn after_epoch(current: &[metapb::Region], asked: &Region) -> (News, Pause) {
+fn after_epoch(current: &[metapb::Region], asked: &Region) -> (RoutingHint, Pause) {
     let epoch = |region: &metapb::Region| {
         let RegionEpoch { conf_ver, version } = region.region_epoch.unwrap_or_default();
         Epoch { version, conf_ver }
@@ -75,39 +75,39 @@ fn after_epoch(current: &[metapb::Region], asked: &Region) -> (News, Pause) {
             && (epoch.version < asked.epoch.version || epoch.conf_ver < asked.epoch.conf_ver)
     };
     if current.is_empty() {
-        return (News::Stale, Pause::None);
+        return (RoutingHint::Stale, Pause::None);
     }
     // The peer is behind this client's view of the region.
     if current.iter().any(behind) {
-        return (News::None, Pause::Growing);
+        return (RoutingHint::None, Pause::Growing);
     }
-    (News::Current(current.to_vec()), Pause::None)
+    (RoutingHint::Current(current.to_vec()), Pause::None)
 }
 
 /// Handles errors without details.
 fn other(error: &errorpb::Error) -> Reaction {
     let sure = |kind, news, pause| Reaction { kind, news, pause, unsure: false };
     let unsure = |kind, news| Reaction { kind, news, pause: Pause::Growing, unsure: true };
-    let (grow, stale) = (Pause::Growing, News::Stale);
+    let (grow, stale) = (Pause::Growing, RoutingHint::Stale);
     match error {
         e if e.region_not_found.is_some() => unsure("region_not_found", stale),
         e if e.stale_command.is_some() => unsure("stale_command", stale),
-        e if e.undetermined_result.is_some() => unsure("undetermined_result", News::None),
-        e if e.store_not_match.is_some() => sure("store_not_match", News::StoreMoved, grow),
+        e if e.undetermined_result.is_some() => unsure("undetermined_result", RoutingHint::None),
+        e if e.store_not_match.is_some() => sure("store_not_match", RoutingHint::StoreMoved, grow),
         e if e.key_not_in_region.is_some() => sure("key_not_in_region", stale, grow),
         e if e.mismatch_peer_id.is_some() => sure("mismatch_peer_id", stale, grow),
         e if e.is_witness.is_some() => sure("is_witness", stale, grow),
         e if e.region_not_initialized.is_some() => sure("region_not_initialized", stale, grow),
-        e if e.max_timestamp_not_synced.is_some() => sure("max_timestamp_not_synced", News::None, grow),
-        e if e.read_index_not_ready.is_some() => sure("read_index_not_ready", News::None, grow),
-        e if e.proposal_in_merging_mode.is_some() => sure("proposal_in_merging_mode", News::None, grow),
-        e if e.data_is_not_ready.is_some() => sure("data_is_not_ready", News::None, grow),
-        e if e.disk_full.is_some() => sure("disk_full", News::None, grow),
-        e if e.recovery_in_progress.is_some() => sure("recovery_in_progress", News::None, grow),
-        e if e.flashback_in_progress.is_some() => sure("flashback_in_progress", News::None, grow),
-        e if e.flashback_not_prepared.is_some() => sure("flashback_not_prepared", News::None, grow),
-        e if e.bucket_version_not_match.is_some() => sure("bucket_version_not_match", News::None, grow),
-        e if e.raft_entry_too_large.is_some() => sure("raft_entry_too_large", News::None, grow),
+        e if e.max_timestamp_not_synced.is_some() => sure("max_timestamp_not_synced", RoutingHint::None, grow),
+        e if e.read_index_not_ready.is_some() => sure("read_index_not_ready", RoutingHint::None, grow),
+        e if e.proposal_in_merging_mode.is_some() => sure("proposal_in_merging_mode", RoutingHint::None, grow),
+        e if e.data_is_not_ready.is_some() => sure("data_is_not_ready", RoutingHint::None, grow),
+        e if e.disk_full.is_some() => sure("disk_full", RoutingHint::None, grow),
+        e if e.recovery_in_progress.is_some() => sure("recovery_in_progress", RoutingHint::None, grow),
+        e if e.flashback_in_progress.is_some() => sure("flashback_in_progress", RoutingHint::None, grow),
+        e if e.flashback_not_prepared.is_some() => sure("flashback_not_prepared", RoutingHint::None, grow),
+        e if e.bucket_version_not_match.is_some() => sure("bucket_version_not_match", RoutingHint::None, grow),
+        e if e.raft_entry_too_large.is_some() => sure("raft_entry_too_large", RoutingHint::None, grow),
         _ => unsure("unknown", stale),
     }
 }
@@ -135,7 +135,7 @@ mod tests {
         react(error, &Region::read(described(5, 5), None).unwrap())
     }
 
-    fn epoch(current_regions: Vec<metapb::Region>) -> (News, Pause) {
+    fn epoch(current_regions: Vec<metapb::Region>) -> (RoutingHint, Pause) {
         let error = Error { epoch_not_match: Some(EpochNotMatch { current_regions }), ..Error::default() };
         let Reaction { news, pause, unsure, .. } = reaction(&error);
         assert!(!unsure);
@@ -149,19 +149,19 @@ mod tests {
             reaction(&Error { not_leader: Some(NotLeader { region_id: 7, leader }), ..Error::default() })
         };
         let hint = told(Some(leader));
-        assert_eq!((hint.news, hint.pause, hint.unsure), (News::Leader(leader), Pause::None, false));
+        assert_eq!((hint.news, hint.pause, hint.unsure), (RoutingHint::Leader(leader), Pause::None, false));
         for nobody in [told(None), told(Some(Peer::default()))] {
-            assert_eq!((nobody.news, nobody.pause), (News::Stale, Pause::Growing));
+            assert_eq!((nobody.news, nobody.pause), (RoutingHint::Stale, Pause::Growing));
         }
     }
 
     #[test]
     fn what_a_store_says_of_an_epoch_is_learnt_unless_it_is_behind() {
         let newer = vec![described(6, 5)];
-        assert_eq!(epoch(newer.clone()), (News::Current(newer), Pause::None));
-        assert_eq!(epoch(Vec::new()), (News::Stale, Pause::None));
-        assert_eq!(epoch(vec![described(4, 5)]), (News::None, Pause::Growing));
-        assert_eq!(epoch(vec![described(5, 4)]), (News::None, Pause::Growing));
+        assert_eq!(epoch(newer.clone()), (RoutingHint::Current(newer), Pause::None));
+        assert_eq!(epoch(Vec::new()), (RoutingHint::Stale, Pause::None));
+        assert_eq!(epoch(vec![described(4, 5)]), (RoutingHint::None, Pause::Growing));
+        assert_eq!(epoch(vec![described(5, 4)]), (RoutingHint::None, Pause::Growing));
     }
 
     #[test]
@@ -183,7 +183,7 @@ mod tests {
             ($($field:ident: $kind:ty => $news:ident, $unsure:literal;)*) => {$(
                 let error = Error { $field: Some(<$kind>::default()), ..Error::default() };
                 let expected =
-                    Reaction { kind: stringify!($field), news: News::$news, pause: Pause::Growing, unsure: $unsure };
+                    Reaction { kind: stringify!($field), news: RoutingHint::$news, pause: Pause::Growing, unsure: $unsure };
                 assert_eq!(reaction(&error), expected);
             )*};
         }

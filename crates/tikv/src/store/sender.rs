@@ -9,7 +9,7 @@ use tonic::{Code, Request, Status};
 use tracing::{Instrument, debug_span};
 
 use super::calls::{RegionReply, RegionRequest};
-use super::reaction::{News, Reaction, react};
+use super::reaction::{RoutingHint, Reaction, react};
 use crate::failure::{Failure, TransientError};
 use crate::keyspace::Keyspace;
 use crate::net::{Address, Channels, Connection, reason};
@@ -207,12 +207,12 @@ impl Sender {
         let Reaction { kind, news, pause, unsure } = react(error, region);
         metrics::counter!(meters::REGION_ERRORS, "kind" => kind).increment(1);
         match news {
-            News::None => {}
-            News::Busy => self.directory.ask_next(region),
-            News::Leader(leader) => self.directory.learn_leader(region, &leader),
-            News::Current(current) => self.directory.learn_current(region, &current),
-            News::Stale => self.directory.forget(region),
-            News::StoreMoved => {
+            RoutingHint::None => {}
+            RoutingHint::Busy => self.directory.ask_next(region),
+            RoutingHint::Leader(leader) => self.directory.learn_leader(region, &leader),
+            RoutingHint::Current(current) => self.directory.learn_current(region, &current),
+            RoutingHint::Stale => self.directory.forget(region),
+            RoutingHint::StoreMoved => {
                 self.directory.forget_store(region.peer().store_id);
                 self.directory.forget(region);
             }

@@ -14,7 +14,7 @@ use super::call::{Call, Counts};
 use super::fault::{Effect, Filter};
 use super::faults::Fault;
 use super::journal::EndingCall;
-use super::mvcc::Fate;
+use super::mvcc::KeyOutcome;
 use super::options::{Options, TlsIdentity};
 use super::server::Server;
 use super::shared::Shared;
@@ -198,9 +198,9 @@ impl TestCluster {
             return Record::Locked;
         }
         match state.mvcc.fate(key, start) {
-            Fate::Committed(commit) => Record::Committed(commit),
-            Fate::RolledBack => Record::RolledBack,
-            Fate::Unknown => Record::None,
+            KeyOutcome::Committed(commit) => Record::Committed(commit),
+            KeyOutcome::RolledBack => Record::RolledBack,
+            KeyOutcome::Unknown => Record::None,
         }
     }
 

@@ -41,7 +41,7 @@ struct InForce {
 
 /// The faults that apply to one call.
 #[derive(Debug, Default)]
-pub(super) struct Omens {
+pub(super) struct FaultSet {
     pub(super) effects: Vec<Effect>,
     pub(super) gates: Vec<Gate>,
 }
@@ -65,10 +65,10 @@ impl Faults {
     }
 
     /// Counts a call and returns its faults, in order of injection.
-    pub(super) fn meet(&self, met: &IncomingCall<'_>) -> Omens {
+    pub(super) fn meet(&self, met: &IncomingCall<'_>) -> FaultSet {
         let Inner { in_force, chance, counts, .. } = &mut *self.0.lock();
         counts.add(met.call);
-        let mut omens = Omens::default();
+        let mut omens = FaultSet::default();
         for fault in in_force {
             if fault.filter.chooses(met, |likely| chance.random_bool(likely)) {
                 fault.met.fetch_add(1, Ordering::Relaxed);

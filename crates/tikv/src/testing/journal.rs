@@ -25,12 +25,12 @@ pub struct EndingCall {
     /// Time of arrival.
     pub came: Instant,
     /// Time and content of the response; `None` if there was none, or the caller saw its connection break.
-    pub answered: Option<(Instant, Said)>,
+    pub answered: Option<(Instant, ResponseKind)>,
 }
 
 /// The content of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Said {
+pub enum ResponseKind {
     /// The transaction's outcome.
     TheEnd,
     /// Something else.
@@ -40,7 +40,7 @@ pub enum Said {
     },
 }
 
-impl Said {
+impl ResponseKind {
     /// Classifies a region error.
     pub(super) fn by(error: &errorpb::Error) -> Self {
         let unclear = [
@@ -83,7 +83,7 @@ impl Journal {
     }
 
     /// Records the response to a call.
-    pub(super) fn answer(&self, place: Option<Place>, said: Said) {
+    pub(super) fn answer(&self, place: Option<Place>, said: ResponseKind) {
         let (Some(book), Some(place)) = (&self.0, place) else { return };
         let calls = &mut book.lock().calls;
         let call = calls.get_mut(&place.transaction).and_then(|calls| calls.get_mut(place.number));

@@ -27,7 +27,7 @@ pub(crate) use pessimistic::PessimisticLock;
 pub(crate) use prewrite::{Check, Mutation, MutationKind, Prewrite};
 pub(crate) use read::{Scan, View};
 pub(crate) use refusal::{Abort, Conflict, ConflictReason, Refusal};
-pub(crate) use row::{Fate, Lock, LockKind};
+pub(crate) use row::{KeyOutcome, Lock, LockKind};
 pub(crate) use status::{CheckTxn, Secondaries, TxnAction, TxnStatus};
 
 use row::Row;
@@ -84,8 +84,8 @@ impl Mvcc {
     }
 
     /// Returns the outcome of a transaction on a key.
-    pub(crate) fn fate(&self, key: &[u8], start: u64) -> Fate {
-        self.row(key).map_or(Fate::Unknown, |row| row.fate(start))
+    pub(crate) fn fate(&self, key: &[u8], start: u64) -> KeyOutcome {
+        self.row(key).map_or(KeyOutcome::Unknown, |row| row.fate(start))
     }
 
     /// Returns the newest committed value of a key.

@@ -12,7 +12,7 @@ use super::api_version::misfit;
 use super::call::Call;
 use super::convert;
 use super::fault::RegionFault;
-use super::journal::Said;
+use super::journal::ResponseKind;
 use super::region_error;
 use super::regions::Address;
 use super::shared::{Shared, Visit, lost};
@@ -53,7 +53,7 @@ impl StoreService {
         let entry = request.ends().and_then(|(transaction, role)| journal.enter(transaction, role));
         let visit = self.arrive(R::CALL, &keys).await?;
         if let Some(error) = self.injected(&visit, address, &keys) {
-            journal.answer(entry, Said::by(&error));
+            journal.answer(entry, ResponseKind::by(&error));
             return Ok(Response::new(R::Answer::refused(*error)));
         }
         if request.context().is_some_and(|context| ![0, self.shared.cluster_id].contains(&context.cluster_id))
@@ -87,9 +87,9 @@ impl StoreService {
         journal.answer(
             entry,
             match &answer {
-                Ok(answer) if R::tells_the_end(answer) => Said::TheEnd,
-                Ok(answer) => Said::Other { in_doubt: R::leaves_in_doubt(answer) },
-                Err(error) => Said::by(error),
+                Ok(answer) if R::tells_the_end(answer) => ResponseKind::TheEnd,
+                Ok(answer) => ResponseKind::Other { in_doubt: R::leaves_in_doubt(answer) },
+                Err(error) => ResponseKind::by(error),
             },
         );
         Ok(Response::new(answer.unwrap_or_else(|error| R::Answer::refused(*error))))

@@ -12,7 +12,7 @@ use rand::{RngExt, SeedableRng};
 use tokio::runtime::Builder;
 use tokio::time::Instant;
 
-use super::justified::{Doubted, Unknowns};
+use super::justified::{UnknownCommit, Unknowns};
 use super::support::{all, client_with, memory, settings};
 use crate::testing::{
     Call, Counts, Effect, Filter, HeldLock, Lifeline, Options, Record, RegionFault, TestCluster,
@@ -33,7 +33,7 @@ const UNDER_WAY: Duration = Duration::from_secs(1);
 
 /// The outcome of a transfer as reported to its client, and its time.
 #[derive(Clone, Debug)]
-struct Told {
+struct ReportedOutcome {
     outcome: Outcome,
     start: Timestamp,
     began: Instant,
@@ -41,7 +41,7 @@ struct Told {
 }
 
 /// The outcome of each transfer; none: it was aborted before its commit.
-type Ledger = Mutex<BTreeMap<String, Told>>;
+type Ledger = Mutex<BTreeMap<String, ReportedOutcome>>;
 
 fn account(n: u64) -> String {
     format!("account/{n}")
@@ -77,7 +77,7 @@ async fn transfer(client: &Client, ledger: &Ledger, name: &str, rng: &mut StdRng
     txn.insert(format!("transfer/{name}").into(), format!("{from} {to} {amount}").into());
     let (start, began) = (txn.start(), Instant::now());
     let outcome = txn.commit().await;
-    ledger.lock().insert(name.to_owned(), Told { outcome, start, began, when: Instant::now() });
+    ledger.lock().insert(name.to_owned(), ReportedOutcome { outcome, start, began, when: Instant::now() });
     Ok(())
 }
 
@@ -231,10 +231,10 @@ async fn run(seed: u64) -> Trace {
     assert!(cluster.locks().is_empty(), "a sweep finds the others: {:?}", cluster.locks());
     let mut trace =
         Trace { ledger: BTreeMap::new(), calls, unknowns: Unknowns::default(), unjustified: vec![] };
-    for (name, Told { outcome, start, began, when }) in ledger {
+    for (name, ReportedOutcome { outcome, start, began, when }) in ledger {
         if matches!(outcome, Outcome::Unknown(_))
             && let Err(why) =
-                trace.unknowns.judge(&cluster, Doubted { start, began, told: when }, &hasty(seed))
+                trace.unknowns.judge(&cluster, UnknownCommit { start, began, told: when }, &hasty(seed))
         {
             trace.unjustified.push(format!("{name}: {why}"));
         }
@@ -269,7 +269,7 @@ async fn work_goes_on(cluster: &TestCluster, over: Instant) {
 }
 
 /// Checks that every balance matches the applied transfers, and that those match the reported outcomes.
-async fn check(client: &Client, ledger: &BTreeMap<String, Told>) {
+async fn check(client: &Client, ledger: &BTreeMap<String, ReportedOutcome>) {
     audit(client).await.unwrap();
     let state: BTreeMap<String, String> = all(client)
         .await
@@ -289,7 +289,7 @@ async fn check(client: &Client, ledger: &BTreeMap<String, Told>) {
     for (name, balance) in expected {
         assert_eq!(state[&name], balance.to_string(), "{name}");
     }
-    for (name, Told { outcome, .. }) in ledger {
+    for (name, ReportedOutcome { outcome, .. }) in ledger {
         let happened = state.contains_key(&format!("transfer/{name}"));
         match outcome {
             Outcome::Committed(_) => assert!(happened, "{name} was acknowledged"),

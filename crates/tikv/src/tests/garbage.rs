@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::support::{
-    Mortal, all, b, begin, client, client_with, get, impatient, memory, pairs, put, settings, small_cluster,
+    KillableClient, all, b, begin, client, client_with, get, impatient, memory, pairs, put, settings, small_cluster,
     split_cluster,
 };
 use crate::testing::{Call, Effect, Filter, Options, Release, TestCluster, When};
@@ -11,7 +11,7 @@ use crate::{Error, KeyRange, Settings, Timestamp};
 
 /// Leaves a lock on each key, from transactions of a dead client.
 async fn leave_locks(cluster: &TestCluster, keys: &'static [&'static str]) {
-    let mortal = Mortal::connect(cluster, Settings { one_phase: false, ..settings() }).await;
+    let mortal = KillableClient::connect(cluster, Settings { one_phase: false, ..settings() }).await;
     let mut locked = cluster.stop(Filter::on(Call::KvCommit), When::Before);
     let mut held = Vec::new();
     for key in keys {
@@ -43,7 +43,7 @@ async fn all_locks_up_to_a_timestamp_are_resolved_in_every_region() {
 
 /// Leaves the lock of a client that dies before it commits; it must commit in two phases.
 async fn leave_lock(cluster: &TestCluster, settings: Settings, key: &'static str) {
-    let mortal = Mortal::connect(cluster, settings).await;
+    let mortal = KillableClient::connect(cluster, settings).await;
     let mut locked = cluster.stop(Filter::on(Call::KvCommit), When::Before);
     mortal.spawn(move |client| async move { put(&client, &[(key, "")]).await });
     let held = locked.reached().await;

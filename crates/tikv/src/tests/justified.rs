@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::testing::{EndingCall, Role, Said, TestCluster};
+use crate::testing::{EndingCall, Role, ResponseKind, TestCluster};
 use crate::{Settings, Timestamp};
 
 /// Maximum latency of a response to the client.
@@ -12,7 +12,7 @@ const LATENCY: Duration = Duration::from_millis(2);
 
 /// A commit whose outcome its client does not know.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Doubted {
+pub(super) struct UnknownCommit {
     /// The transaction.
     pub(super) start: Timestamp,
     /// A time at or before the start of the commit.
@@ -33,7 +33,7 @@ impl Unknowns {
     pub(super) fn judge(
         &mut self,
         cluster: &TestCluster,
-        doubted: Doubted,
+        doubted: UnknownCommit,
         settings: &Settings,
     ) -> Result<(), String> {
         self.unknown += 1;
@@ -50,8 +50,8 @@ impl Unknowns {
 
 /// A client may report an unknown outcome only if the reply to a deciding call was lost, no later status
 /// check was answered, and it kept checking until its deadline.
-fn check(cluster: &TestCluster, doubted: Doubted, settings: &Settings) -> Result<(), String> {
-    let Doubted { start, began, told } = doubted;
+fn check(cluster: &TestCluster, doubted: UnknownCommit, settings: &Settings) -> Result<(), String> {
+    let UnknownCommit { start, began, told } = doubted;
     let calls = cluster.ending_calls(start.into());
     let fail = |what: &str| Err(format!("{what}: {calls:?}, told {told:?}"));
     if calls.iter().any(|call| was_heard(call, told, settings)) {
@@ -75,7 +75,7 @@ fn check(cluster: &TestCluster, doubted: Doubted, settings: &Settings) -> Result
 /// may be too late.
 fn was_heard(call: &EndingCall, told: Instant, settings: &Settings) -> bool {
     match call.answered {
-        Some((when, Said::TheEnd)) => when < told && when < call.came + settings.call_timeout,
+        Some((when, ResponseKind::TheEnd)) => when < told && when < call.came + settings.call_timeout,
         _ => false,
     }
 }
@@ -83,8 +83,8 @@ fn was_heard(call: &EndingCall, told: Instant, settings: &Settings) -> bool {
 /// A response after `deadline` counts as not received.
 fn leaves_in_doubt(call: &EndingCall, deadline: Instant) -> bool {
     let unclear = match call.answered {
-        None | Some((_, Said::TheEnd)) => true,
-        Some((when, Said::Other { in_doubt })) => in_doubt || when + LATENCY >= deadline,
+        None | Some((_, ResponseKind::TheEnd)) => true,
+        Some((when, ResponseKind::Other { in_doubt })) => in_doubt || when + LATENCY >= deadline,
     };
     call.role == Role::Decides && unclear
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::support::{
-    Mortal, all, b, begin, calls, client, client_with, conflict, get, impatient, memory, pairs, put,
+    KillableClient, all, b, begin, calls, client, client_with, conflict, get, impatient, memory, pairs, put,
     settings, small_cluster, split_cluster,
 };
 use crate::testing::{Call, Effect, Filter, Options, TestCluster, When};
@@ -14,7 +14,7 @@ use crate::{ConflictReason, Error, KeyRange, Outcome, ScanOptions, Settings, Tim
 /// Leaves the locks of a client that died between the phases, on keys of two regions. Returns their
 /// transaction.
 async fn orphans(cluster: &TestCluster, keys: &[&str]) -> Timestamp {
-    let mortal = Mortal::connect(cluster, Settings { one_phase: false, ..settings() }).await;
+    let mortal = KillableClient::connect(cluster, Settings { one_phase: false, ..settings() }).await;
     let mut locked = cluster.stop(Filter::on(Call::KvCommit), When::Before);
     let keys: Vec<Bytes> = keys.iter().map(|key| b(key)).collect();
     mortal.spawn(|client| async move {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::support::{
-    Mortal, all, b, begin, client, client_with, committed, conflict, get, impatient, memory, pairs, put,
+    KillableClient, all, b, begin, client, client_with, committed, conflict, get, impatient, memory, pairs, put,
     refused, settings, small_cluster, split_cluster, unknown,
 };
 use crate::testing::{Call, Effect, Filter, Options, Release, TestCluster, When};
@@ -226,7 +226,7 @@ async fn without_a_timestamp_to_commit_at_nothing_happened() {
 #[tokio::test(start_paused = true)]
 async fn a_client_that_dies_between_the_phases_is_rolled_back_by_the_next_reader() {
     let cluster = split_cluster(&["m"]).await;
-    let (mortal, heir) = (Mortal::connect(&cluster, settings()).await, client(&cluster).await);
+    let (mortal, heir) = (KillableClient::connect(&cluster, settings()).await, client(&cluster).await);
     put(&heir, &[("a", "old"), ("z", "old")]).await;
     cluster.unlocked().await;
     let mut locked = cluster.stop(Filter::on(Call::KvCommit), When::Before);
@@ -248,7 +248,7 @@ async fn a_client_that_dies_between_the_phases_is_rolled_back_by_the_next_reader
 #[tokio::test(start_paused = true)]
 async fn a_client_that_dies_after_the_primary_is_rolled_forward_by_the_next_reader() {
     let cluster = split_cluster(&["m"]).await;
-    let (mortal, heir) = (Mortal::connect(&cluster, settings()).await, client(&cluster).await);
+    let (mortal, heir) = (KillableClient::connect(&cluster, settings()).await, client(&cluster).await);
     let mut rest = cluster.stop(Filter::on(Call::KvCommit).with_key("z"), When::Before);
     mortal.spawn(|client| async move { put(&client, &[("a", "new"), ("z", "new")]).await });
     let held = rest.reached().await;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::support::{
-    LONG, Mortal, all, b, begin, begin_pessimistic, calls, client, client_with, committed, conflict, get,
+    LONG, KillableClient, all, b, begin, begin_pessimistic, calls, client, client_with, committed, conflict, get,
     impatient, memory, pairs, put, settings, small_cluster, split_cluster,
 };
 use crate::testing::{Call, Effect, Filter, Options, RegionFault, TestCluster, When};
@@ -200,7 +200,7 @@ async fn keys_held_and_not_written_are_given_back() {
 #[tokio::test(start_paused = true)]
 async fn the_keys_of_a_dead_client_are_free_when_its_time_is_over() {
     let cluster = split_cluster(&["m"]).await;
-    let (mortal, heir) = (Mortal::connect(&cluster, settings()).await, client(&cluster).await);
+    let (mortal, heir) = (KillableClient::connect(&cluster, settings()).await, client(&cluster).await);
     let mut both = cluster.stop(Filter::on(Call::KvPessimisticLock).with_key("z"), When::After);
     mortal.spawn(|client| async move {
         let mut txn = begin_pessimistic(&client).await;

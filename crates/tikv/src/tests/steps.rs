@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::justified::{Doubted, Unknowns};
+use super::justified::{UnknownCommit, Unknowns};
 use super::support::{b, begin, client_with, settings, split_cluster};
 use super::truth::{self, OVER, VALUE};
 use crate::testing::{Call, Effect, Filter, RegionFault, TestCluster};
@@ -204,7 +204,7 @@ async fn run(case: &Case, counts: &mut Counts) {
         Some(Outcome::Unknown(cause)) => {
             assert!(case.may_be_unknown(), "{case:?}: {cause}");
             let judged =
-                counts.unknowns.judge(&cluster, Doubted { start, began, told: Instant::now() }, &patient());
+                counts.unknowns.judge(&cluster, UnknownCommit { start, began, told: Instant::now() }, &patient());
             judged.unwrap_or_else(|why| panic!("{case:?}: {why}"));
         }
         Some(Outcome::Committed(_)) | None => {}

@@ -130,12 +130,12 @@ pub(super) fn calls(cluster: &TestCluster) -> Vec<(Call, u64)> {
 }
 
 /// A client that can be killed.
-pub(super) struct Mortal {
+pub(super) struct KillableClient {
     pub(super) client: Client,
     lifeline: Lifeline,
 }
 
-impl Mortal {
+impl KillableClient {
     pub(super) async fn connect(cluster: &TestCluster, settings: Settings) -> Self {
         let (client, lifeline) = cluster.mortal_client(settings, 2).await.unwrap();
         Self { client, lifeline }

@@ -27,7 +27,7 @@ use crate::outcome::{Conflict, ConflictReason, Outcome};
 use crate::proto::kvrpcpb::{Mutation, Op};
 use crate::retry::RetryBudget;
 use crate::send_by_region::{BatchLimits, send_by_region};
-use crate::snapshot::{Obstacle, Snapshot};
+use crate::snapshot::{LockWaiter, Snapshot};
 use crate::{Timestamp, meters};
 
 /// A commit in progress.
@@ -199,7 +199,7 @@ impl Committer {
     ) -> Result<(), Stopped> {
         let holder = Holder { core: &self.core, start: self.start, begun: self.begun };
         let settings = &self.core.settings;
-        let mut obstacle = Obstacle::of_writer(self.start, settings.commit_lock_wait);
+        let mut obstacle = LockWaiter::of_writer(self.start, settings.commit_lock_wait);
         let batch_limits = BatchLimits::of_writes(settings, &self.primary);
         while !requests.is_empty() {
             let part = budget.part();

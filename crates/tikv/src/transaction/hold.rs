@@ -15,7 +15,7 @@ use crate::proto::kvrpcpb::{Assertion, KeyError, Mutation, Op, PessimisticLockRe
 use crate::region::Region;
 use crate::retry::RetryBudget;
 use crate::send_by_region::{Batch, Keyed};
-use crate::snapshot::Obstacle;
+use crate::snapshot::LockWaiter;
 use crate::store::Extras;
 use crate::{Error, Timestamp};
 
@@ -91,7 +91,7 @@ impl Holder<'_> {
     ) -> Result<Held, Error> {
         let settings = &self.core.settings;
         let mut budget = self.core.backoff.budget("lock_for_update", wait + settings.read_deadline);
-        let mut obstacle = Obstacle::of_writer(self.start, wait);
+        let mut obstacle = LockWaiter::of_writer(self.start, wait);
         let (mut written, mut written_since) = (written, false);
         let request = LockRequest { key: key.clone(), absent: false };
         loop {

@@ -15,7 +15,7 @@ use crate::proto::kvrpcpb::write_conflict::Reason;
 use crate::proto::kvrpcpb::{KeyError, Mutation, PrewriteRequest, PrewriteResponse};
 use crate::retry::RetryBudget;
 use crate::send_by_region::{Batch, BatchLimits, send_by_region};
-use crate::snapshot::Obstacle;
+use crate::snapshot::LockWaiter;
 use crate::store::Extras;
 use crate::{Error, Timestamp};
 
@@ -79,7 +79,7 @@ impl Prewrite<'_> {
         budget: &mut RetryBudget,
     ) -> Result<Accepted, Stopped> {
         let settings = &self.core.settings;
-        let mut obstacle = Obstacle::of_writer(self.start, settings.commit_lock_wait);
+        let mut obstacle = LockWaiter::of_writer(self.start, settings.commit_lock_wait);
         let mut left = mutations.to_vec();
         loop {
             let part = budget.part();

@@ -76,7 +76,7 @@ impl Stitcher {
             (Last::None, piece) => self.settle(piece),
             (Last::Reused(first), Piece::Reused(next)) if first.joined(&next).is_some() => {
                 self.last = first.joined(&next).map_or(Last::None, Last::Reused);
-                self.let_go();
+                self.reuse_if_complete();
             }
             (Last::Reused(reused), Piece::End) if reused.is_whole() => self.last = Last::Reused(reused),
             (Last::Reused(reused), piece) => {
@@ -129,7 +129,7 @@ impl Stitcher {
         match piece {
             Piece::Reused(reused) => {
                 self.last = Last::Reused(reused);
-                self.let_go();
+                self.reuse_if_complete();
             }
             Piece::Written(written) => self.write(written),
             Piece::Stored(range) => self.ranges.push(range),
@@ -139,7 +139,7 @@ impl Stitcher {
     }
 
     /// Reuses the pending range if it is whole and no following records belong in it.
-    fn let_go(&mut self) {
+    fn reuse_if_complete(&mut self) {
         match mem::replace(&mut self.last, Last::None) {
             Last::Reused(reused) if reused.is_whole() && !reused.goes_on(&self.format) => self.reuse(reused),
             last => self.last = last,

@@ -73,7 +73,7 @@ pub(crate) fn pass_over(
 ) -> Result<Vec<Piece>, TreeError> {
     let mut pieces = Pieces::new(format, known, open);
     let Passed { range, table, part, keeps_end } = passed;
-    let end = hand_on(format, range, table, part, &mut pieces)?;
+    let end = feed_records(format, range, table, part, &mut pieces)?;
     if *keeps_end && part.until.is_none() && end.is_foreign() {
         pieces.end()?;
     }
@@ -81,7 +81,7 @@ pub(crate) fn pass_over(
 }
 
 /// A consumer of a range's records.
-trait Taker {
+trait RecordSink {
     /// Takes at most the given number of a range's leading blocks, as [`Pieces::begin_with`].
     fn first_blocks(
         &mut self,
@@ -102,7 +102,7 @@ trait Taker {
     ) -> Result<bool, TreeError>;
 }
 
-impl Taker for Pieces {
+impl RecordSink for Pieces {
     /// When a range is passed over, an open range usually continues through it.
     fn first_blocks(
         &mut self,
@@ -132,12 +132,12 @@ impl Taker for Pieces {
 /// Passes each record in a part of a range to `taker`, in whole blocks where possible. All records before the
 /// part's end count towards the check of the range's end.
 #[inline]
-fn hand_on(
+fn feed_records(
     format: TreeFormat,
     range: &RangeDescriptor,
     table: &Table,
     part: &Bounds,
-    taker: &mut impl Taker,
+    taker: &mut impl RecordSink,
 ) -> Result<EndCheck, TreeError> {
     let mut end = EndCheck::new(format);
     let mut cursor = table.cursor();
@@ -231,7 +231,7 @@ impl Fold {
 
     /// Merges a range's records with the changes up to its end.
     fn rewrite(&mut self, reused: &Reused, table: &Table) -> Result<EndCheck, TreeError> {
-        hand_on(self.format, &reused.range, table, &reused.part, self)
+        feed_records(self.format, &reused.range, table, &reused.part, self)
     }
 
     /// Applies the changes before a key, or all remaining ones. Their paths are not in the tree. Returns how
@@ -265,7 +265,7 @@ impl Fold {
     }
 }
 
-impl Taker for Fold {
+impl RecordSink for Fold {
     fn first_blocks(
         &mut self,
         range: &RangeDescriptor,

@@ -110,7 +110,7 @@ fn a_diff_skips_what_lies_behind_a_removed_range() {
 #[derive(Default)]
 struct SlowStore {
     inner: MemoryRangeStore,
-    under_way: AtomicU64,
+    in_flight: AtomicU64,
     most: AtomicU64,
     ranges: AtomicU64,
 }
@@ -130,7 +130,7 @@ impl RangeStore for SlowStore {
     }
 
     async fn put_range(&self, id: &RangeId, file: Bytes) -> Result<(), TreeError> {
-        let now = self.under_way.fetch_add(1, Ordering::SeqCst) + 1;
+        let now = self.in_flight.fetch_add(1, Ordering::SeqCst) + 1;
         self.most.fetch_max(now, Ordering::SeqCst);
         let mut turns = 20;
         future::poll_fn(|context| {
@@ -139,7 +139,7 @@ impl RangeStore for SlowStore {
             if turns == 0 { Poll::Ready(()) } else { Poll::Pending }
         })
         .await;
-        self.under_way.fetch_sub(1, Ordering::SeqCst);
+        self.in_flight.fetch_sub(1, Ordering::SeqCst);
         self.ranges.fetch_add(1, Ordering::SeqCst);
         self.inner.put_range(id, file).await
     }

@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status, async_trait};
 use super::Core;
 use crate::call_handler::{Answer, span};
 use crate::convert;
-use crate::stream::{Answers, items_of, light_page};
+use crate::stream::{Answers, items_of, size_limited_page};
 
 #[async_trait]
 impl CommitService for Core {
@@ -227,7 +227,7 @@ impl Core {
             let page = catalog.list_diff(repository, diff, &request).await?;
             convert::page(page, |changed| Ok(convert::diff_item(changed)))
         };
-        light_page(request, read).await
+        size_limited_page(request, read).await
     }
 
     /// Reads a commit that was just created.

@@ -13,7 +13,7 @@ use tonic::{Request, Response, Status, async_trait};
 use super::Core;
 use crate::call_handler::{Answer, report, span};
 use crate::convert;
-use crate::stream::{Answers, items_of, light_page};
+use crate::stream::{Answers, items_of, size_limited_page};
 use crate::uploads::{Route, check_count, write_condition};
 
 #[async_trait]
@@ -284,7 +284,7 @@ impl Core {
             let page = catalog.list_objects(repository, reference, list, &request).await?;
             convert::page(page, convert::listing)
         };
-        light_page(request, read).await
+        size_limited_page(request, read).await
     }
 
     /// Deletes in one transaction. Returns for each path whether it existed.

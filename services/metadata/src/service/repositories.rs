@@ -98,7 +98,7 @@ impl RepositoryService for Core {
             let progress = self.catalog.delete_data(asked.repository, self.namespaces.clone(), by);
             Ok(progress.map_ok(convert::data_progress))
         };
-        self.calls.write_telling(span, request, open).await
+        self.calls.write_with_progress(span, request, open).await
     }
 
     async fn fsck(&self, request: Request<proto::FsckRequest>) -> Result<Response<Self::FsckStream>, Status> {
@@ -141,7 +141,7 @@ impl RepositoryService for Core {
                 Ok(event.map(|event| (refs_dump::restore_event(event), restore)))
             }))
         };
-        self.calls.write_telling(span, request, open).await
+        self.calls.write_with_progress(span, request, open).await
     }
 }
 

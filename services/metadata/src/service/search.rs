@@ -15,7 +15,7 @@ use super::Core;
 use crate::call_handler::{Answer, span};
 use crate::convert;
 use crate::downloads::READ_AHEAD;
-use crate::stream::light_page;
+use crate::stream::size_limited_page;
 
 #[async_trait]
 impl SearchService for Core {
@@ -43,7 +43,7 @@ impl Core {
                 .await?;
             convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
         };
-        let page = light_page(convert::page_request(asked.page_size, asked.page_token), read).await?;
+        let page = size_limited_page(convert::page_request(asked.page_size, asked.page_token), read).await?;
         Ok(wire::SearchResults {
             hits: page.items,
             total: total.load(Ordering::Relaxed),

@@ -123,7 +123,7 @@ async fn a_shutdown_lets_calls_finish_and_closes_the_port() {
     held.heads.add_permits(1);
     linking.await.unwrap().unwrap();
     let again = node.client();
-    timeout(PATIENCE, node.stopped()).await.unwrap();
+    timeout(TIMEOUT, node.stopped()).await.unwrap();
     assert_eq!(code(again.get_repository(&lake()).await), Code::Unavailable);
 }
 
@@ -137,7 +137,7 @@ async fn a_shutdown_does_not_wait_for_ever() {
     node.stop();
     let interrupted = linking.await.unwrap().unwrap_err();
     assert_eq!((interrupted.code(), interrupted.may_have_happened()), (Code::Unavailable, true));
-    timeout(PATIENCE, node.stopped()).await.unwrap();
+    timeout(TIMEOUT, node.stopped()).await.unwrap();
 }
 
 #[tokio::test]
@@ -155,9 +155,9 @@ async fn a_shutdown_ends_streams() {
         downloads.next().await.unwrap().unwrap();
     }
     node.stop();
-    let ended = timeout(PATIENCE, downloads.next()).await.unwrap().unwrap().unwrap_err();
+    let ended = timeout(TIMEOUT, downloads.next()).await.unwrap().unwrap().unwrap_err();
     assert_eq!((ended.code(), ended.message()), (Code::Unavailable, "the server is shutting down"));
-    timeout(PATIENCE, node.stopped()).await.unwrap();
+    timeout(TIMEOUT, node.stopped()).await.unwrap();
 }
 
 #[tokio::test]
@@ -182,6 +182,6 @@ async fn work_stops_when_the_client_goes_away() {
     let linking = tokio::spawn(async move { client.link_upload(&lake(), &main_branch(), link).await });
     assert_eq!(seen.recv().await, Some(Seen::Asked));
     linking.abort();
-    assert_eq!(timeout(PATIENCE, seen.recv()).await.unwrap(), Some(Seen::GaveUp));
+    assert_eq!(timeout(TIMEOUT, seen.recv()).await.unwrap(), Some(Seen::GaveUp));
     assert_eq!(paths(&other, "main").await.len(), 0);
 }

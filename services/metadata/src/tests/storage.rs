@@ -307,7 +307,7 @@ async fn a_check_ends_when_its_client_goes_away() {
     stuck.sticks.store(true, std::sync::atomic::Ordering::SeqCst);
     let other = node.client();
     let checking = tokio::spawn(async move { other.fsck(everything(false)).next().await });
-    timeout(PATIENCE, reading.recv()).await.unwrap().unwrap();
+    timeout(TIMEOUT, reading.recv()).await.unwrap().unwrap();
     checking.abort();
-    timeout(PATIENCE, ended.recv()).await.unwrap().unwrap();
+    timeout(TIMEOUT, ended.recv()).await.unwrap().unwrap();
 }

@@ -334,4 +334,4 @@ pub(crate) fn at_commit(id: &CommitId) -> RefExpression {
 }
 
 /// A timeout long enough for anything in this process, so that tests fail instead of hanging.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);

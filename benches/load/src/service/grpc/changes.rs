@@ -16,7 +16,7 @@ use super::Grpc;
 use crate::call::{Answer, Failure};
 
 /// Polling interval for an import's status.
-const LOOK_AGAIN: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Grpc {
     pub(super) async fn put(&self, branch: &str, path: &str, data: Bytes) -> Result<Answer, Failure> {
@@ -137,7 +137,7 @@ impl Grpc {
         };
         let mut import = self.client.start_import(request).await?;
         while import.status == ImportStatus::Running {
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             import = self.client.get_import(&self.repository, import.id).await?;
         }
         match import.status {

@@ -13,7 +13,7 @@ use crate::call::{Answer, Failure};
 use crate::service::http::Connection;
 
 /// Polling interval for an import's status.
-const LOOK_AGAIN: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl LakeFs {
     /// Uploads through the server.
@@ -187,7 +187,7 @@ impl LakeFs {
                 None if import.completed => {
                     return Ok(Answer { items: import.ingested_objects, ..Answer::default() });
                 }
-                None => tokio::time::sleep(LOOK_AGAIN).await,
+                None => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
     }

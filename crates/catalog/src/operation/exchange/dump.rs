@@ -18,7 +18,7 @@ use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::refs_dump::{self, RefsManifest};
 
 /// Number of records read between two progress reports.
-const RECORDS_A_WORD: usize = 500;
+const RECORDS_PER_REPORT: usize = 500;
 
 /// Maximum number of branches with uncommitted changes that are reported by name.
 const NAMED_BRANCHES: usize = 10;
@@ -185,12 +185,12 @@ impl Dump {
 
     /// Writes a batch of a part's records, and returns the part to continue with.
     async fn step(&mut self, mut part: Part) -> Result<Option<Part>> {
-        let rows = self.snapshot.scan(&self.rows(&part), ScanOptions::first(RECORDS_A_WORD)).await?;
+        let rows = self.snapshot.scan(&self.rows(&part), ScanOptions::first(RECORDS_PER_REPORT)).await?;
         for (key, value) in &rows {
             let record = self.record(part.kind, key, value).await?;
             part.writer.add(&record).await?;
         }
-        if rows.len() == RECORDS_A_WORD {
+        if rows.len() == RECORDS_PER_REPORT {
             part.after = rows.into_iter().last().map(|(key, _)| key);
             return Ok(Some(part));
         }

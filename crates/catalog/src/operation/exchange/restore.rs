@@ -20,7 +20,7 @@ use braid_types::{
 };
 
 use self::empty::refuse_content;
-use self::hidden::Hidden;
+use self::hidden::UnpublishedRepository;
 use self::source::Source;
 use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_repository, load_writable};
@@ -76,7 +76,7 @@ pub enum RestoreEvent {
 pub struct Restore {
     request: RestoreRequest,
     by: RequestContext,
-    hidden: Hidden,
+    hidden: UnpublishedRepository,
     source: Source,
     /// The empty repository that the restored one replaces; `None` if there is none.
     replaces: Option<RepositoryRecord>,
@@ -125,7 +125,7 @@ impl Context {
         if request.create.as_ref().is_some_and(|create| !create.take_over) {
             self.parts.storage.claim(&namespace).await?;
         }
-        let hidden = Hidden { context: self.clone(), repository };
+        let hidden = UnpublishedRepository { context: self.clone(), repository };
         hidden.begin().await?;
         let progress = RefsProgress { commits_total: source.commits.count(), ..RefsProgress::default() };
         let (by, stage) = (by.clone(), Stage::Commits);
@@ -137,7 +137,7 @@ impl Context {
         let repository = load_repository(&self.snapshot().await?, &request.repository).await?;
         let source = Source::open(self, &repository.storage_namespace, request.manifest).await?;
         let progress = source.counts();
-        let hidden = Hidden { context: self.clone(), repository };
+        let hidden = UnpublishedRepository { context: self.clone(), repository };
         let (by, stage) = (by.clone(), Stage::Done);
         Ok(Restore { request, by, hidden, source, replaces: None, stage, progress })
     }

@@ -42,7 +42,7 @@ pub(crate) struct Plan<'a> {
     cut: Cut,
     uploads: &'a Uploads,
     /// Updates by branch key, which is also the lock order.
-    pub(crate) courses: BTreeMap<Bytes, BranchUpdate>,
+    pub(crate) updates: BTreeMap<Bytes, BranchUpdate>,
     /// Commits that the steps created, with their keys.
     pub(crate) commits: Vec<(Bytes, Bytes)>,
     pub(crate) tags: Vec<PlannedTag>,
@@ -129,13 +129,13 @@ impl<'a> Plan<'a> {
     /// Creates an empty plan on a snapshot.
     pub(crate) fn new(context: &'a Context, snapshot: Arc<dyn Snapshot>, uploads: &'a Uploads) -> Self {
         let draft = SnapshotOverlay::new(snapshot);
-        let (courses, commits) = (BTreeMap::new(), Vec::new());
+        let (updates, commits) = (BTreeMap::new(), Vec::new());
         Self {
             context,
             draft,
             cut: Cut::default(),
             uploads,
-            courses,
+            updates,
             commits,
             tags: Vec::new(),
             known: None,
@@ -162,13 +162,13 @@ impl<'a> Plan<'a> {
         name: &BranchName,
     ) -> Result<BranchRecord> {
         let key = record::branch::key(&repository.id, name);
-        if let Some(course) = self.courses.get(&key) {
-            return Ok(course.planned.clone());
+        if let Some(update) = self.updates.get(&key) {
+            return Ok(update.planned.clone());
         }
         let mut found = load_branch(&self.draft, repository, name).await?;
         self.context.hints().note(repository, name, &found);
         self.cut.apply(&key, &mut found);
-        let course = BranchUpdate {
+        let update = BranchUpdate {
             repository: repository.clone(),
             name: name.clone(),
             planned: found.clone(),
@@ -179,7 +179,7 @@ impl<'a> Plan<'a> {
             clean: false,
             reached: None,
         };
-        self.courses.insert(key, course);
+        self.updates.insert(key, update);
         Ok(found)
     }
 
@@ -195,12 +195,12 @@ impl<'a> Plan<'a> {
     ) -> Result<BranchRecord> {
         let branch = self.branch(repository, name).await?;
         let key = record::branch::key(&repository.id, name);
-        let course = self.courses.get_mut(&key).expect("its course was begun");
-        if !course.clean {
+        let update = self.updates.get_mut(&key).expect("its course was begun");
+        if !update.clean {
             if !is_clean(&self.draft, &branch).await? {
                 return Err(dirty(name));
             }
-            course.clean = true;
+            update.clean = true;
         }
         Ok(branch)
     }
@@ -219,17 +219,17 @@ impl<'a> Plan<'a> {
         commit: CommitId,
     ) -> Result<(bool, Option<TreeId>)> {
         let key = record::branch::key(&repository.id, name);
-        let course = self.courses.get_mut(&key).expect("its course was begun");
+        let update = self.updates.get_mut(&key).expect("its course was begun");
         let commits = RepositoryCommits::new(self.context, &self.draft, repository.id);
-        let reached = match &mut course.reached {
+        let reached = match &mut update.reached {
             Some(reached) => reached,
             None => {
-                let known = self.known.take().filter(|known| known.head() == course.planned.head);
+                let known = self.known.take().filter(|known| known.head() == update.planned.head);
                 let begun = match known {
                     Some(known) => known,
-                    None => KnownAncestors::new(&commits, course.planned.head).await?,
+                    None => KnownAncestors::new(&commits, update.planned.head).await?,
                 };
-                course.reached.insert(begun)
+                update.reached.insert(begun)
             }
         };
         let mut base = None;
@@ -256,7 +256,7 @@ impl<'a> Plan<'a> {
 
     /// Takes the known ancestors of the first branch's new head.
     pub(crate) fn take_known_ancestors(&mut self) -> Option<KnownAncestors> {
-        self.courses.values_mut().next()?.reached.take()
+        self.updates.values_mut().next()?.reached.take()
     }
 
     /// Returns the range store of a repository, including the ranges that this plan writes.
@@ -276,10 +276,10 @@ impl<'a> Plan<'a> {
         let key = record::commit::key(&step.repository.id, &id);
         let row = record::commit::encode(&commit);
         self.draft.put(key.clone(), row.clone());
-        let course = self.courses.get_mut(&record::branch::key(&step.repository.id, name));
-        let course = course.expect("its course was begun");
-        course.made.push((id, commit.metarange));
-        if let Some(reached) = &mut course.reached {
+        let update = self.updates.get_mut(&record::branch::key(&step.repository.id, name));
+        let update = update.expect("its course was begun");
+        update.made.push((id, commit.metarange));
+        if let Some(reached) = &mut update.reached {
             let commits = RepositoryCommits::new(self.context, &self.draft, step.repository.id);
             reached.advance(&commits, id).await?;
         }
@@ -292,7 +292,7 @@ impl<'a> Plan<'a> {
     pub(crate) fn jump(&mut self, step: StepContext<'_>, name: &BranchName, head: CommitId, tree: TreeId) {
         self.set_head(step, name, head, tree, ReaderView::Changed);
         let key = record::branch::key(&step.repository.id, name);
-        self.courses.get_mut(&key).expect("its course was begun").reached = None;
+        self.updates.get_mut(&key).expect("its course was begun").reached = None;
     }
 
     fn set_head(
@@ -304,15 +304,15 @@ impl<'a> Plan<'a> {
         view: ReaderView,
     ) {
         let key = record::branch::key(&step.repository.id, name);
-        let course = self.courses.get_mut(&key).expect("its course was begun");
-        let before = course.planned.head;
-        (course.planned.head, course.planned.base) = (head, tree);
+        let update = self.updates.get_mut(&key).expect("its course was begun");
+        let before = update.planned.head;
+        (update.planned.head, update.planned.base) = (head, tree);
         match view {
-            ReaderView::Unchanged => course.folded += std::mem::take(&mut course.planned.sealed).len(),
-            ReaderView::Changed => course.foreign = true,
+            ReaderView::Unchanged => update.folded += std::mem::take(&mut update.planned.sealed).len(),
+            ReaderView::Changed => update.foreign = true,
         }
-        self.draft.put(key, course.planned.encode());
-        let layer_number = (view == ReaderView::Unchanged).then_some(course.planned.last_layer);
+        self.draft.put(key, update.planned.encode());
+        let layer_number = (view == ReaderView::Unchanged).then_some(update.planned.last_layer);
         let what = RefMove {
             layer_number,
             ..RefMove::new(RefEvent::BranchMoved, name.as_str(), Some(before), Some(head))

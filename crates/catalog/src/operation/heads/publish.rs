@@ -46,7 +46,7 @@ impl Plan<'_> {
         self.finish_uploads().await?;
         let lanes = self.tag_lanes().await;
         let mut keys: Vec<Bytes> = answers.iter().map(|(request, _)| request.key()).collect();
-        keys.extend(self.courses.values().map(|course| record::repository::key(&course.repository.name)));
+        keys.extend(self.updates.values().map(|update| record::repository::key(&update.repository.name)));
         let mut txn = self.begin(&keys).await?;
         // Lock these before the branches: a later lock would advance the read timestamp past the branch
         // reads.
@@ -58,12 +58,12 @@ impl Plan<'_> {
                 None => return Ok(PublishOutcome::Outdated(lost_race(&row.subject))),
             }
         }
-        let mut records = Vec::with_capacity(self.courses.len());
-        for course in self.courses.values() {
-            match course.enter(self.context, &mut txn, !self.is_compared_only()).await? {
+        let mut records = Vec::with_capacity(self.updates.len());
+        for update in self.updates.values() {
+            match update.enter(self.context, &mut txn, !self.is_compared_only()).await? {
                 BranchCheck::As(record) => records.push(record),
-                BranchCheck::Another => return Ok(PublishOutcome::Outdated(lost_race(course.name.as_str()))),
-                BranchCheck::Dirty => return Ok(PublishOutcome::Dirty(course.address())),
+                BranchCheck::Another => return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str()))),
+                BranchCheck::Dirty => return Ok(PublishOutcome::Dirty(update.address())),
             }
         }
         for tag in &self.tags {
@@ -77,13 +77,13 @@ impl Plan<'_> {
         if results.iter().any(Option::is_some) && self.is_answered(answers, &*txn).await? {
             return Ok(PublishOutcome::Outdated(lost_race("the request")));
         }
-        for (course, repository) in self.courses.values().zip(repositories) {
+        for (update, repository) in self.updates.values().zip(repositories) {
             if let Admission::Outdated(deleted) =
-                course.admit(self.context, &mut *txn, repository.as_ref()).await?
+                update.admit(self.context, &mut *txn, repository.as_ref()).await?
             {
                 drop(txn);
-                self.context.release_deleted(&course.repository, deleted).await?;
-                return Ok(PublishOutcome::Outdated(lost_race(course.name.as_str())));
+                self.context.release_deleted(&update.repository, deleted).await?;
+                return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str())));
             }
         }
         self.write(&mut *txn, &records);
@@ -94,7 +94,7 @@ impl Plan<'_> {
             request.record(self.context, &mut *txn, answer.clone());
         }
         let ended = finish(txn, &self.subject()).await?;
-        self.courses.values().for_each(|course| self.context.tails.wake(&course.repository.id));
+        self.updates.values().for_each(|update| self.context.tails.wake(&update.repository.id));
         Ok(match ended {
             Attempt::Done(()) => PublishOutcome::Published,
             Attempt::LostRace(lost) => PublishOutcome::Lost(lost),
@@ -104,14 +104,14 @@ impl Plan<'_> {
     /// Begins the kind of transaction that the plan needs. A single branch without a fence is only compared.
     async fn begin(&self, requests: &[Bytes]) -> Result<Box<dyn Transaction>> {
         if self.is_compared_only() {
-            let keys: Vec<Bytes> = requests.iter().chain(self.courses.keys()).cloned().collect();
+            let keys: Vec<Bytes> = requests.iter().chain(self.updates.keys()).cloned().collect();
             return Ok(prefetch_transaction(self.context.begin().await?, &keys).await?);
         }
         self.context.begin_exclusive().await
     }
 
     fn is_compared_only(&self) -> bool {
-        self.courses.len() == 1 && self.tags.is_empty() && self.courses.values().all(|course| !course.foreign)
+        self.updates.len() == 1 && self.tags.is_empty() && self.updates.values().all(|update| !update.foreign)
     }
 
     /// Returns whether any of the requests has a stored result that has not expired.
@@ -145,9 +145,9 @@ impl Plan<'_> {
         for (key, commit) in &self.commits {
             txn.put(key.clone(), commit.clone());
         }
-        for ((key, course), record) in self.courses.iter().zip(records) {
+        for ((key, update), record) in self.updates.iter().zip(records) {
             txn.put(key.clone(), record.encode());
-            drop_layers(txn, key, &course.found.sealed[..course.folded], now);
+            drop_layers(txn, key, &update.found.sealed[..update.folded], now);
         }
         for (repository, pending) in self.pending_copies() {
             txn.put(pending.key(&repository, self.context.random().bytes()), pending.encode());
@@ -163,7 +163,7 @@ impl Plan<'_> {
 
     /// Returns the subject of errors: the first branch or tag.
     fn subject(&self) -> String {
-        let branch = self.courses.values().next().map(|course| course.name.to_string());
+        let branch = self.updates.values().next().map(|update| update.name.to_string());
         branch.or_else(|| self.tags.first().map(|tag| tag.name.to_string())).unwrap_or_default()
     }
 }

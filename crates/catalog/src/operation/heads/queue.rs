@@ -30,7 +30,7 @@ use moka::sync::Cache;
 use branch_queue::{BranchQueue, QueueSlot};
 use request::HeadRequest;
 pub(crate) use request::Step;
-use under_way::UnderWay;
+use under_way::InFlight;
 
 use super::head_update::HeadUpdate;
 use crate::branch_address::BranchAddress;
@@ -70,7 +70,7 @@ impl BranchQueues {
         update.check()?;
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
-        let _under_way = UnderWay::begin();
+        let _under_way = InFlight::begin();
         let (request, answer) = HeadRequest::of_one(repository, update, by);
         self.of(&at).enter(self, &at, request)?;
         let made = answer.await.unwrap_or_else(|_| {
@@ -93,7 +93,7 @@ impl BranchQueues {
         by: &RequestContext,
     ) -> Result<Vec<CommitId>> {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
-        let _under_way = UnderWay::begin();
+        let _under_way = InFlight::begin();
         let _slots = self.reserve(&branches).await?;
         let (set, answer) = HeadRequest::of_set(steps, by, identity);
         self.run_batch(None, vec![set]).await;

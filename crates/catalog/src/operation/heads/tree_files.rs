@@ -26,7 +26,7 @@ use crate::context::Context;
 use crate::record::RepositoryRecord;
 
 /// Maximum total size of in-flight files, in bytes; further writes wait.
-const BYTES_UNDER_WAY: usize = 64 << 20;
+const MAX_IN_FLIGHT_BYTES: usize = 64 << 20;
 /// Minimum size that a file is counted as, which limits the number of in-flight files.
 const LEAST_BYTES: usize = 256 << 10;
 /// The unit in which sizes are counted, in bytes.
@@ -105,14 +105,14 @@ struct UploadStore {
 /// The upload state of a file.
 #[derive(Clone)]
 enum Upload {
-    UnderWay(Bytes),
+    InFlight(Bytes),
     Written,
     Failed(TreeError),
 }
 
 impl UploadStore {
     fn new(inner: Arc<dyn RangeStore>) -> Self {
-        let room = Arc::new(Semaphore::new(BYTES_UNDER_WAY / UNIT));
+        let room = Arc::new(Semaphore::new(MAX_IN_FLIGHT_BYTES / UNIT));
         let (files, tasks, durable) = (Arc::default(), Mutex::default(), AtomicUsize::new(0));
         Self { inner, files, tasks, room, namespace: None, durable }
     }
@@ -124,23 +124,23 @@ impl UploadStore {
     /// Returns the bytes of an in-flight file; `None` if it is already stored or unknown.
     fn under_way(&self, file: FileId) -> Result<Option<Bytes>, TreeError> {
         match self.files.lock().get(&file) {
-            Some(Upload::UnderWay(bytes)) => Ok(Some(bytes.clone())),
+            Some(Upload::InFlight(bytes)) => Ok(Some(bytes.clone())),
             Some(Upload::Failed(error)) => Err(error.clone()),
             Some(Upload::Written) | None => Ok(None),
         }
     }
 
     async fn put(&self, file: FileId, bytes: Bytes) -> Result<(), TreeError> {
-        let units = bytes.len().clamp(LEAST_BYTES, BYTES_UNDER_WAY).div_ceil(UNIT);
+        let units = bytes.len().clamp(LEAST_BYTES, MAX_IN_FLIGHT_BYTES).div_ceil(UNIT);
         let units = u32::try_from(units).expect("what may be under way is counted in few units");
         let room = Arc::clone(&self.room).acquire_many_owned(units).await;
         let room = room.expect("the semaphore is never closed");
         {
             let mut files = self.files.lock();
-            if matches!(files.get(&file), Some(Upload::UnderWay(_) | Upload::Written)) {
+            if matches!(files.get(&file), Some(Upload::InFlight(_) | Upload::Written)) {
                 return Ok(());
             }
-            files.insert(file, Upload::UnderWay(bytes.clone()));
+            files.insert(file, Upload::InFlight(bytes.clone()));
         }
         let (inner, files) = (Arc::clone(&self.inner), Arc::clone(&self.files));
         let upload = async move {

@@ -24,7 +24,7 @@ use crate::load::load_repository;
 use crate::resolve::resolve;
 
 /// Number of commits checked between two progress reports.
-const COMMITS_A_WORD: u64 = 256;
+const COMMITS_PER_REPORT: u64 = 256;
 
 /// A request to check a repository.
 #[derive(Debug, Clone, Default)]

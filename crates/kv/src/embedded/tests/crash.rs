@@ -2,7 +2,7 @@
 
 use super::{
     disk::{Disk, Plan},
-    workload::{self, Told},
+    workload::{self, ReportedOutcome},
     *,
 };
 use bytes::Bytes;
@@ -14,7 +14,7 @@ use std::{
 const SEEDS: u64 = 150;
 
 /// Runs the workload until the power fails; returns the resulting disk and the outcomes reported until then.
-async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<Told>) {
+async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<ReportedOutcome>) {
     let disk = Disk::new();
     let store = open_on(disk.clone()).unwrap();
     disk.follow(plan);

@@ -36,7 +36,7 @@ async fn a_disk_full_at_any_write_loses_nothing_and_acknowledges_nothing_false()
     assert!(unknown > 10, "the disk ran full in some commits, not {unknown}");
 }
 
-async fn assert_halted_if_any_failed(store: &Embedded, told: &[workload::Told]) {
+async fn assert_halted_if_any_failed(store: &Embedded, told: &[workload::ReportedOutcome]) {
     let failed = workload::any(told, |outcome| matches!(outcome, Outcome::Refused(_) | Outcome::Unknown(_)));
     match store.begin(Mode::Optimistic).await {
         Ok(_) => assert!(!failed, "a store in doubt takes no writes: {told:?}"),

@@ -12,14 +12,14 @@ const KEYS: usize = 3;
 
 /// The reported outcome of a transaction.
 #[derive(Debug)]
-pub(super) struct Told {
+pub(super) struct ReportedOutcome {
     name: String,
     outcome: Outcome,
 }
 
 /// Runs concurrent writers until each has finished or has had a transaction refused. Each round on a store
 /// needs its own number.
-pub(super) async fn run(store: &Embedded, round: usize) -> Vec<Told> {
+pub(super) async fn run(store: &Embedded, round: usize) -> Vec<ReportedOutcome> {
     let mut writers = JoinSet::new();
     for writer in 0..WRITERS {
         writers.spawn(write(store.clone(), round, writer));
@@ -27,7 +27,7 @@ pub(super) async fn run(store: &Embedded, round: usize) -> Vec<Told> {
     writers.join_all().await.into_iter().flatten().collect()
 }
 
-async fn write(store: Embedded, round: usize, writer: usize) -> Vec<Told> {
+async fn write(store: Embedded, round: usize, writer: usize) -> Vec<ReportedOutcome> {
     let mut told = Vec::new();
     for turn in 0..TURNS {
         let Ok(mut txn) = store.begin(Mode::Optimistic).await else { break };
@@ -40,7 +40,7 @@ async fn write(store: Embedded, round: usize, writer: usize) -> Vec<Told> {
             txn.put(Bytes::from_static(b"shared"), Bytes::from(name.clone()));
         }
         let outcome = txn.commit().await;
-        told.push(Told { name, outcome });
+        told.push(ReportedOutcome { name, outcome });
     }
     told
 }
@@ -50,9 +50,9 @@ fn key_of(name: &str, key: usize) -> Bytes {
 }
 
 /// Checks the store's content against the outcomes reported to its writers.
-pub(super) async fn check(store: &Embedded, told: &[Told]) -> Result<(), String> {
+pub(super) async fn check(store: &Embedded, told: &[ReportedOutcome]) -> Result<(), String> {
     let snapshot = store.snapshot().await.map_err(|error| error.to_string())?;
-    for Told { name, outcome } in told {
+    for ReportedOutcome { name, outcome } in told {
         let range = KeyRange::prefix(format!("{name}/").as_bytes());
         let found =
             snapshot.scan(&range, ScanOptions::first(9)).await.map_err(|error| error.to_string())?.len();
@@ -69,11 +69,11 @@ pub(super) async fn check(store: &Embedded, told: &[Told]) -> Result<(), String>
 }
 
 /// Asserts that the store accepts new transactions, with timestamps above all earlier ones.
-pub(super) async fn assert_writable(store: &Embedded, told: &[Told]) {
+pub(super) async fn assert_writable(store: &Embedded, told: &[ReportedOutcome]) {
     let mut txn = store.begin(Mode::Optimistic).await.unwrap();
     txn.put(Bytes::from_static(b"shared"), Bytes::from_static(b"after"));
     let Outcome::Committed(after) = txn.commit().await else { panic!("the store was opened again") };
-    for Told { outcome, .. } in told {
+    for ReportedOutcome { outcome, .. } in told {
         assert!(
             !matches!(outcome, Outcome::Committed(before) if *before >= after),
             "{outcome:?}, then {after}"
@@ -82,6 +82,6 @@ pub(super) async fn assert_writable(store: &Embedded, told: &[Told]) {
 }
 
 /// Returns whether any transaction had a matching outcome.
-pub(super) fn any(told: &[Told], matching: impl Fn(&Outcome) -> bool) -> bool {
+pub(super) fn any(told: &[ReportedOutcome], matching: impl Fn(&Outcome) -> bool) -> bool {
     told.iter().any(|told| matching(&told.outcome))
 }

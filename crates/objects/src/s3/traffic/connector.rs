@@ -64,7 +64,7 @@ impl Traffic {
         let _place = self.place().await;
         let under_way = &self.meters().under_way;
         under_way.increment(1.0);
-        let _under_way = Leaving(under_way);
+        let _under_way = InFlightGuard(under_way);
         let started = Instant::now();
         let answer = match second(&request) {
             Some(second) => self.send_twice(connector, request, second).await,
@@ -106,9 +106,9 @@ fn second(request: &HttpRequest) -> Option<HttpRequest> {
 }
 
 /// Guard that decrements the in-flight gauge, even if the request is cancelled.
-struct Leaving<'t>(&'t metrics::Gauge);
+struct InFlightGuard<'t>(&'t metrics::Gauge);
 
-impl Drop for Leaving<'_> {
+impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
         self.0.decrement(1.0);
     }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::row::Write;
-use super::{Abort, Check, Fate, Lock, LockKind, Mutation, MutationKind, Mvcc, Prewrite, Range, Refusal};
+use super::{Abort, Check, KeyOutcome, Lock, LockKind, Mutation, MutationKind, Mvcc, Prewrite, Range, Refusal};
 
 impl Mvcc {
     /// Commits a transaction on `keys`, all or none. Idempotent.
@@ -23,8 +23,8 @@ impl Mvcc {
             }
             Some(_) => Ok(()),
             None => match self.fate(key, start) {
-                Fate::Committed(_) => Ok(()),
-                Fate::RolledBack | Fate::Unknown => Err(Refusal::TxnLockNotFound { start, key: key.clone() }),
+                KeyOutcome::Committed(_) => Ok(()),
+                KeyOutcome::RolledBack | KeyOutcome::Unknown => Err(Refusal::TxnLockNotFound { start, key: key.clone() }),
             },
         }
     }
@@ -63,8 +63,8 @@ impl Mvcc {
 
     fn check_not_committed(&self, key: &Bytes, start: u64) -> Result<(), Refusal> {
         match self.fate(key, start) {
-            Fate::Committed(commit) => Err(Abort::Committed { start, commit, key: key.clone() }.into()),
-            Fate::RolledBack | Fate::Unknown => Ok(()),
+            KeyOutcome::Committed(commit) => Err(Abort::Committed { start, commit, key: key.clone() }.into()),
+            KeyOutcome::RolledBack | KeyOutcome::Unknown => Ok(()),
         }
     }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::row::{Row, Write, WriteKind};
-use super::{Abort, Conflict, ConflictReason, Fate, Lock, LockKind, Mvcc, Refusal};
+use super::{Abort, Conflict, ConflictReason, KeyOutcome, Lock, LockKind, Mvcc, Refusal};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MutationKind {
@@ -146,8 +146,8 @@ impl Mvcc {
             let step = self.prewrite_step(request, mutation, max_ts);
             let step = match step {
                 Err(refusal) if may_be_late(&refusal) => match self.fate(&mutation.key, request.start) {
-                    Fate::Committed(commit) => return Ok(Planned::CommittedBefore(commit)),
-                    Fate::RolledBack | Fate::Unknown => Err(refusal),
+                    KeyOutcome::Committed(commit) => return Ok(Planned::CommittedBefore(commit)),
+                    KeyOutcome::RolledBack | KeyOutcome::Unknown => Err(refusal),
                 },
                 step => step,
             };

@@ -89,7 +89,7 @@ impl Write {
 
 /// The outcome of a transaction on a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub(crate) enum KeyOutcome {
     Committed(u64),
     RolledBack,
     /// There is no record.
@@ -108,13 +108,13 @@ impl Row {
     }
 
     /// Returns the recorded outcome of the transaction that began at `start`.
-    pub(super) fn fate(&self, start: u64) -> Fate {
+    pub(super) fn fate(&self, start: u64) -> KeyOutcome {
         let own = self.writes.range(start..).find(|(_, write)| write.start == start);
         match own {
-            Some((_, write)) if write.kind == WriteKind::Rollback => Fate::RolledBack,
-            Some((&commit, _)) => Fate::Committed(commit),
-            None if self.rolled_back(start) => Fate::RolledBack,
-            None => Fate::Unknown,
+            Some((_, write)) if write.kind == WriteKind::Rollback => KeyOutcome::RolledBack,
+            Some((&commit, _)) => KeyOutcome::Committed(commit),
+            None if self.rolled_back(start) => KeyOutcome::RolledBack,
+            None => KeyOutcome::Unknown,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use super::{Fate, Lock, LockKind, Mvcc, Refusal};
+use super::{KeyOutcome, Lock, LockKind, Mvcc, Refusal};
 
 /// The side effect of a status check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,9 +105,9 @@ impl Mvcc {
 
     fn check_missing(&mut self, check: &CheckTxn) -> Result<TxnStatus, Refusal> {
         match self.fate(&check.primary, check.start) {
-            Fate::Committed(commit) => return Ok(TxnStatus::Committed(commit)),
-            Fate::RolledBack => return Ok(TxnStatus::RolledBack(TxnAction::None)),
-            Fate::Unknown => {}
+            KeyOutcome::Committed(commit) => return Ok(TxnStatus::Committed(commit)),
+            KeyOutcome::RolledBack => return Ok(TxnStatus::RolledBack(TxnAction::None)),
+            KeyOutcome::Unknown => {}
         }
         if !check.rollback_if_missing {
             return Err(Refusal::TxnNotFound { start: check.start, primary: check.primary.clone() });
@@ -134,7 +134,7 @@ impl Mvcc {
     }
 
     fn settle_secondary(&mut self, key: &Bytes, start: u64) -> Secondaries {
-        if let Fate::Committed(commit) = self.fate(key, start) {
+        if let KeyOutcome::Committed(commit) = self.fate(key, start) {
             return Secondaries::Committed(commit);
         }
         self.roll_back_key(key, start, true);

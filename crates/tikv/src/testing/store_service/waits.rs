@@ -11,7 +11,7 @@ use crate::testing::api_version::misfit;
 use crate::testing::call::Call;
 use crate::testing::convert;
 use crate::testing::deadlock::Wait;
-use crate::testing::mvcc::{Conflict, ConflictReason, Fate, Refusal};
+use crate::testing::mvcc::{Conflict, ConflictReason, KeyOutcome, Refusal};
 use crate::testing::region_error;
 use crate::testing::shared::Shared;
 use crate::testing::store_call::{Answer, LockAttempt, attempt};
@@ -67,7 +67,7 @@ impl StoreService {
             return busy;
         }
         let fate = self.shared.state().mvcc.fate(&wait.key, wait.holder);
-        let conflict_commit = if let Fate::Committed(commit) = fate { commit } else { 0 };
+        let conflict_commit = if let KeyOutcome::Committed(commit) = fate { commit } else { 0 };
         convert::key_error(&Refusal::from(Conflict {
             start: wait.waiter,
             conflict_start: wait.holder,

@@ -23,7 +23,7 @@ const LOOKS: usize = 64;
 
 /// The addresses between two split points.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Stretch {
+struct ListingInterval {
     after: Option<String>,
     /// The inclusive upper bound.
     until: Option<String>,
@@ -64,7 +64,7 @@ pub(super) fn pages(
 async fn list(
     store: Arc<dyn ImportStore>,
     uri: String,
-    Stretch { mut after, until }: Stretch,
+    ListingInterval { mut after, until }: ListingInterval,
     mut first_page: Option<Page>,
     reader: mpsc::Sender<Result<Page>>,
 ) {
@@ -132,10 +132,10 @@ fn end_of(directory: &str) -> String {
     format!("{directory}{}", char::MAX)
 }
 
-fn stretches(cuts: &[String]) -> Vec<Stretch> {
+fn stretches(cuts: &[String]) -> Vec<ListingInterval> {
     let begins = std::iter::once(None).chain(cuts.iter().cloned().map(Some));
     let ends = cuts.iter().cloned().map(Some).chain(std::iter::once(None));
-    begins.zip(ends).map(|(after, until)| Stretch { after, until }).collect()
+    begins.zip(ends).map(|(after, until)| ListingInterval { after, until }).collect()
 }
 
 #[cfg(test)]
@@ -194,8 +194,8 @@ mod tests {
         let text = |text: &str| Some(text.to_owned());
         let found = stretches(&["a".to_owned(), "c".to_owned()]);
         let expected = [(None, text("a")), (text("a"), text("c")), (text("c"), None)];
-        assert_eq!(found, expected.map(|(after, until)| Stretch { after, until }));
-        assert_eq!(stretches(&[]), [Stretch { after: None, until: None }]);
+        assert_eq!(found, expected.map(|(after, until)| ListingInterval { after, until }));
+        assert_eq!(stretches(&[]), [ListingInterval { after: None, until: None }]);
     }
 
     #[test]

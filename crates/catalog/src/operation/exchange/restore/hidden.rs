@@ -21,13 +21,13 @@ use crate::record::pending_deletion::{self, PendingDeletion};
 const SILENCE: Duration = Duration::from_secs(3600);
 
 /// A repository that is being restored and is not visible yet.
-pub(super) struct Hidden {
+pub(super) struct UnpublishedRepository {
     pub(super) context: Context,
     /// The record that will be published.
     pub(super) repository: RepositoryRecord,
 }
 
-impl Hidden {
+impl UnpublishedRepository {
     pub(super) async fn begin(&self) -> Result<()> {
         let mut txn = self.context.begin().await?;
         txn.insert(self.key(), pending_deletion::encode(self.context.now()));

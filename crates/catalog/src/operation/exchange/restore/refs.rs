@@ -5,7 +5,7 @@ use braid_types::{BranchName, Commit, CommitId, Incarnation, RepositoryId, Resul
 use bytes::Bytes;
 
 use super::Restore;
-use super::hidden::Hidden;
+use super::hidden::UnpublishedRepository;
 use crate::record::{self, BranchRecord};
 use crate::refs_dump::{invalid, read_branch, read_commit, read_tag};
 use crate::view::Reads;
@@ -91,7 +91,7 @@ async fn batch(reader: &mut LabelledReader) -> Result<Vec<LabelledRecord>> {
     Ok(records)
 }
 
-async fn put(hidden: &Hidden, rows: Vec<(Bytes, Bytes)>) -> Result<usize> {
+async fn put(hidden: &UnpublishedRepository, rows: Vec<(Bytes, Bytes)>) -> Result<usize> {
     if !rows.is_empty() {
         hidden.put(&rows).await?;
     }

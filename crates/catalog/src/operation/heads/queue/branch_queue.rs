@@ -197,7 +197,7 @@ impl Entry {
 
 /// Processes the queue until it is empty.
 async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
-    let ending = Ending(queue);
+    let ending = TaskGuard(queue);
     while let Some(next) = ending.0.next() {
         match next {
             Next::Batch(requests) => {
@@ -219,9 +219,9 @@ async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
 
 /// Lets the next request start a new task if this one stops unexpectedly. Waiting callers notice through
 /// their channels.
-struct Ending(Arc<BranchQueue>);
+struct TaskGuard(Arc<BranchQueue>);
 
-impl Drop for Ending {
+impl Drop for TaskGuard {
     fn drop(&mut self) {
         if std::thread::panicking() {
             *self.0.waiting.lock() = Waiting::default();

@@ -16,7 +16,7 @@ use crate::request::Request;
 use crate::request_context::RequestContext;
 
 /// The result of a request: the commit that each step created or named.
-type Made = Result<Vec<CommitId>>;
+type RequestResult = Result<Vec<CommitId>>;
 
 /// A request and the channel for its result.
 #[derive(Debug)]
@@ -27,7 +27,7 @@ pub(super) struct HeadRequest {
     pub(super) is_set: bool,
     by: RequestContext,
     fingerprint: [u8; 32],
-    answer: oneshot::Sender<Made>,
+    answer: oneshot::Sender<RequestResult>,
     hooks_asked: bool,
     /// The caller's tracing span.
     pub(super) span: Span,
@@ -47,7 +47,7 @@ impl HeadRequest {
         repository: &RepositoryName,
         update: impl HeadUpdate + 'static,
         by: &RequestContext,
-    ) -> (Self, oneshot::Receiver<Made>) {
+    ) -> (Self, oneshot::Receiver<RequestResult>) {
         let identity = update.identity(repository);
         let step = Step { repository: repository.clone(), update: Box::new(update), name: None };
         Self::new(vec![step], false, by, identity)
@@ -57,7 +57,7 @@ impl HeadRequest {
         steps: Vec<Step>,
         by: &RequestContext,
         identity: IdentityHasher,
-    ) -> (Self, oneshot::Receiver<Made>) {
+    ) -> (Self, oneshot::Receiver<RequestResult>) {
         Self::new(steps, true, by, identity)
     }
 
@@ -66,7 +66,7 @@ impl HeadRequest {
         is_set: bool,
         by: &RequestContext,
         identity: IdentityHasher,
-    ) -> (Self, oneshot::Receiver<Made>) {
+    ) -> (Self, oneshot::Receiver<RequestResult>) {
         let (answer, answered) = oneshot::channel();
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
@@ -102,12 +102,12 @@ impl HeadRequest {
     }
 
     /// Sends the result, unless the caller is gone.
-    pub(super) fn answer(self, made: Made) {
+    pub(super) fn answer(self, made: RequestResult) {
         let _ = self.answer.send(made);
     }
 
     /// Adds its steps to a plan and returns their commits; `None` if the caller is gone.
-    pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<Made> {
+    pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<RequestResult> {
         let (steps, by) = (&self.steps, &self.by);
         let planned = async {
             let mut made = Vec::with_capacity(steps.len());

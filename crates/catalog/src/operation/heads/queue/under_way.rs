@@ -3,9 +3,9 @@
 use metrics::Gauge;
 
 /// Counts an update, or a set of them, until it is dropped.
-pub(super) struct UnderWay(Gauge);
+pub(super) struct InFlight(Gauge);
 
-impl UnderWay {
+impl InFlight {
     pub(super) fn begin() -> Self {
         let updates = metrics::gauge!("braid_branch_updates_under_way");
         updates.increment(1.0);
@@ -13,7 +13,7 @@ impl UnderWay {
     }
 }
 
-impl Drop for UnderWay {
+impl Drop for InFlight {
     fn drop(&mut self) {
         self.0.decrement(1.0);
     }

@@ -7,7 +7,7 @@ use braid_kv::Snapshot;
 use braid_types::{Commit, CommitId, Result};
 
 use super::records::Stored;
-use super::{COMMITS_A_WORD, FaultPlace, Fsck, FsckEvent};
+use super::{COMMITS_PER_REPORT, FaultPlace, Fsck, FsckEvent};
 use crate::gc_guards::is_collected;
 
 /// Commits that are to be checked, each once.
@@ -48,7 +48,7 @@ impl Fsck {
             Stored::Missing => self.tell_of(FaultPlace::Commit(id), "it is missing".to_owned()),
         }
         self.progress.commits += 1;
-        if self.progress.commits.is_multiple_of(COMMITS_A_WORD) {
+        if self.progress.commits.is_multiple_of(COMMITS_PER_REPORT) {
             self.found.push_back(FsckEvent::Progress(self.progress));
         }
         Ok(())

@@ -188,7 +188,7 @@ impl GroupCommit {
 
 /// Runs groups until the queue is empty.
 async fn run(context: Context, group: Arc<GroupCommit>) {
-    let ending = Ending(group);
+    let ending = TaskGuard(group);
     loop {
         ending.0.settle().await;
         let Some(queued) = ending.0.next() else { return };
@@ -203,9 +203,9 @@ async fn run(context: Context, group: Arc<GroupCommit>) {
 
 /// Lets the next job start a new task if this one stops unexpectedly. Waiting callers notice through their
 /// channels.
-struct Ending(Arc<GroupCommit>);
+struct TaskGuard(Arc<GroupCommit>);
 
-impl Drop for Ending {
+impl Drop for TaskGuard {
     fn drop(&mut self) {
         if std::thread::panicking() {
             *self.0.waiting.lock() = Waiting::default();

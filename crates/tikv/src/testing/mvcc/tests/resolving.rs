@@ -39,7 +39,7 @@ fn a_transaction_lives_through_its_last_millisecond() {
     assert!(matches!(store.mvcc.check_txn(&check(1100)), Ok(TxnStatus::Locked(..))));
     let expired = TxnStatus::RolledBack(TxnAction::ExpireRollback);
     assert_eq!(store.mvcc.check_txn(&check(1101)), Ok(expired));
-    assert_eq!(store.mvcc.fate(b"a", START), Fate::RolledBack);
+    assert_eq!(store.mvcc.fate(b"a", START), KeyOutcome::RolledBack);
     assert_eq!(store.mvcc.holder(b"b"), Some(START));
     assert_eq!(store.mvcc.check_txn(&check(1101)), Ok(TxnStatus::RolledBack(TxnAction::None)));
 }
@@ -129,7 +129,7 @@ fn clean_up_spares_what_lives() {
     let alive = at_millisecond(1100);
     assert!(matches!(store.mvcc.clean_up(&"b".into(), START, alive), Err(Refusal::Locked { .. })));
     store.mvcc.clean_up(&"b".into(), START, 0).unwrap();
-    assert_eq!(store.mvcc.fate(b"b", START), Fate::RolledBack);
+    assert_eq!(store.mvcc.fate(b"b", START), KeyOutcome::RolledBack);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn a_region_is_resolved_as_far_as_it_goes() {
     assert_eq!(store.value("b", 20), Some("1".into()));
     assert_eq!((store.mvcc.holder(b"m"), store.mvcc.holder(b"c")), (Some(10), Some(12)));
     store.mvcc.resolve_range((b"a", b"m"), 12, 0).unwrap();
-    assert_eq!(store.mvcc.fate(b"c", 12), Fate::RolledBack);
+    assert_eq!(store.mvcc.fate(b"c", 12), KeyOutcome::RolledBack);
     store.mvcc.resolve(&keys(&["m"]), 10, 20).unwrap();
     store.mvcc.resolve(&keys(&["m"]), 10, 20).unwrap();
     assert!(store.mvcc.resolve(&keys(&["m", "c"]), 10, 20).is_err(), "nobody claimed one of them");

@@ -104,8 +104,8 @@ fn a_rollback_and_a_commit_at_one_timestamp_are_both_known() {
             store.mvcc.commit(&keys(&["a"]), 10, 20).unwrap();
             store.mvcc.clean_up(&"a".into(), 20, 0).unwrap();
         }
-        assert_eq!(store.mvcc.fate(b"a", 10), Fate::Committed(20));
-        assert_eq!(store.mvcc.fate(b"a", 20), Fate::RolledBack);
+        assert_eq!(store.mvcc.fate(b"a", 10), KeyOutcome::Committed(20));
+        assert_eq!(store.mvcc.fate(b"a", 20), KeyOutcome::RolledBack);
         assert_eq!(store.value("a", 20), Some("1".into()));
         let refusal = only(store.prewrite(&claim(20, vec![put("a", "2")])));
         assert_eq!(reason(&refusal), ConflictReason::SelfRolledBack);
