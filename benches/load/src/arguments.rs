@@ -128,23 +128,23 @@ fn named(text: &str) -> Result<(String, String), &'static str> {
         Some((name, value)) if !name.is_empty() && !value.is_empty() => {
             Ok((name.to_owned(), value.to_owned()))
         }
-        _ => Err("it is given as NAME=URI, where NAME is that of the target"),
+        _ => Err("expected NAME=URI, where NAME is the target's name"),
     }
 }
 
 fn clients(text: &str) -> Result<usize, &'static str> {
     let clients = text.parse().ok().filter(|clients| (1..=10_000).contains(clients));
-    clients.ok_or("there are 1 to 10,000 clients")
+    clients.ok_or("the number of clients must be 1 to 10,000")
 }
 
 fn rate(text: &str) -> Result<f64, &'static str> {
     let rate = text.parse().ok().filter(|rate: &f64| rate.is_finite() && (0.01..=1e7).contains(rate));
-    rate.ok_or("a rate is 0.01 to 10,000,000 calls a second")
+    rate.ok_or("the rate must be 0.01 to 10,000,000 calls per second")
 }
 
 fn seconds(text: &str) -> Result<Duration, &'static str> {
     let seconds = text.parse().ok().filter(|seconds| (0.01..=86_400.0).contains(seconds));
-    seconds.map(Duration::from_secs_f64).ok_or("a turn takes 0.01 to 86,400 seconds")
+    seconds.map(Duration::from_secs_f64).ok_or("the duration must be 0.01 to 86,400 seconds")
 }
 
 #[cfg(test)]
@@ -168,11 +168,11 @@ mod tests {
         for (arguments, reason) in [
             (["--rate", "0"], "0.01 to"),
             (["--rate", "NaN"], "0.01 to"),
-            (["--clients", "0"], "1 to 10,000 clients"),
+            (["--clients", "0"], "clients must be 1 to 10,000"),
             (["--seconds", "-1"], "unexpected argument"),
             (["--seconds", "inf"], "0.01 to"),
             (["--rounds", "0"], "not in 1"),
-            (["--objects", "1G"], "no count above zero"),
+            (["--objects", "1G"], "not a positive count"),
             (["--process", "braid"], "NAME=PID"),
             (["--key", "braid=id"], "NAME=ID:SECRET"),
             (["--namespace", "braid"], "NAME=URI"),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 
-use crate::arguments::{TargetOptions, Run};
+use crate::arguments::{Run, TargetOptions};
 use crate::call::{Call, Expected, Request};
 use crate::crew::{ClientPool, TurnResult};
 use crate::filling::fill;
@@ -59,7 +59,10 @@ pub(crate) async fn load(ground: &TargetOptions, variable: Variables<'_>) -> any
 pub(crate) fn check(arguments: &Run) -> anyhow::Result<()> {
     let names: Vec<&str> = arguments.ground.targets.iter().map(|target| target.name.as_str()).collect();
     for (place, name) in names.iter().enumerate() {
-        ensure!(!names[..place].contains(name), "two targets are called '{name}': name them, as in a=URL");
+        ensure!(
+            !names[..place].contains(name),
+            "two targets are named '{name}': give each a name, as in a=URL"
+        );
     }
     let keys = arguments.ground.keys.iter().map(|flag| flag.target.as_str());
     let processes = arguments.processes.iter().map(|flag| flag.target.as_str());
@@ -71,7 +74,7 @@ pub(crate) fn check(arguments: &Run) -> anyhow::Result<()> {
         for target in &arguments.ground.targets {
             ensure!(
                 workload.suits(target.api),
-                "'{}' cannot be measured on {}: S3 has nothing like it",
+                "'{}' cannot be measured on {}: not supported by the S3 API",
                 workload.name(),
                 target.url()
             );

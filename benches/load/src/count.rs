@@ -5,7 +5,7 @@
 /// # Errors
 /// A message that explains why the text is invalid.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
-    let refused = || format!("'{text}' is no count above zero: such are 500, 50k and 10M");
+    let refused = || format!("'{text}' is not a positive count such as 500, 50k or 10M");
     let (digits, unit) = match text.as_bytes().last() {
         Some(b'k' | b'K') => (&text[..text.len() - 1], 1000),
         Some(b'M') => (&text[..text.len() - 1], 1_000_000),

@@ -22,7 +22,7 @@ pub(crate) async fn fill(
     lake: Lake,
     namespace: Option<&str>,
 ) -> anyhow::Result<()> {
-    crew.first().create_repository(namespace).await.context("the repository cannot be made")?;
+    crew.first().create_repository(namespace).await.context("cannot create the repository")?;
     if is_there(crew, SEEDS[1]).await? && is_there(crew, &lake::path(lake.objects - 1)).await? {
         return check_end(crew, lake).await;
     }
@@ -89,7 +89,7 @@ async fn check_end(crew: &mut ClientPool, lake: Lake) -> anyhow::Result<()> {
     let more = crew.first().ask(&Request::List(list)).await?.items;
     ensure!(
         more == 0,
-        "the repository has a lake of more than {} objects: name another",
+        "the repository already has more than {} objects: use another one",
         grouped(lake.objects)
     );
     Ok(())

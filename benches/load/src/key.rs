@@ -47,7 +47,7 @@ impl FromStr for KeyFlag {
                 let key = Key { id: id.to_owned(), secret: secret.to_owned() };
                 Ok(Self { target: target.to_owned(), key })
             }
-            _ => Err("a key is given as NAME=ID:SECRET, where NAME is that of the target"),
+            _ => Err("expected NAME=ID:SECRET, where NAME is the target's name"),
         }
     }
 }

@@ -19,7 +19,7 @@ impl FromStr for ProcessFlag {
         let parts = text.split_once('=').and_then(|(target, id)| Some((target, id.parse().ok()?)));
         match parts {
             Some((target, id)) if !target.is_empty() && id > 0 => Ok(Self { target: target.to_owned(), id }),
-            _ => Err("a process is given as NAME=PID, where NAME is that of the target"),
+            _ => Err("expected NAME=PID, where NAME is the target's name"),
         }
     }
 }
@@ -30,14 +30,15 @@ impl FromStr for ProcessFlag {
 /// If the process does not exist or the system is not Linux.
 pub fn processor_time(id: u32) -> anyhow::Result<Duration> {
     let page = read(id, "stat")?;
-    let ticks = ticks(&page).with_context(|| format!("the kernel says '{page}' of process {id}"))?;
+    let ticks = ticks(&page)
+        .with_context(|| format!("cannot parse the kernel's statistics '{page}' for process {id}"))?;
     Ok(Duration::from_secs(ticks) / u32::try_from(rustix::param::clock_ticks_per_second())?)
 }
 
 /// Returns the resident memory of a process, in bytes.
 pub(crate) fn resident_bytes(id: u32) -> anyhow::Result<u64> {
     let page = read(id, "status")?;
-    resident(&page).with_context(|| format!("the kernel does not say how much memory process {id} has"))
+    resident(&page).with_context(|| format!("the kernel does not report the memory use of process {id}"))
 }
 
 fn read(id: u32, page: &str) -> anyhow::Result<String> {

@@ -32,7 +32,7 @@ impl Caller {
             Api::Grpc => Grpc::new(&target.address, key, repository).map(|grpc| Self::Grpc(Box::new(grpc))),
             Api::LakeFs => Ok(Self::LakeFs(Box::new(LakeFs::new(&target.address, key, repository)))),
             Api::S3 => {
-                let place = target.place.clone().context("a target of S3 has a bucket")?;
+                let place = target.place.clone().context("an S3 target needs a bucket")?;
                 Ok(Self::S3(Box::new(S3::new(&target.address, place, key, Arc::new(SystemClock)))))
             }
         };

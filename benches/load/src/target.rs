@@ -36,18 +36,18 @@ pub(crate) struct Place {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum InvalidTarget {
     #[error(
-        "'{0}' is none of grpc://HOST:PORT, lakefs+http://HOST:PORT and s3+http://HOST:PORT/BUCKET; a name may stand before it: NAME=URL"
+        "invalid target '{0}': expected grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET, optionally as NAME=URL"
     )]
     Scheme(String),
     #[error("'{0}' is not HOST:PORT")]
     Address(String),
-    #[error("'{0}' has a path, which only targets of S3 have")]
+    #[error("'{0}' has a path, which only S3 targets may have")]
     Path(String),
     #[error("'{0}' names no bucket: s3+http://HOST:PORT/BUCKET")]
     Bucket(String),
-    #[error("keys do not belong into the URL: give them by --key, or by variables")]
+    #[error("the URL must not contain a key: use --key or environment variables")]
     Key,
-    #[error("'{0}' is no name: it is made of letters, digits and '-'")]
+    #[error("'{0}' is not a valid name: use letters, digits and '-'")]
     Name(String),
 }
 

@@ -24,7 +24,7 @@ pub enum AuthError {
         name: String,
     },
     /// A user of that name exists.
-    #[error("there is a user '{name}' already")]
+    #[error("user '{name}' already exists")]
     UserExists {
         /// The name.
         name: String,
@@ -54,10 +54,10 @@ pub enum AuthError {
         id: String,
     },
     /// A key has already been created.
-    #[error("the installation has its first access key already")]
+    #[error("the installation already has its first access key")]
     AlreadySetUp,
     /// The stored secrets were sealed under another master key.
-    #[error("the master key is not the one that this store's secrets were sealed under")]
+    #[error("the master key does not match the one that sealed this store's secrets")]
     WrongMasterKey,
     /// A stored record is corrupt.
     #[error("the stored record '{record}' cannot be read: {reason}")]

@@ -38,7 +38,7 @@ impl From<[u8; 32]> for DerivedKeys {
 
 /// The text is not a master key. The error omits the text, which may be a mistyped key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a master key has 64 hexadecimal digits; this text has {length} characters or holds others")]
+#[error("a master key must be 64 hexadecimal digits; this text has {length} characters or a non-hex one")]
 pub struct InvalidMasterKey {
     /// Length of the text, in characters.
     pub length: usize,

@@ -48,7 +48,7 @@ impl Workers {
             }
         }
         let message = match tried.is_empty() {
-            true => "no worker can be asked now".to_owned(),
+            true => "no worker is available".to_owned(),
             false => tried.join("; "),
         };
         Err(Error::new(Code::Unavailable, "workers", message))
@@ -67,7 +67,7 @@ impl Member {
             Err(error) => {
                 Outcome::Failed.count(PARTS);
                 self.computing.health.failed();
-                tracing::debug!(worker = self.place.name, %error, "a worker computed no part");
+                tracing::debug!(worker = self.place.name, %error, "a worker failed to compute a part");
             }
         }
         computed

@@ -34,9 +34,9 @@ impl DiskSpace {
         match (self.was_full.swap(is_full, Ordering::Relaxed), is_full) {
             (false, true) => tracing::warn!(
                 %folder,
-                "the disk of the cache is full, so new files are kept in memory only: free some space, or lower --cache-disk"
+                "the cache disk is full, so new files are kept in memory only: free some space, or lower --cache-disk"
             ),
-            (true, false) => tracing::info!(%folder, "the disk of the cache has free space again"),
+            (true, false) => tracing::info!(%folder, "the cache disk has free space again"),
             _ => {}
         }
         is_full

@@ -134,7 +134,7 @@ impl FastCopy {
             match content {
                 // `write` records the outcome.
                 Ok(content) => drop(copy.write(&key, content).await),
-                Err(error) => tracing::debug!(key, %error, "a file could not be read to be copied"),
+                Err(error) => tracing::debug!(key, %error, "cannot read a file to copy it"),
             }
         });
     }
@@ -147,7 +147,7 @@ impl FastCopy {
         match &written {
             Ok(()) => self.shared.health.succeeded(),
             Err(error) => {
-                tracing::debug!(key, %error, "a file was not copied; it will be when it is read");
+                tracing::debug!(key, %error, "a file was not copied; it will be copied on its next read");
                 self.shared.health.failed();
             }
         }

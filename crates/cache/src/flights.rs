@@ -77,7 +77,7 @@ impl<K: Hash + Eq, V> Drop for FlightGuard<K, V> {
 /// Returns the error for work that panicked or whose runtime shut down.
 fn stopped(failure: &tokio::task::JoinError) -> TreeError {
     let code = if failure.is_panic() { Code::Internal } else { Code::Unavailable };
-    Error::new(code, "range cache", format!("reading a file was stopped: {failure}")).into()
+    Error::new(code, "range cache", format!("a file read was interrupted: {failure}")).into()
 }
 
 #[cfg(test)]

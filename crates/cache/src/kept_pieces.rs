@@ -162,7 +162,7 @@ impl CachedPieces {
                 Some((entry.value().clone(), place))
             }
             Err(error) => {
-                tracing::warn!(%error, "a file could not be read from the cache on the disk");
+                tracing::warn!(%error, "cannot read a file from the disk cache");
                 None
             }
         }
@@ -176,7 +176,7 @@ impl CachedPieces {
     /// Returns the value read from a piece. If the piece is corrupt, evicts it and returns `None`.
     fn sound<T>(&self, name: PieceName, read: Result<T, TreeError>) -> Option<T> {
         let failed = |error| {
-            tracing::error!(%error, "the cache on the disk is damaged; the file is read from the object store");
+            tracing::error!(%error, "the disk cache is damaged; reading the file from the object store");
             self.pieces.remove(&name);
         };
         read.map_err(failed).ok()

@@ -155,7 +155,7 @@ impl Source {
                 Tail::Short { needed } => wanted = needed.max(wanted + 1),
             }
         }
-        let what = format!("its index is not within the {wanted} bytes at its end that it should be in");
+        let what = format!("its index is not within its last {wanted} bytes");
         Err(TreeError::Corrupt { file: (*id).into(), what, offset: None })
     }
 
@@ -225,7 +225,7 @@ impl Source {
             }
             Err(ObjectError::InvalidRange { .. }) => Err(TreeError::Corrupt {
                 file,
-                what: "it ends before what is read of it".to_owned(),
+                what: "it ends before the requested range".to_owned(),
                 offset: None,
             }),
             Err(error) => Err(tree_error(file, &error)),
@@ -303,7 +303,7 @@ pub(crate) async fn off_the_runtime<T: Send + 'static>(
         Err(failure) => match failure.try_into_panic() {
             Ok(panic) => std::panic::resume_unwind(panic),
             Err(failure) => {
-                let message = format!("the check of a file was stopped: {failure}");
+                let message = format!("a file check was interrupted: {failure}");
                 Err(braid_types::Error::new(braid_types::Code::Unavailable, "range cache", message).into())
             }
         },

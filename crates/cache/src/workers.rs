@@ -299,9 +299,9 @@ impl Workers {
                     return;
                 }
                 Ok(Err(error)) => {
-                    tracing::debug!(worker = member.place.name, %error, "a worker took no file");
+                    tracing::debug!(worker = member.place.name, %error, "a worker did not accept a file");
                 }
-                Err(_) => tracing::debug!(worker = member.place.name, "a worker took no file in time"),
+                Err(_) => tracing::debug!(worker = member.place.name, "sending a file to a worker timed out"),
             }
             member.health.failed();
         }

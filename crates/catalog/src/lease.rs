@@ -125,7 +125,7 @@ impl Lease {
 
     fn lost(&self) -> Error {
         let task = self.task.name();
-        Error::new(Code::Conflict, task, format!("the lease of the {task} has passed to another run of it"))
+        Error::new(Code::Conflict, task, format!("the lease of the {task} was taken over by another run"))
     }
 }
 
@@ -201,7 +201,11 @@ mod tests {
         assert_eq!(turn(None, one, 0, false), LeaseAction::Take(first));
         assert_eq!(turn(Some(first), two, 99, false), LeaseAction::Wait);
         let again = lease(one, 2, 199);
-        assert_eq!(turn(Some(first), one, 99, false), LeaseAction::Take(again), "each run has a number of its own");
+        assert_eq!(
+            turn(Some(first), one, 99, false),
+            LeaseAction::Take(again),
+            "each run has a number of its own"
+        );
         assert_eq!(turn(Some(again), two, 199, false), LeaseAction::Take(lease(two, 3, 299)));
     }
 
@@ -216,6 +220,10 @@ mod tests {
             assert_eq!(turn(Some(free), holder, 119, true), LeaseAction::Wait);
             assert_eq!(turn(Some(free), holder, 120, true), LeaseAction::Take(lease(holder, 5, 220)));
         }
-        assert_eq!(turn(None, one, 20, true), LeaseAction::GiveBack(lease(one, 0, 20)), "it is free from now on");
+        assert_eq!(
+            turn(None, one, 20, true),
+            LeaseAction::GiveBack(lease(one, 0, 20)),
+            "it is free from now on"
+        );
     }
 }

@@ -26,7 +26,7 @@ impl Protection {
     pub fn new(patterns: Vec<String>) -> Result<Self> {
         if patterns.len() > limits::PROTECTION_PATTERNS {
             let message = format!(
-                "{} patterns are too many: a repository has at most {}",
+                "too many patterns ({}): the limit per repository is {}",
                 patterns.len(),
                 limits::PROTECTION_PATTERNS
             );

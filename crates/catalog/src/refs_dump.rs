@@ -190,10 +190,10 @@ fn decode<M: Message + Default>(found: &LabelledRecord) -> Result<M> {
 
 fn check_key(found: &LabelledRecord, id: &str, identity: &str) -> Result<()> {
     if found.record.key != id.as_bytes() {
-        return Err(corrupt(found, &format!("it is of '{id}'")));
+        return Err(corrupt(found, &format!("it belongs to '{id}'")));
     }
     if found.record.identity() != identity.as_bytes() {
-        return Err(corrupt(found, "its identity is another one than its data says"));
+        return Err(corrupt(found, "its identity does not match its data"));
     }
     Ok(())
 }
@@ -204,7 +204,7 @@ fn parse<T: std::str::FromStr<Err = Error>>(found: &LabelledRecord, id: &str) ->
 
 fn time(found: &LabelledRecord, timestamp: Timestamp) -> Result<Time> {
     let nanos = u32::try_from(timestamp.nanos).ok().filter(|&nanos| nanos < 1_000_000_000);
-    let nanos = nanos.ok_or_else(|| corrupt(found, "its time is none"))?;
+    let nanos = nanos.ok_or_else(|| corrupt(found, "its time is invalid"))?;
     Ok(Time { seconds: timestamp.seconds, nanos })
 }
 

@@ -110,7 +110,7 @@ async fn by_prefix(
         [] => Ok(None),
         [(key, _)] => record::commit::parse_key(&repository.id, key).map(Some),
         _ => {
-            let message = format!("'{prefix}' is the beginning of several commit ids");
+            let message = format!("commit id prefix '{prefix}' is ambiguous");
             Err(Error::new(Code::AmbiguousRef, prefix, message))
         }
     }

@@ -59,7 +59,7 @@ pub(crate) struct Picked {
 pub(crate) fn reference(text: &str) -> Result<RefExpression, String> {
     if text.contains('/') {
         return Err(
-            "give the ref alone, such as 'main': the repository is that of the address before it".into()
+            "give only the ref, such as 'main': the repository is taken from the preceding address".into()
         );
     }
     RefExpression::parse(text).map_err(|error| error.to_string())
@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn refs_and_times_are_checked() {
         assert_eq!(reference("main~1").unwrap().text(), "main~1");
-        assert!(reference("braid://repo/main").unwrap_err().contains("give the ref alone"));
+        assert!(reference("braid://repo/main").unwrap_err().contains("give only the ref"));
         assert!(reference("a b").is_err());
         assert_eq!(time("1970-01-01T00:00:09Z"), Ok(Time::from_seconds(9)));
         assert!(time("yesterday").is_err());

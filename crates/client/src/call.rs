@@ -282,5 +282,5 @@ pub(crate) fn as_many<T>(asked: usize, answered: Vec<T>) -> Result<Vec<T>, Error
     if answered.len() == asked {
         return Ok(answered);
     }
-    Err(malformed(&format!("it has {} items where {asked} were asked for", answered.len())))
+    Err(malformed(&format!("it has {} items, expected {asked}", answered.len())))
 }

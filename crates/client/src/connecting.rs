@@ -41,7 +41,7 @@ fn tls_reason(error: &rustls::Error) -> String {
         }
         // The verifier has no variant of its own for it.
         other if other.to_string().contains("CaUsedAsEndEntity") => {
-            "its certificate is an authority's own (CA:TRUE), not a server's".to_owned()
+            "its certificate is a CA certificate (CA:TRUE), not a server certificate".to_owned()
         }
         other => other.to_string(),
     }

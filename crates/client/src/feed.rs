@@ -97,7 +97,7 @@ impl Watching {
         let next = loop {
             match self.events.try_next().await {
                 Err(error) if self.has_begun && error.is_retryable() => {
-                    tracing::warn!(%error, "the watch connects again");
+                    tracing::warn!(%error, "reconnecting the watch");
                 }
                 next => break next?,
             }

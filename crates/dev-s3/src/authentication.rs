@@ -144,7 +144,7 @@ impl Authentication {
 
 fn check_time(claim: &Claim, now: Time) -> S3Result<()> {
     let signed_at = parse_compact(&claim.signed_at);
-    let signed_at = signed_at.ok_or_else(|| s3_error!(AccessDenied, "X-Amz-Date is no time"))?;
+    let signed_at = signed_at.ok_or_else(|| s3_error!(AccessDenied, "invalid X-Amz-Date"))?;
     if signed_at.since(now) > SKEW {
         return Err(s3_error!(RequestTimeTooSkewed, "the request was signed in the future"));
     }

@@ -42,9 +42,7 @@ pub(crate) fn check_headers(headers: &HeaderMap) -> S3Result<()> {
         ));
     }
     match MISSING.iter().find(|name| headers.contains_key(**name)) {
-        Some(name) => {
-            Err(s3_error!(NotImplemented, "a directory bucket does not have what \"{name}\" asks for"))
-        }
+        Some(name) => Err(s3_error!(NotImplemented, "a directory bucket does not support \"{name}\"")),
         None => Ok(()),
     }
 }
@@ -66,7 +64,7 @@ pub(crate) async fn check_deletion(headers: &HeaderMap, body: Body) -> S3Result<
         ));
     }
     if headers.contains_key("x-amz-trailer") {
-        return Err(s3_error!(NotImplemented, "DeleteObjects is taken with its checksum in a header only"));
+        return Err(s3_error!(NotImplemented, "the checksum of DeleteObjects must be in a header"));
     }
     let body = to_bytes(body, LONGEST_DELETION).await;
     let body = body.map_err(|_| s3_error!(MaxMessageLengthExceeded, "the request is too long"))?;

@@ -47,7 +47,7 @@ pub(crate) fn without_signatures(
         return Ok(body);
     }
     if declared != SIGNED && declared != WITH_TRAILER {
-        return Err(s3_error!(NotImplemented, "payloads of the form {declared} are not taken"));
+        return Err(s3_error!(NotImplemented, "payloads of the form {declared} are not supported"));
     }
     request.headers.insert(PAYLOAD, HeaderValue::from_static(UNSIGNED));
     request.headers.entry("x-amz-trailer").or_insert(HeaderValue::from_static(""));

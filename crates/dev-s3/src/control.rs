@@ -41,7 +41,7 @@ pub(crate) async fn answer(middleware: &Middleware, request: &mut Request<Body>)
 fn nothing() -> Response<Body> {
     text(
         StatusCode::NOT_FOUND,
-        "there are GET and DELETE counters, GET and PUT settings, GET credentials, DELETE objects/BUCKET\n",
+        "available: GET and DELETE counters, GET and PUT settings, GET credentials, DELETE objects/BUCKET\n",
     )
 }
 

@@ -33,7 +33,7 @@ pub enum Fault {
 /// Error for an unknown fault name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unknown fault \"{0}\": there are slow-down, lost-reply, cut-body, error-in-answer, conflict, ended-session, flipped-bit"
+    "unknown fault \"{0}\": expected one of slow-down, lost-reply, cut-body, error-in-answer, conflict, ended-session, flipped-bit"
 )]
 pub struct UnknownFault(String);
 

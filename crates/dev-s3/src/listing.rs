@@ -69,9 +69,8 @@ impl<T: Clone> Listings<T> {
             from: place.from,
         });
         drop(tokens);
-        let place = place.ok_or_else(|| {
-            s3_error!(InvalidArgument, "the continuation token does not come from a listing like this")
-        })?;
+        let place = place
+            .ok_or_else(|| s3_error!(InvalidArgument, "the continuation token belongs to another listing"))?;
         Ok(self.page(place, length))
     }
 

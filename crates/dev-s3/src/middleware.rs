@@ -115,7 +115,10 @@ impl Middleware {
             return Some(refused(s3_error!(SlowDown, "Please reduce your request rate.")));
         }
         if injects(Fault::Conflict) {
-            return Some(refused(s3_error!(ConditionalRequestConflict, "another request got in between")));
+            return Some(refused(s3_error!(
+                ConditionalRequestConflict,
+                "conflict with a concurrent request"
+            )));
         }
         if injects(Fault::ErrorInAnswer) {
             let mut answer =
@@ -197,7 +200,9 @@ impl Middleware {
         let mode = match asked.parts.headers.get("x-amz-create-session-mode").map(HeaderValue::as_bytes) {
             None | Some(b"ReadWrite") => Mode::ReadWrite,
             Some(b"ReadOnly") => Mode::ReadOnly,
-            Some(_) => return refused(s3_error!(InvalidRequest, "a session is ReadWrite or ReadOnly")),
+            Some(_) => {
+                return refused(s3_error!(InvalidRequest, "the session mode must be ReadWrite or ReadOnly"));
+            }
         };
         let (token, session) =
             self.authentication.sessions.begin(asked.target.bucket().unwrap_or_default(), mode, life);

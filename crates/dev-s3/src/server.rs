@@ -63,7 +63,7 @@ impl Default for Options {
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The address is not a loopback address. That is required because the access key is public.
-    #[error("{0} is no loopback address: this server is for programs on this machine only")]
+    #[error("{0} is not a loopback address: this server is for local use only")]
     NotLoopback(SocketAddr),
     /// The address cannot be bound.
     #[error("cannot listen on {0}")]

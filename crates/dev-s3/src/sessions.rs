@@ -79,7 +79,7 @@ impl Sessions {
         let session = known.get(token).filter(|session| session.key_id == key_id);
         let session = session.ok_or_else(|| s3_error!(InvalidToken, "there is no such session"))?;
         if session.bucket != bucket {
-            return Err(s3_error!(AccessDenied, "the session is for another bucket than \"{bucket}\""));
+            return Err(s3_error!(AccessDenied, "the session is not for bucket \"{bucket}\""));
         }
         if session.ends_at <= self.clock.now() {
             return Err(s3_error!(ExpiredToken, "the session has ended"));

@@ -77,13 +77,13 @@ impl Settings {
         let invalid = |rule: &str| Err(InvalidSettings(rule.to_owned()));
         let is_latency = |milliseconds: f64| (0.0..=3_600_000.0).contains(&milliseconds);
         if !is_latency(self.latency_ms) || !is_latency(self.directory_latency_ms) {
-            return invalid("a latency is 0 to 3,600,000 milliseconds");
+            return invalid("latency must be 0 to 3,600,000 milliseconds");
         }
         if !self.faults.values().all(|rate| (0.0..=1.0).contains(rate)) {
-            return invalid("the rate of a fault is 0 to 1");
+            return invalid("a fault rate must be 0 to 1");
         }
         if self.session_seconds == 0 || self.credentials_seconds == 0 {
-            return invalid("sessions and credentials live for a second at least");
+            return invalid("sessions and credentials must last at least a second");
         }
         Ok(())
     }

@@ -53,7 +53,7 @@ impl Claim {
         };
         let lives = value("X-Amz-Expires")?.parse().ok().filter(|seconds| (1..=604_800).contains(seconds));
         let lives = lives.ok_or_else(|| {
-            s3_error!(AuthorizationQueryParametersError, "X-Amz-Expires is 1 to 604800 seconds")
+            s3_error!(AuthorizationQueryParametersError, "X-Amz-Expires must be 1 to 604800 seconds")
         })?;
         Self::new(
             &value("X-Amz-Credential")?,
@@ -67,7 +67,7 @@ impl Claim {
     fn of_header(header: &str, headers: &HeaderMap) -> S3Result<Self> {
         let fields = header
             .strip_prefix(ALGORITHM)
-            .ok_or_else(|| s3_error!(InvalidRequest, "the signature is not one of Version 4, {ALGORITHM}"))?;
+            .ok_or_else(|| s3_error!(InvalidRequest, "the signature must use Version 4, {ALGORITHM}"))?;
         let field = |wanted: &str| {
             let mut fields = fields.split(',').filter_map(|field| field.trim().split_once('='));
             let found = fields.find(|(name, _)| *name == wanted).map(|(_, value)| value.to_owned());
@@ -87,7 +87,7 @@ impl Claim {
         signature: String,
         lives: Option<u64>,
     ) -> S3Result<Self> {
-        let malformed = || s3_error!(AuthorizationHeaderMalformed, "the credential has another form");
+        let malformed = || s3_error!(AuthorizationHeaderMalformed, "the credential is malformed");
         let parts: Vec<&str> = credential.rsplitn(5, '/').collect();
         let ["aws4_request", service, region, date, key_id] = parts[..] else { return Err(malformed()) };
         if !["s3", "s3express"].contains(&service) || !signed_at.starts_with(date) {
@@ -104,7 +104,7 @@ impl Claim {
     /// `SignatureDoesNotMatch`; `AccessDenied` if an `x-amz-` header is not signed.
     pub(crate) fn verify(&self, request: &Parts, target: &Target, secret: &str) -> S3Result<()> {
         let mismatch =
-            || s3_error!(SignatureDoesNotMatch, "the signature is not that of this request and key");
+            || s3_error!(SignatureDoesNotMatch, "the signature does not match this request and key");
         if let Some(name) = self.unsigned_header(&request.headers) {
             let message = "There were headers present in the request which were not signed";
             return Err(s3_error!(AccessDenied, "{message}: {name}"));

@@ -24,7 +24,7 @@ pub enum KvError {
         waited: Duration,
     },
     /// Waiting for the key would have created a cycle of waiting transactions.
-    #[error("waiting for the key '{}' would never end: its holder waits for this transaction", key.escape_ascii())]
+    #[error("deadlock on the key '{}': its holder is waiting for this transaction", key.escape_ascii())]
     Deadlock {
         /// The requested key.
         key: Bytes,
@@ -40,7 +40,7 @@ pub enum KvError {
         limit: usize,
     },
     /// The limit of open transactions is reached.
-    #[error("all of the {limit} transactions that may be open at once are open")]
+    #[error("the limit of {limit} open transactions is reached")]
     Busy {
         /// Maximum number of open transactions.
         limit: usize,
@@ -61,7 +61,7 @@ pub enum KvError {
     #[error("the store is closed")]
     Closed,
     /// An earlier write failed, so the store rejects writes until it is reopened.
-    #[error("the store takes no writes since an earlier one failed: {cause}")]
+    #[error("the store rejects writes because an earlier one failed: {cause}")]
     Halted {
         /// The failure that stopped it.
         cause: String,

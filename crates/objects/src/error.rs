@@ -42,7 +42,7 @@ pub enum ObjectError {
         rule: String,
     },
     /// No byte of the object is in the range.
-    #[error("the range asked for has no byte of object \"{key}\"")]
+    #[error("the requested range is outside object \"{key}\"")]
     InvalidRange {
         /// The requested key.
         key: String,
@@ -54,7 +54,7 @@ pub enum ObjectError {
         key: String,
     },
     /// An upload cannot be completed with these parts.
-    #[error("the parts of \"{key}\" do not make an object: {rule}")]
+    #[error("invalid parts for \"{key}\": {rule}")]
     InvalidPart {
         /// The key of the upload.
         key: String,
@@ -62,7 +62,7 @@ pub enum ObjectError {
         rule: String,
     },
     /// The source of the content failed before its end; nothing was written.
-    #[error("the content of \"{key}\" broke off: {reason}")]
+    #[error("the transfer of \"{key}\" was interrupted: {reason}")]
     BrokenOff {
         /// The key to be written.
         key: String,
@@ -86,7 +86,7 @@ pub enum ObjectError {
         what: String,
     },
     /// No response arrived in time; the request may still take effect.
-    #[error("no answer in time about \"{key}\"")]
+    #[error("request for \"{key}\" timed out")]
     Timeout {
         /// The requested key.
         key: String,
@@ -100,7 +100,7 @@ pub enum ObjectError {
         reason: String,
     },
     /// The response was lost; the request may or may not have taken effect.
-    #[error("no answer about \"{key}\": {reason}")]
+    #[error("no response for \"{key}\": {reason}")]
     Unknown {
         /// The requested key.
         key: String,

@@ -212,10 +212,13 @@ pub struct Presigned {
 /// [`ObjectError::InvalidKey`].
 pub fn check_key(key: &str) -> Result<(), ObjectError> {
     if key.is_empty() {
-        return Err(ObjectError::InvalidKey { key: key.to_owned(), rule: "a key is not empty".to_owned() });
+        return Err(ObjectError::InvalidKey {
+            key: key.to_owned(),
+            rule: "a key must not be empty".to_owned(),
+        });
     }
     if key.len() > MAX_KEY_BYTES {
-        let rule = format!("a key has at most {MAX_KEY_BYTES} bytes, not {}", key.len());
+        let rule = format!("a key can have at most {MAX_KEY_BYTES} bytes, not {}", key.len());
         return Err(ObjectError::InvalidKey { key: key.to_owned(), rule });
     }
     Ok(())
@@ -228,7 +231,7 @@ pub fn check_key(key: &str) -> Result<(), ObjectError> {
 pub(crate) fn check_ttl(key: &str, ttl: Duration) -> Result<u32, ObjectError> {
     let allowed = Duration::from_secs(1)..=MAX_PRESIGN_TTL;
     if !allowed.contains(&ttl) {
-        let rule = format!("a presigned URL lives 1 to {} seconds", MAX_PRESIGN_TTL.as_secs());
+        let rule = format!("a presigned URL must expire in 1 to {} seconds", MAX_PRESIGN_TTL.as_secs());
         return Err(ObjectError::InvalidRequest { key: key.to_owned(), rule });
     }
     Ok(u32::try_from(ttl.as_secs()).expect("a week of seconds fits"))

@@ -91,7 +91,7 @@ impl Source {
 }
 
 fn differs(came: u64, said: u64) -> io::Error {
-    io::Error::other(format!("{came} bytes came where {said} were declared"))
+    io::Error::other(format!("received {came} bytes, but {said} were declared"))
 }
 
 impl From<Bytes> for Source {
@@ -126,8 +126,8 @@ mod tests {
     #[tokio::test]
     async fn content_comes_to_its_length_or_fails() {
         assert_eq!(read(4, &["ab", "cd"]).await, Ok("abcd".to_owned()));
-        assert_eq!(read(5, &["ab", "cd"]).await, Err("4 bytes came where 5 were declared".to_owned()));
-        assert_eq!(read(3, &["ab", "cd"]).await, Err("4 bytes came where 3 were declared".to_owned()));
+        assert_eq!(read(5, &["ab", "cd"]).await, Err("received 4 bytes, but 5 were declared".to_owned()));
+        assert_eq!(read(3, &["ab", "cd"]).await, Err("received 4 bytes, but 3 were declared".to_owned()));
         assert_eq!(read(0, &[]).await, Ok(String::new()));
     }
 }

@@ -165,7 +165,7 @@ impl<'a> PartPlace<'a> {
         if (1..=MAX_PART_NUMBER).contains(&self.number) {
             return Ok(());
         }
-        let rule = format!("a part's number is 1 to {MAX_PART_NUMBER}, not {}", self.number);
+        let rule = format!("the part number must be 1 to {MAX_PART_NUMBER}, not {}", self.number);
         Err(ObjectError::InvalidRequest { key: self.key.to_owned(), rule })
     }
 }

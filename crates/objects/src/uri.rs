@@ -96,13 +96,13 @@ impl FromStr for StorageUri {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let invalid = |rule| InvalidStorageUri { text: text.to_owned(), rule };
-        let path = text.strip_prefix("s3://").ok_or_else(|| invalid("it starts with \"s3://\""))?;
+        let path = text.strip_prefix("s3://").ok_or_else(|| invalid("it must start with \"s3://\""))?;
         let (bucket, prefix) = path.split_once('/').unwrap_or((path, ""));
         if !is_bucket_name(bucket) {
-            return Err(invalid("the bucket's name has 3 to 63 of a-z, 0-9, \"-\" and \".\""));
+            return Err(invalid("the bucket name must be 3 to 63 of a-z, 0-9, \"-\" and \".\""));
         }
         if prefix.len() > MAX_PREFIX_BYTES {
-            return Err(invalid("the prefix has at most 512 bytes"));
+            return Err(invalid("the prefix can have at most 512 bytes"));
         }
         // Leading and inner slashes are part of the keys, as in lakeFS: `s3://bucket//name` is not
         // `s3://bucket/name`.

@@ -12,7 +12,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The error for an invalid process address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("'{address}' is not the address of a {process}: it is HOST:PORT")]
+#[error("'{address}' is not the address of a {process}: expected HOST:PORT")]
 pub struct InvalidAddress {
     /// The kind of process, such as `worker`.
     pub process: &'static str,
@@ -62,7 +62,7 @@ mod tests {
             let refused = check_address("worker", address).unwrap_err();
             assert_eq!(
                 refused.to_string(),
-                format!("'{address}' is not the address of a worker: it is HOST:PORT")
+                format!("'{address}' is not the address of a worker: expected HOST:PORT")
             );
         }
     }

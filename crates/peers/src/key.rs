@@ -92,9 +92,8 @@ impl InstallationKey {
         if self.accepted.iter().any(|key| given.ct_eq(key.as_bytes()).into()) {
             return Ok(());
         }
-        let message = format!(
-            "this {process} is of another installation: all processes of one need the same master key"
-        );
+        let message =
+            format!("this {process} belongs to another installation: all processes need the same master key");
         Err(Status::unauthenticated(message))
     }
 }

@@ -89,7 +89,7 @@ impl Parser<'_> {
         }
         // This is most likely a mistyped command-line option.
         if self.symbol("--") {
-            return Err("'--' is no operator".into());
+            return Err("'--' is not an operator".into());
         }
         if self.keyword("NOT") || self.symbol("-") {
             return Ok(Node::Not(Box::new(self.one(depth + 1)?)));
@@ -135,7 +135,7 @@ impl Parser<'_> {
             return Err(format!("{what} is missing"));
         }
         if text.contains('*') {
-            return Err("'*' can stand only at the end; in double quotes it is an ordinary character".into());
+            return Err("'*' is allowed only at the end; in double quotes it is an ordinary character".into());
         }
         Ok(Text { text: text.to_owned(), is_prefix: text != word })
     }
@@ -189,8 +189,9 @@ fn condition(name: &str, operator: &str, Text { text, is_prefix }: Text) -> Pars
             Node::Between(Column::Size, interval(operator, size.into(), 1))
         }
         "time" => {
-            let time = Time::parse_time_or_date(&text)
-                .ok_or_else(|| format!("'{text}' is not like 2026-01-31 or 2026-01-31T12:00:00Z"))?;
+            let time = Time::parse_time_or_date(&text).ok_or_else(|| {
+                format!("'{text}' is not a time such as 2026-01-31 or 2026-01-31T12:00:00Z")
+            })?;
             Node::Between(
                 Column::Time,
                 interval(operator, time.seconds.into(), if text.contains(':') { 1 } else { DAY_SECONDS }),

@@ -137,7 +137,7 @@ fn malformed_queries_are_refused_with_the_reason() {
     for (query, reason) in [
         ("label:", "a value is missing"),
         ("(a", "')' is missing"),
-        ("--count", "no operator"),
+        ("--count", "not an operator"),
         ("a)", "has no '('"),
         ("a OR", "a word or a condition"),
         ("a:\"b", "closing quote"),

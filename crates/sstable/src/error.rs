@@ -304,7 +304,7 @@ pub enum WriteError {
         limit: usize,
     },
     /// Names that begin with `rocksdb.` are reserved by the format.
-    #[error("property {name:?} has a name that the format keeps for itself")]
+    #[error("property {name:?} has a reserved name")]
     ReservedProperty {
         /// The refused name.
         name: String,

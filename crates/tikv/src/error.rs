@@ -14,7 +14,7 @@ use crate::proto::kvrpcpb::KeyError;
 #[non_exhaustive]
 pub enum Error {
     /// The cluster sent no usable response before the operation's deadline.
-    #[error("'{operation}' was not done within {allowed:?}: {cause}")]
+    #[error("'{operation}' timed out after {allowed:?}: {cause}")]
     Deadline {
         /// The operation.
         operation: &'static str,
@@ -34,7 +34,7 @@ pub enum Error {
         waited: Duration,
     },
     /// Waiting for the key would have created a cycle of waiting transactions.
-    #[error("waiting for the key '{}' would never end: its holder waits for this transaction", key.escape_ascii())]
+    #[error("deadlock on the key '{}': its holder is waiting for this transaction", key.escape_ascii())]
     Deadlock {
         /// The key.
         key: Bytes,
@@ -68,7 +68,7 @@ pub enum Error {
         reason: String,
     },
     /// A response violates the protocol.
-    #[error("the answer to '{call}' makes no sense: {what}")]
+    #[error("invalid response to '{call}': {what}")]
     Malformed {
         /// Name of the call.
         call: &'static str,
@@ -97,7 +97,7 @@ pub enum Error {
     #[error("the cluster stores keys in keyspaces (storage.api-version is 2): name one")]
     KeyspaceNeeded,
     /// The client works in a keyspace, but the cluster's stores do not support keyspaces.
-    #[error("the stores of the cluster have no keyspaces (storage.api-version is 1): name none")]
+    #[error("the stores of the cluster have no keyspaces (storage.api-version is 1): omit the keyspace")]
     KeyspacesUnsupported,
     /// A setting is invalid.
     #[error("the setting '{setting}' cannot be used: {reason}")]

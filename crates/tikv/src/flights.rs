@@ -52,7 +52,7 @@ where
         };
         let fetched = tokio::spawn(landed.in_current_span());
         let flight = fetched
-            .map(|ended| ended.unwrap_or_else(|_| Err(Failure::transient("it was broken off"))))
+            .map(|ended| ended.unwrap_or_else(|_| Err(Failure::transient("it was interrupted"))))
             .boxed()
             .shared();
         place.insert(flight.clone());

@@ -162,7 +162,7 @@ impl Transaction {
         let committing = self.core.tasks.spawn(committer.run().in_current_span());
         committing
             .await
-            .unwrap_or_else(|error| Outcome::Unknown(format!("the commit was broken off: {error}")))
+            .unwrap_or_else(|error| Outcome::Unknown(format!("the commit was interrupted: {error}")))
     }
 
     /// Discards the writes and releases the locks. Dropping does the same without waiting.

@@ -3,7 +3,7 @@
 use braid_types::{AddressType, Entry, Time};
 
 use crate::ValueError;
-use crate::protobuf::{Fields, DecodeError};
+use crate::protobuf::{DecodeError, Fields};
 use crate::stored_entry::{ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE};
 
 /// An entry that borrows its strings from its stored form.
@@ -174,7 +174,7 @@ fn address_type(stored: i32) -> Result<AddressType, String> {
 fn time(seconds: i64, nanos: i32) -> Result<Time, String> {
     match u32::try_from(nanos) {
         Ok(nanos) if nanos < 1_000_000_000 => Ok(Time { seconds, nanos }),
-        _ => Err(format!("{nanos} nanoseconds are not part of a second")),
+        _ => Err(format!("{nanos} nanoseconds is out of range")),
     }
 }
 

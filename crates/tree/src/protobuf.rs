@@ -60,7 +60,7 @@ impl<'a> Fields<'a> {
     #[inline]
     pub(crate) fn text(&mut self, wire_type: u8) -> Result<&'a str, DecodeError> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
-        std::str::from_utf8(self.take_bytes()?).map_err(|_| "a text is not UTF-8")
+        std::str::from_utf8(self.take_bytes()?).map_err(|_| "a string is not UTF-8")
     }
 
     /// Reads a message field.
@@ -83,7 +83,7 @@ impl<'a> Fields<'a> {
             SIXTY_FOUR_BITS => self.take(8).map(|_| ()),
             THIRTY_TWO_BITS => self.take(4).map(|_| ()),
             START_GROUP => self.skip_group(number),
-            END_GROUP => Err("a group ends that did not begin"),
+            END_GROUP => Err("a group ends without a start"),
             _ => Err("a field has an unknown wire type"),
         }
     }
@@ -98,9 +98,9 @@ impl<'a> Fields<'a> {
                 END_GROUP if number == innermost => {
                     open.pop();
                 }
-                END_GROUP => return Err("a group ends that did not begin"),
+                END_GROUP => return Err("a group ends without a start"),
                 _ if self.depth as usize + open.len() >= MAX_DEPTH as usize => {
-                    return Err("groups stand too deep in each other");
+                    return Err("groups are nested too deeply");
                 }
                 START_GROUP => open.push(number),
                 _ => self.skip(number, wire_type)?,
@@ -152,5 +152,5 @@ impl<'a> Fields<'a> {
 
 #[inline]
 fn expect_type(expected: u8, found: u8) -> Result<(), DecodeError> {
-    if expected == found { Ok(()) } else { Err("a field has another type than it should") }
+    if expected == found { Ok(()) } else { Err("a field has the wrong type") }
 }

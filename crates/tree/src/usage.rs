@@ -145,7 +145,11 @@ fn span_len(index: &TableIndex, blocks: Range<usize>) -> u64 {
 }
 
 /// Sums the records of a block that are within the interval.
-fn usage_of(range: &RangeDescriptor, block: &DataBlock, stretch: KeyInterval<'_>) -> Result<Usage, TreeError> {
+fn usage_of(
+    range: &RangeDescriptor,
+    block: &DataBlock,
+    stretch: KeyInterval<'_>,
+) -> Result<Usage, TreeError> {
     let corrupted = |corruption| TreeError::corruption(range.id, &corruption);
     let mut records = block.cursor();
     records.seek(stretch.from).map_err(corrupted)?;
@@ -154,8 +158,9 @@ fn usage_of(range: &RangeDescriptor, block: &DataBlock, stretch: KeyInterval<'_>
         if stretch.ends_before(key) {
             break;
         }
-        let data_bytes = entry_size(value)
-            .ok_or_else(|| TreeError::corrupt(range.id, format!("'{}' is no entry", key.escape_ascii())))?;
+        let data_bytes = entry_size(value).ok_or_else(|| {
+            TreeError::corrupt(range.id, format!("'{}' is not a valid entry", key.escape_ascii()))
+        })?;
         sum = sum.plus(Usage { entries: 1, data_bytes });
     }
     Ok(sum)

@@ -95,7 +95,7 @@ impl AttributeEdit {
             let fault = if name.is_empty() || name.len() > limits::ATTRIBUTE_NAME_BYTES {
                 format!("needs a name of 1 to {} bytes", limits::ATTRIBUTE_NAME_BYTES)
             } else if !kind.accepts(value) {
-                format!("has type {}, which '{value:.100}' is not", kind.name())
+                format!("has type {}, but '{value:.100}' is not of that type", kind.name())
             } else if !names.insert(name) {
                 "is set twice".to_owned()
             } else {

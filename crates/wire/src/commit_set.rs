@@ -72,7 +72,7 @@ where
     match wire.request_id()? {
         None => T::read(wire),
         Some(id) => {
-            let message = "request_id: it must be empty: the id of the set counts for all members";
+            let message = "request_id: it must be empty: the id of the set applies to all members";
             Err(Error::new(Code::InvalidArgument, id.as_str(), message))
         }
     }

@@ -94,7 +94,7 @@ fn error_without_detail(status: &Status, call: Call) -> Error {
     let message = match cause(status) {
         Some(cause) => format!("the connection to the server broke: {cause}"),
         None if status.code() == tonic::Code::Unimplemented && status.message().is_empty() => {
-            "the server does not have this call: it may need an upgrade (gRPC status Unimplemented)"
+            "the server does not support this call: it may need an upgrade (gRPC status Unimplemented)"
                 .to_owned()
         }
         None => format!("{} (gRPC status {:?})", status.message(), status.code()),

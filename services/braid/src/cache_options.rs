@@ -34,14 +34,14 @@ impl CacheOptions {
 pub(crate) async fn open(options: FileCacheOptions) -> anyhow::Result<FileCache> {
     let failure = match &options.disk {
         Some((folder, _)) => format!("cannot use the cache in '{}'", folder.display()),
-        None => "cannot make a cache in memory".to_owned(),
+        None => "cannot create the memory cache".to_owned(),
     };
     FileCache::open(options).await.context(failure)
 }
 
 /// Parses a size such as `512MiB`, `4Gi`, `100GB` or a number of bytes.
 fn size(text: &str) -> Result<usize, String> {
-    let invalid = || format!("'{text}' is no size: write one such as 512MiB, 4GiB or 100GB");
+    let invalid = || format!("'{text}' is not a size such as 512MiB, 4GiB or 100GB");
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
     let (number, unit) = text.split_at(digits);
     let unit = unit.trim().to_ascii_lowercase();
@@ -70,7 +70,7 @@ mod tests {
             assert_eq!(size(text), Ok(bytes), "{text}");
         }
         for text in ["", "GiB", "-1", "1.5GiB", "5X", "99999999999TiB"] {
-            assert!(size(text).unwrap_err().contains("is no size"), "{text}");
+            assert!(size(text).unwrap_err().contains("is not a size"), "{text}");
         }
     }
 }

@@ -44,7 +44,7 @@ impl Config {
                 for server in SERVERS {
                     check(&root, &file, server)?;
                 }
-                println!("'{}' is right.", file.name);
+                println!("'{}' is valid.", file.name);
             }
             ConfigCommand::Show { server } => show(&root, &server, options.config.as_deref())?,
         }

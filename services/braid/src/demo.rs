@@ -108,7 +108,7 @@ impl Demo {
         let lake = Box::pin(self.tell(stage, source)).await?;
         let repository = lake.repository();
         println!("The repository stays: `braid log braid://{repository}/main` shows its history,");
-        println!("and `braid repo delete {repository}` takes it away.");
+        println!("and `braid repo delete {repository}` deletes it.");
         Ok(())
     }
 

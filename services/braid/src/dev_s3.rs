@@ -66,7 +66,7 @@ fn rate(text: &str) -> Result<(Fault, f64), String> {
     let (fault, rate) = text.split_once('=').ok_or("expected FAULT=RATE, such as slow-down=0.01")?;
     let fault = fault.parse().map_err(|error: braid_dev_s3::UnknownFault| error.to_string())?;
     let rate = rate.parse().ok().filter(|rate| (0.0..=1.0).contains(rate));
-    Ok((fault, rate.ok_or("the rate of a fault is 0 to 1")?))
+    Ok((fault, rate.ok_or("a fault rate must be 0 to 1")?))
 }
 
 impl DevS3Command {

@@ -94,7 +94,7 @@ mod tests {
         let kv = served(&place).await;
         assert!(has_records(place.uri(), key("5")).await.unwrap());
         let error = has_records(place.uri(), key("6")).await.unwrap_err();
-        assert!(error.to_string().contains("the master key is not the one"), "{error}");
+        assert!(error.to_string().contains("the master key does not match the one"), "{error}");
 
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
         txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x02whatever"));

@@ -35,7 +35,7 @@ impl FromStr for Format {
         match text.to_ascii_lowercase().as_str() {
             "text" => Ok(Self::Text),
             "json" => Ok(Self::Json),
-            _ => Err("it is 'text' or 'json'".to_owned()),
+            _ => Err("it must be 'text' or 'json'".to_owned()),
         }
     }
 }

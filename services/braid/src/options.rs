@@ -93,12 +93,16 @@ impl MasterKeyOptions {
             let content = std::fs::read(file)
                 .with_context(|| format!("cannot read the master key file '{}'", file.display()))?;
             let text = String::from_utf8_lossy(&to_utf8(content)).into_owned();
-            let key = text.parse().with_context(|| format!("'{}' holds no master key", file.display()))?;
+            let key = text
+                .parse()
+                .with_context(|| format!("'{}' does not contain a valid master key", file.display()))?;
             return Ok(Some(key));
         }
         match std::env::var(MASTER_KEY_ENV) {
             Ok(text) => {
-                let key = text.parse().with_context(|| format!("{MASTER_KEY_ENV} holds no master key"))?;
+                let key = text
+                    .parse()
+                    .with_context(|| format!("{MASTER_KEY_ENV} does not contain a valid master key"))?;
                 Ok(Some(key))
             }
             Err(_) => Ok(None),
@@ -191,7 +195,7 @@ impl ClusterTls {
         };
         let tls = PeerTls::from_pem(&read_pem(certificates)?, &read_pem(key)?, &read_pem(authority)?);
         let files = [certificates, key, authority].map(|file| format!("'{}'", file.display())).join(", ");
-        tls.map(Some).with_context(|| format!("the certificate, key and authority in {files} are of no use"))
+        tls.map(Some).with_context(|| format!("invalid certificate, key or authority in {files}"))
     }
 }
 
@@ -311,7 +315,7 @@ fn directory(text: &str) -> Result<StorageUri, String> {
     if is_directory_bucket(uri.bucket()) {
         return Ok(uri);
     }
-    Err(format!("'{}' is no directory bucket: their names end in --ZONE--x-s3", uri.bucket()))
+    Err(format!("'{}' is not a directory bucket: the name must end in --ZONE--x-s3", uri.bucket()))
 }
 
 /// Position of the bucket's name in URLs.
@@ -357,9 +361,7 @@ impl S3Options {
     /// Returns the storage configuration for `uri`.
     pub(crate) async fn storage(&self, uri: &StorageUri) -> anyhow::Result<StorageConfig> {
         if uri.is_local() && self.s3_endpoint.is_none() {
-            bail!(
-                "storage '{uri}' has a dot in its bucket's name, as the local store has: give --s3-endpoint"
-            );
+            bail!("storage '{uri}' has a dot in its bucket name, like the local store: give --s3-endpoint");
         }
         let found = S3Config::from_environment(self.s3_region.clone(), self.s3_endpoint.clone()).await;
         let found = found.with_context(|| {

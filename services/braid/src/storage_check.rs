@@ -122,7 +122,7 @@ async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random)
     );
     let uploaded = upload(store, &parts).await;
     findings.add("upload in parts", &["s3:PutObject", "s3:ListMultipartUploadParts"], uploaded);
-    findings.add("give up an upload", &["s3:AbortMultipartUpload"], give_up(store, &parts).await);
+    findings.add("abort an upload", &["s3:AbortMultipartUpload"], give_up(store, &parts).await);
     let url = store.presign_get(&key, Duration::from_secs(60), PresignGetOptions::default()).await;
     findings.add("sign URLs", &[], url);
     findings.add("delete objects", &["s3:DeleteObject"], delete(store, &[key, copy, parts]).await);

@@ -61,7 +61,9 @@ pub(crate) async fn finish() {
     if let Some(provider) = PROVIDER.get() {
         let ended = tokio::task::spawn_blocking(|| provider.shutdown_with_timeout(LAST_SPANS)).await;
         if let Ok(Err(OTelSdkError::Timeout(_))) = ended {
-            tracing::warn!("traces may be lost: the collector did not take the last ones in {LAST_SPANS:?}");
+            tracing::warn!(
+                "traces may be lost: the collector did not accept the last ones within {LAST_SPANS:?}"
+            );
         }
     }
 }
@@ -90,7 +92,7 @@ fn are_wanted(variable: impl Fn(&str) -> Option<String>) -> Result<bool, String>
         Some("otlp") => Ok(true),
         Some("none") => Ok(false),
         Some(other) => {
-            Err(format!("no traces are sent: OTEL_TRACES_EXPORTER is 'otlp' or 'none', not '{other}'"))
+            Err(format!("no traces are sent: OTEL_TRACES_EXPORTER must be 'otlp' or 'none', not '{other}'"))
         }
     }
 }
@@ -131,7 +133,7 @@ impl trace::SpanExporter for Exporter {
             && !self.is_failing.swap(true, Ordering::Relaxed)
         {
             tracing::warn!(
-                "traces are lost: the collector in OTEL_EXPORTER_OTLP_ENDPOINT does not take them: {error}"
+                "traces are lost: the collector in OTEL_EXPORTER_OTLP_ENDPOINT does not accept them: {error}"
             );
         }
         if sent.is_ok() {

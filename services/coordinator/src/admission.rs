@@ -18,7 +18,7 @@ impl Core {
         self.check_leads()?;
         if self.members.borrow().removed_coordinators.contains(address) {
             return Err(Status::failed_precondition(format!(
-                "'{address}' was removed from the group; `braid admin coordinator add {address}` takes it in again"
+                "'{address}' was removed from the group; `braid admin coordinator add {address}` adds it back"
             )));
         }
         self.admit(id, address).await
@@ -41,7 +41,7 @@ impl Core {
         if !others.is_empty() {
             self.change_group(ChangeMembers::RemoveNodes(others), false).await?;
         }
-        tracing::info!(id, address, "a coordinator came into the group");
+        tracing::info!(id, address, "a coordinator joined the group");
         Ok(())
     }
 
@@ -85,7 +85,7 @@ impl Core {
 }
 
 fn too_slow() -> Status {
-    Status::unavailable("the group did not change in time: most coordinators must run")
+    Status::unavailable("the group did not change in time: a majority of coordinators must be running")
 }
 
 fn refused(error: impl std::error::Error) -> Status {

@@ -55,9 +55,7 @@ pub enum StartError {
         peers: String,
     },
     /// The number of coordinators is not supported.
-    #[error(
-        "a group has 1, 3 or 5 coordinators, not {count}: more would not survive the loss of more of them"
-    )]
+    #[error("a group must have 1, 3 or 5 coordinators, not {count}")]
     Count {
         /// The number of coordinators.
         count: usize,
@@ -71,7 +69,7 @@ pub enum StartError {
         error: StoreError,
     },
     /// The folder's contents cannot be used.
-    #[error("the coordinator cannot go on from its log: {0}")]
+    #[error("the coordinator cannot recover from its log: {0}")]
     Log(String),
 }
 
@@ -159,7 +157,7 @@ impl Core {
         match timeout(WRITE_PATIENCE, written).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(Status::unavailable(format!("the workers cannot be changed: {error}"))),
-            Err(_) => Err(Status::unavailable("most coordinators do not answer")),
+            Err(_) => Err(Status::unavailable("a majority of coordinators is unreachable")),
         }
     }
 }

@@ -161,8 +161,8 @@ fn may_pass(code: Code) -> bool {
 /// Returns the status with which a follower redirects to the leader.
 pub(crate) fn refer_to(leader: Option<&str>) -> Status {
     let mut status = Status::unavailable(match leader {
-        Some(leader) => format!("coordinator '{leader}' leads"),
-        None => "the coordinators have no leader: most of them must run and reach each other".to_owned(),
+        Some(leader) => format!("coordinator '{leader}' is the leader"),
+        None => "the coordinators have no leader: a majority must be running and connected".to_owned(),
     });
     if let Some(leader) = leader.and_then(|leader| leader.parse().ok()) {
         status.metadata_mut().insert(LEADER, leader);

@@ -128,7 +128,7 @@ impl Core {
             async move { ConsensusServiceClient::new(connection).join(request).await }
         });
         if let Err(error) = asked.await {
-            tracing::warn!(%error, "this coordinator was not taken into the group");
+            tracing::warn!(%error, "this coordinator was not admitted to the group");
         }
     }
 }

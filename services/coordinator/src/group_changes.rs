@@ -74,7 +74,7 @@ impl Core {
         let id = self.member_at(address)?;
         if id == self.id {
             return Err(Status::failed_precondition(format!(
-                "'{address}' leads the coordinators: have another one lead first, by `braid admin coordinator transfer`"
+                "'{address}' is the leader: transfer leadership first with `braid admin coordinator transfer`"
             )));
         }
         self.check_enough_without(id).await?;
@@ -100,7 +100,7 @@ impl Core {
             return Ok(());
         }
         Err(Status::failed_precondition(format!(
-            "only {running} of the {} coordinators that would be left run: most of them must",
+            "only {running} of the {} remaining coordinators are running: a majority is required",
             addresses.len()
         )))
     }
@@ -112,7 +112,10 @@ impl Core {
         let found = membership.nodes().find(|(_, node)| node.addr == address).map(|(id, _)| *id);
         found.ok_or_else(|| {
             let known: Vec<&str> = membership.nodes().map(|(_, node)| &*node.addr).collect();
-            Status::invalid_argument(format!("'{address}' is no coordinator: they are {}", known.join(", ")))
+            Status::invalid_argument(format!(
+                "'{address}' is not a coordinator: the coordinators are {}",
+                known.join(", ")
+            ))
         })
     }
 

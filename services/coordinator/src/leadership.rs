@@ -60,7 +60,9 @@ impl Core {
         self.identify(address).await.map_err(silent)?;
         // Block writes: they also act as heartbeats, and the target must have the whole log.
         let _unwritten = self.writes.write().await;
-        let behind = |_| Status::failed_precondition(format!("'{address}' does not follow: is it running?"));
+        let behind = |_| {
+            Status::failed_precondition(format!("'{address}' is not following the leader: is it running?"))
+        };
         timeout(CATCHING_UP, self.has_all(id)).await.map_err(behind)?;
         let _silence = Silence::begin(&self.raft);
         sleep(LEADER_LEASE + MARGIN).await;
@@ -68,9 +70,9 @@ impl Core {
             async |connection| ConsensusServiceClient::new(connection).stand(StandRequest { to: id }).await;
         match self.coordinators.ask(address, stand).await {
             Ok(answer) if answer.leads => Ok(()),
-            Ok(_) => {
-                Err(Status::aborted(format!("'{address}' was not elected: see who leads, and try again")))
-            }
+            Ok(_) => Err(Status::aborted(format!(
+                "'{address}' was not elected: check which coordinator is the leader, and try again"
+            ))),
             Err(status) => {
                 Err(Status::aborted(format!("'{address}' did not stand for election: {}", status.message())))
             }

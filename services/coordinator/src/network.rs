@@ -57,7 +57,7 @@ impl Link {
             call(client.max_decoding_message_size(proto::MAX_MESSAGE_BYTES)).await
         };
         let answer = timeout(patience, asked).await;
-        let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer in time")));
+        let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("the request timed out")));
         answer.map(Response::into_inner).map_err(|status| Unreachable::new(&status))
     }
 }

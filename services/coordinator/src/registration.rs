@@ -32,7 +32,9 @@ impl Coordinators {
                 }
                 match beat {
                     Ok(()) => tracing::info!(worker = worker.address, "registered with the coordinators"),
-                    Err(error) => tracing::warn!(%error, "no coordinator hears of this worker; trying again"),
+                    Err(error) => {
+                        tracing::warn!(%error, "cannot register with any coordinator; trying again")
+                    }
                 }
             }
         };
@@ -41,7 +43,7 @@ impl Coordinators {
             () = stop => {}
         }
         if timeout(LEAVING, self.leave(&worker)).await.is_err() {
-            tracing::warn!("this worker could not leave the ring; the coordinators will find it lost");
+            tracing::warn!("this worker could not leave the ring; the coordinators will mark it as lost");
         }
     }
 

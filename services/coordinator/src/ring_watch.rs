@@ -48,7 +48,11 @@ impl Coordinators {
                     take(ring);
                 });
                 let Err(status) = ended.await else { continue };
-                tracing::debug!(coordinator = address, reason = status.message(), "a coordinator is lost");
+                tracing::debug!(
+                    coordinator = address,
+                    reason = status.message(),
+                    "lost the connection to a coordinator"
+                );
                 if was_heard {
                     is_lost = false;
                 } else {
@@ -58,7 +62,7 @@ impl Coordinators {
             if failures.len() == self.addresses.len() {
                 heard.set(0.0);
                 if !std::mem::replace(&mut is_lost, true) {
-                    tracing::warn!(?failures, "no coordinator can be used; the workers known so far are");
+                    tracing::warn!(?failures, "no coordinator is available; using the last known workers");
                 }
             }
             sleep(PAUSE).await;

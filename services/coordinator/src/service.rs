@@ -59,7 +59,7 @@ impl Service {
         let known = match &known[..] {
             [] => "none is".to_owned(),
             known => format!(
-                "registered are {}",
+                "registered workers: {}",
                 known.iter().map(|known| &***known).collect::<Vec<_>>().join(", ")
             ),
         };
@@ -85,7 +85,7 @@ impl CoordinatorService for Service {
             return Ok(Response::new(BeatResponse { is_draining: known.is_draining }));
         }
         let address = worker.address.clone();
-        tracing::info!(worker = address, "a worker joins");
+        tracing::info!(worker = address, "a worker is joining");
         self.core.change(Change::Joined(worker)).await?;
         let is_draining =
             self.core.members.borrow().workers.get(&address).is_some_and(|worker| worker.is_draining);
@@ -96,7 +96,7 @@ impl CoordinatorService for Service {
         self.core.check_leads()?;
         let LeaveRequest { address, process_id } = request.into_inner();
         let process = process_from_wire(&process_id)?;
-        tracing::info!(worker = address, "a worker leaves");
+        tracing::info!(worker = address, "a worker is leaving");
         self.core.change(Change::Left { address, process }).await?;
         Ok(Response::new(LeaveResponse {}))
     }
@@ -120,7 +120,7 @@ impl CoordinatorService for Service {
         self.core.check_leads()?;
         let SetDrainingRequest { address, is_draining } = request.into_inner();
         self.check_known(&address)?;
-        tracing::info!(worker = address, is_draining, "an administrator changes the ring");
+        tracing::info!(worker = address, is_draining, "an administrator is changing the ring");
         self.core.change(Change::Draining { address, is_draining }).await?;
         Ok(Response::new(SetDrainingResponse {}))
     }
@@ -174,7 +174,7 @@ impl CoordinatorService for Service {
                 yield ring;
                 let failure = tokio::select! {
                     changed = members.changed() => changed.err().map(|_| "this coordinator has stopped"),
-                    () = out_of_touch(&core) => Some("this coordinator has lost the others"),
+                    () = out_of_touch(&core) => Some("this coordinator has lost contact with the others"),
                     () = stop.cancelled() => Some("this coordinator is stopping"),
                 };
                 if let Some(failure) = failure {

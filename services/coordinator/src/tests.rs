@@ -115,7 +115,7 @@ async fn workers_and_coordinators_of_another_installation_are_refused_by_name() 
     let stranger = ground.coordinators([8; 32]);
     let refused = Worker::beat_once(&stranger, "one:1", 1).await.unwrap_err().to_string();
     assert!(refused.contains(&ground.addresses[0]), "{refused}");
-    assert!(refused.contains("this coordinator is of another installation"), "{refused}");
+    assert!(refused.contains("this coordinator belongs to another installation"), "{refused}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -148,7 +148,7 @@ async fn a_drained_worker_leaves_the_ring_and_stays_out_when_it_is_started_again
     coordinators.set_draining("one:1", false).await.unwrap();
     node.sees(&["one:1", "two:1"]).await;
     let refused = coordinators.set_draining("three:1", true).await.unwrap_err().to_string();
-    assert!(refused.contains("'three:1': registered are one:1, two:1"), "{refused}");
+    assert!(refused.contains("'three:1': registered workers: one:1, two:1"), "{refused}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

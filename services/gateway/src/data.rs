@@ -21,7 +21,8 @@ impl Place {
     /// Resolves a physical address, which is a full URI.
     pub(crate) fn at(stores: &dyn Stores, address: &str) -> Result<Self, Error> {
         let out_of_reach = || {
-            let message = format!("physical address '{address}' is in no storage that this server reaches");
+            let message =
+                format!("physical address '{address}' is not in a storage that this server reaches");
             Error::new(Code::InvalidArgument, address, message)
         };
         let (bucket, key) = braid_objects::split_address(address).ok_or_else(out_of_reach)?;
@@ -43,7 +44,7 @@ impl Place {
     /// Removes written data that will not be linked. On failure, the clean-up of unlinked uploads removes it.
     pub(crate) async fn discard(&self) {
         if let Err(error) = self.store.delete(&self.key).await {
-            tracing::warn!(key = self.key, %error, "data that nothing refers to is left in the object store");
+            tracing::warn!(key = self.key, %error, "unreferenced data is left in the object store");
         }
     }
 }

@@ -48,7 +48,7 @@ impl Task {
             Self::Events => seal_feeds(core).await,
             Self::Webhooks => {
                 if let Err(error) = core.resume_webhooks().await {
-                    tracing::warn!(%error, "webhooks were not looked for; the next run tries again");
+                    tracing::warn!(%error, "cannot list webhooks; the next run tries again");
                 }
             }
         }
@@ -71,8 +71,8 @@ pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
     let release = async { tokio::join!(core.catalog.release_leases(), core.webhooks.deliveries.wait()).0 };
     match tokio::time::timeout(RELEASE, release).await {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => tracing::debug!(%error, "leases are left to end by themselves"),
-        Err(_) => tracing::debug!("leases are left to end by themselves"),
+        Ok(Err(error)) => tracing::debug!(%error, "leaving leases to expire"),
+        Err(_) => tracing::debug!("leaving leases to expire"),
     }
 }
 
@@ -96,14 +96,14 @@ async fn clean_up(core: &Core) {
     count("clean_up", cleaned.as_ref().map(Option::is_some));
     match cleaned {
         Ok(Some(report)) => tracing::debug!(?report, "cleaned up"),
-        Ok(None) => tracing::trace!("another node cleans up"),
-        Err(error) => tracing::warn!(%error, "the clean-up failed; the next run goes on where it stopped"),
+        Ok(None) => tracing::trace!("another node is running the clean-up"),
+        Err(error) => tracing::warn!(%error, "the clean-up failed; the next run resumes it"),
     }
     let ended = core.end_old_multiparts().await;
     count("old_uploads", ended.as_ref().map(|_| true));
     match ended {
-        Ok(uploads) => tracing::debug!(uploads, "old uploads in parts were ended"),
-        Err(error) => tracing::warn!(%error, "old uploads in parts were not ended; the next run tries again"),
+        Ok(uploads) => tracing::debug!(uploads, "aborted old multipart uploads"),
+        Err(error) => tracing::warn!(%error, "cannot abort old multipart uploads; the next run tries again"),
     }
 }
 
@@ -120,7 +120,7 @@ async fn copy_committed(core: &Core) {
                 tracing::warn!(files = report.pending, %error, "committed data is not durable yet; trying again");
             }
         }
-        Ok(None) => tracing::trace!("another node makes committed data durable"),
+        Ok(None) => tracing::trace!("another node is making committed data durable"),
         Err(error) => tracing::warn!(%error, "committed data is not durable yet; the next run tries again"),
     }
 }
@@ -129,7 +129,7 @@ async fn pack_history(core: &Core) {
     let packed = core.catalog.pack_due().await;
     count("packs", packed.as_ref().copied());
     if let Err(error) = packed {
-        tracing::warn!(%error, "history was not packed; the next run goes on where this one stopped");
+        tracing::warn!(%error, "history was not packed; the next run resumes packing");
     }
 }
 
@@ -137,7 +137,7 @@ async fn seal_feeds(core: &Core) {
     let sealed = Box::pin(core.catalog.seal_feeds()).await;
     count("events", sealed.as_ref().copied());
     if let Err(error) = sealed {
-        tracing::warn!(%error, "events were not sealed; the next run goes on where this one stopped");
+        tracing::warn!(%error, "events were not sealed; the next run resumes sealing");
     }
 }
 
@@ -145,9 +145,9 @@ async fn collect_garbage(core: &Core) {
     let collected = core.catalog.collect_garbage().await;
     count("old_versions", collected.as_ref().copied());
     match collected {
-        Ok(true) => tracing::debug!("old states were let go"),
-        Ok(false) => tracing::trace!("another node lets old states go"),
-        Err(error) => tracing::warn!(%error, "old states could not be let go; the next run tries again"),
+        Ok(true) => tracing::debug!("released old versions"),
+        Ok(false) => tracing::trace!("another node is releasing old versions"),
+        Err(error) => tracing::warn!(%error, "cannot release old versions; the next run tries again"),
     }
 }
 

@@ -41,7 +41,7 @@ async fn flatten(core: &Core, at: &BranchAddress) {
         Ok(true) => tracing::debug!(%repository, %branch, "folded without a commit"),
         Ok(false) => {}
         Err(error) => {
-            tracing::warn!(%repository, %branch, %error, "folding failed; whoever uses the branch next asks for it again");
+            tracing::warn!(%repository, %branch, %error, "folding failed; will retry on the branch's next use");
             tokio::time::sleep(AFTER_FAILURE).await;
         }
     }

@@ -27,7 +27,7 @@ impl Core {
             let ended = ended.await;
             count("gc", ended.as_ref().copied());
             if let Err(error) = ended {
-                tracing::warn!(%repository, %error, "a garbage collection broke off; a later run goes on");
+                tracing::warn!(%repository, %error, "garbage collection was interrupted; will resume later");
             }
         };
         tokio::spawn(self.calls.shutdown().draining.clone().run_until_cancelled_owned(run));
@@ -40,7 +40,7 @@ impl Core {
                 repositories.into_iter().for_each(|repository| self.spawn_collection(repository));
             }
             Err(error) => {
-                tracing::warn!(%error, "garbage collections were not looked for; the next run tries again");
+                tracing::warn!(%error, "cannot list garbage collections; the next run tries again");
             }
         }
     }

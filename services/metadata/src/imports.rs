@@ -51,9 +51,11 @@ impl Imports {
         let _place = self.places.acquire().await;
         match self.catalog.run_import(repository, id, &self.store).await {
             Ok(true) => tracing::info!(%repository, import = %id, "an import ended"),
-            Ok(false) => tracing::debug!(%repository, import = %id, "an import is another node's, or over"),
+            Ok(false) => {
+                tracing::debug!(%repository, import = %id, "an import has ended or belongs to another node")
+            }
             Err(error) => {
-                tracing::warn!(%repository, import = %id, %error, "an import broke off; a later run begins it again");
+                tracing::warn!(%repository, import = %id, %error, "import interrupted; will restart later");
             }
         }
     }
@@ -72,7 +74,7 @@ pub(crate) async fn take_over(core: &Core) {
                 core.imports.spawn(repository, id, core.calls.shutdown().draining.clone());
             }
         }
-        Err(error) => tracing::warn!(%error, "imports were not looked for; the next run tries again"),
+        Err(error) => tracing::warn!(%error, "cannot list imports; the next run tries again"),
     }
 }
 
@@ -96,7 +98,7 @@ impl ImportStore for Namespaces {
         let is_around = !is_object && own.to_string().starts_with(uri.as_str());
         if own.relative(uri).is_some() || is_around {
             return Err(refused(&format!(
-                "it is in the repository's own storage namespace '{namespace}', or around it"
+                "it overlaps the repository's own storage namespace '{namespace}'"
             )));
         }
         Ok(())

@@ -38,7 +38,7 @@ impl Service<Request<Body>> for InProcess {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         if request.extensions().get::<Principal>().is_none() {
-            let message = "a call within the process does not say for whom it is made";
+            let message = "an in-process call has no principal";
             let error = Error::new(Code::Unauthenticated, "principal", message);
             return Box::pin(ready(Ok(status_from_error(&error).into_http())));
         }

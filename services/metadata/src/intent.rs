@@ -91,7 +91,7 @@ impl Intents {
             ))
         };
         let Some(intent) = self.open(text) else {
-            return refuse("was not given out by this service".to_owned());
+            return refuse("was not issued by this service".to_owned());
         };
         if intent.place.repository != place.repository {
             return refuse("belongs to another repository".to_owned());
@@ -178,11 +178,11 @@ mod tests {
         for index in 0..good.len() {
             let mut flipped = good.clone();
             flipped[index] ^= 1;
-            assert!(refusal(&URL_SAFE_NO_PAD.encode(flipped), &place(), 0).contains("not given out"));
+            assert!(refusal(&URL_SAFE_NO_PAD.encode(flipped), &place(), 0).contains("not issued"));
         }
         let foreign = Intents::new([8; 32]).sign(&intent());
         for text in ["", "%", "AAAA", &foreign] {
-            assert!(refusal(text, &place(), 0).contains("not given out"), "{text}");
+            assert!(refusal(text, &place(), 0).contains("not issued"), "{text}");
         }
     }
 }

@@ -218,7 +218,7 @@ impl Core {
             Some(entry) => format!("it has etag '{}' and generation {}", entry.checksum, entry.generation()),
             None => "there is none".to_owned(),
         };
-        let message = format!("the object at '{path}' is not as the request wants it: {found}");
+        let message = format!("the object at '{path}' does not match the precondition: {found}");
         Err(Error::new(Code::PreconditionFailed, path.as_str(), message))
     }
 
@@ -250,7 +250,7 @@ impl Core {
         for (place, record) in self.catalog.uploads_before(before).await? {
             match self.end(&self.location(&record)?, &place, &record).await {
                 Ok(()) => ended += 1,
-                Err(error) => tracing::warn!(path = %place.path, %error, "an old upload was not given up"),
+                Err(error) => tracing::warn!(path = %place.path, %error, "cannot abort an old upload"),
             }
         }
         Ok(ended)
@@ -261,7 +261,7 @@ impl Core {
 /// store's lifecycle rules.
 async fn give_up(location: &Location, place: &UploadPlace) {
     if let Err(error) = location.store.abort_upload(&location.key, &place.upload).await {
-        tracing::warn!(path = %place.path, %error, "an upload in parts is left in the object store");
+        tracing::warn!(path = %place.path, %error, "a multipart upload is left in the object store");
     }
 }
 
@@ -335,7 +335,7 @@ fn part_number(number: u32) -> Result<u16, Error> {
         .ok()
         .filter(|number| (1..=limits::UPLOAD_PARTS).contains(&usize::from(*number)));
     valid.ok_or_else(|| {
-        let message = format!("a part's number is 1 to {}, not {number}", limits::UPLOAD_PARTS);
+        let message = format!("the part number must be 1 to {}, not {number}", limits::UPLOAD_PARTS);
         Error::new(Code::InvalidArgument, number.to_string(), message)
     })
 }

@@ -235,7 +235,9 @@ impl Storage for Namespaces {
 fn out_of_reach(uri: &StorageUri) -> Error {
     let namespace = canonical(uri);
     let message = if uri.is_local() {
-        format!("this server has no local object store, which '{namespace}' names by the dot in its bucket")
+        format!(
+            "this server has no local object store, which the dot in the bucket of '{namespace}' refers to"
+        )
     } else {
         format!(
             "this server keeps its data in its own folder and has no access to '{namespace}': start it with --storage \

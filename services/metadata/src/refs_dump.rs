@@ -71,7 +71,8 @@ pub(crate) fn restore_request(asked: wire::RestoreRefs) -> Result<RestoreRequest
             take_over: asked.take_over,
         }),
         None if asked.default_branch.is_some() || asked.take_over => {
-            let message = "default_branch and take_over are for a repository that is made: storage_namespace must be given";
+            let message = "default_branch and take_over apply only to a new repository: \
+                           storage_namespace must be given";
             return Err(Error::new(Code::InvalidArgument, "storage_namespace", message));
         }
         None => None,

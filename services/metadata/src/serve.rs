@@ -202,7 +202,7 @@ async fn drained(
     };
     tokio::select! {
         ended = &mut serving => return Ok(ended?),
-        () = too_long => tracing::warn!("calls are interrupted: they did not end in time"),
+        () = too_long => tracing::warn!("interrupting calls that did not finish in time"),
     }
     calls.halted.cancel();
     match tokio::time::timeout(FLUSH_TIMEOUT, serving).await {

@@ -383,13 +383,13 @@ fn check_inline(repository: &RepositoryRecord, link: &Link, data: &[u8]) -> Resu
             Code::LimitExceeded,
             path,
             format!(
-                "repository '{}' keeps no objects of {size} bytes inline: upload '{path}'",
+                "repository '{}' does not store objects of {size} bytes inline: upload '{path}'",
                 repository.name
             ),
         ));
     }
     if link.size != size || link.checksum != hex::encode(Md5::digest(data)) {
-        return Err(mismatch(path, "size and MD5 are not those of the inline data"));
+        return Err(mismatch(path, "size and MD5 do not match the inline data"));
     }
     Ok(())
 }
@@ -424,5 +424,5 @@ pub(crate) fn check_count(what: &str, count: usize, most: usize) -> Result<(), E
     if (1..=most).contains(&count) {
         return Ok(());
     }
-    Err(Error::new(Code::LimitExceeded, what, format!("a call has 1 to {most} {what}, not {count}")))
+    Err(Error::new(Code::LimitExceeded, what, format!("a call must have 1 to {most} {what}, not {count}")))
 }

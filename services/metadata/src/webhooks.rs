@@ -26,7 +26,7 @@ impl Core {
             .run(self.catalog.clone(), self.calls.shutdown().draining.clone());
         let delivery = Box::pin(delivery).map_err(move |error| {
             if !is_deleted(&error) {
-                tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it goes on in a minute");
+                tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it resumes in a minute");
             }
         });
         self.webhooks.deliveries.spawn(delivery);

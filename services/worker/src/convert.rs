@@ -19,7 +19,7 @@ pub(crate) fn file_to_wire(file: &TreeFile) -> proto::TreeFile {
 }
 
 pub(crate) fn file_from_wire(file: Option<proto::TreeFile>) -> Result<TreeFile, Status> {
-    let invalid = || Status::invalid_argument("a file has a storage namespace and an id of 32 bytes");
+    let invalid = || Status::invalid_argument("a file needs a storage namespace and an id of 32 bytes");
     let proto::TreeFile { storage_namespace, id } = file.ok_or_else(invalid)?;
     let bytes = |id: &[u8]| <[u8; 32]>::try_from(id).map_err(|_| invalid());
     let id = match id.ok_or_else(invalid)? {

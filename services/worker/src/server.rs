@@ -129,7 +129,7 @@ impl WorkerService for WorkerServer {
         let FindRecordRequest { tree, path } = request.into_inner();
         let tree = file_from_wire(tree)?;
         let FileId::Metarange(id) = tree.id else {
-            return Err(Status::invalid_argument("a tree has the id of a metarange"));
+            return Err(Status::invalid_argument("a tree needs a valid metarange id"));
         };
         let found = timeout(self.0.patience, self.0.trees.find(&tree.namespace, id, &path)).await;
         let value = found.map_err(|_| Status::not_found(format!("{} is still being read", tree.id)))??;

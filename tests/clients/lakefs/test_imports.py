@@ -57,7 +57,7 @@ def test_a_folder_without_objects_changes_nothing_unless_that_is_allowed(client,
     folder, _ = theirs
     main.object("in/old").upload(b"old")
     main.commit("before")
-    with pytest.raises(ImportManagerException, match=f"nothing begins with '{folder}none/'"):
+    with pytest.raises(ImportManagerException, match=f"no object has the prefix '{folder}none/'"):
         main.import_data("none").prefix(f"{folder}none/", "in/").run()
     assert contents(main, "in/") == [b"old"]
     # The import manager of `lakefs` has no such option, the API has.

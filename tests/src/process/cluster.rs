@@ -68,7 +68,7 @@ async fn a_node_refuses_what_it_cannot_serve_and_says_why() {
     ground.create_key().ok();
     let another = ground.folder.path().join("another.key");
     std::fs::write(&another, "6".repeat(64)).unwrap();
-    let sealed = "the master key is not the one that this store's secrets were sealed under";
+    let sealed = "the master key does not match the one that sealed this store's secrets";
     ground.refused("--master-key-file", another.to_str().unwrap()).refused(1, &[sealed]);
     create_key(&ground.place.uri().to_string(), &another).refused(1, &[sealed]);
 }

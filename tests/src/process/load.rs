@@ -84,7 +84,7 @@ async fn wrong_answers_end_a_measurement() {
     };
     run("300").await.unwrap();
     let refused = run("200").await.unwrap_err();
-    assert!(refused.contains("a lake of more than 200 objects"), "{refused}");
+    assert!(refused.contains("already has more than 200 objects"), "{refused}");
 
     let (repository, branch) = (RepositoryName::new("shared").unwrap(), BranchName::new("main").unwrap());
     let lost = ObjectPath::new("lake/region-0000/table-0/2024/01/01/part-007.parquet").unwrap();
@@ -97,8 +97,8 @@ async fn wrong_answers_end_a_measurement() {
 async fn what_cannot_be_measured_is_refused_before_anything_is_called() {
     let key = Key { id: "id".to_owned(), secret: "secret".to_owned() };
     for (arguments, reason) in [
-        (&["stat", "--target", "grpc://a:1", "--target", "grpc://b:1"][..], "two targets are called 'braid'"),
-        (&["merge", "--target", "s3+http://a:1/lake"], "S3 has nothing like it"),
+        (&["stat", "--target", "grpc://a:1", "--target", "grpc://b:1"][..], "two targets are named 'braid'"),
+        (&["merge", "--target", "s3+http://a:1/lake"], "not supported by the S3 API"),
         (&["import", "--target", "grpc://a:1"], "--import-from"),
         (&["stat", "--target", "grpc://a:1", "--process", "lakefs=1"], "there is no target 'lakefs'"),
         (&["stat", "--target", "lakefs+http://a:1"], "LAKEFS_ACCESS_KEY_ID"),

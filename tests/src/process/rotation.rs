@@ -29,7 +29,7 @@ async fn processes_work_together_at_each_step_of_a_rotation_of_the_master_key() 
     let (mut node, mut worker) = tokio::join!(ground.node(), ground.worker(&[]));
     create_lake(&key.client(&node)).await;
     set(&[&new]);
-    ground.refused_with(&[]).refused(1, &["the master key is not the one"]);
+    ground.refused_with(&[]).refused(1, &["the master key does not match the one"]);
 
     for keys in [&[&*old, &*new][..], &[&new, &old], &[&new]] {
         if keys.len() == 1 {
@@ -50,7 +50,7 @@ async fn processes_work_together_at_each_step_of_a_rotation_of_the_master_key() 
     client.delete_repository(&lake()).await.unwrap();
     key.run(&node, &["repo", "create", "again", "--storage-namespace", &namespace]).ok();
     set(&[&old]);
-    ground.refused_with(&[]).refused(1, &["the master key is not the one"]);
+    ground.refused_with(&[]).refused(1, &["the master key does not match the one"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -12,7 +12,7 @@ fn a_file_is_checked_by_line_and_what_holds_is_shown_with_its_source() {
     let file = path.to_str().unwrap();
     let text = "storage = \"s3://lake/x\"\nworkers = [\"a:1\", \"b:2\"]\n\n[metadata]\nkv = \"tikv://pd1\"\n";
     fs::write(&path, [&b"\xef\xbb\xbf"[..], text.replace('\n', "\r\n").as_bytes()].concat()).unwrap();
-    assert!(run(&["config", "check", file], &[]).ok().contains("is right"));
+    assert!(run(&["config", "check", file], &[]).ok().contains("is valid"));
     let shown =
         run(&["config", "show", "metadata", "--config", file], &[("BRAID_HTTP", "127.0.0.1:9000")]).ok();
     for (setting, from) in [

@@ -77,7 +77,7 @@ async fn a_branch_that_takes_no_commits_is_left_as_it_is() {
     let folder = user.cloned("folder").await;
     fs::write(folder.join("a"), "mine").unwrap();
     write(&user.client, "main", "b", "uncommitted").await;
-    user.commit(&folder).await.refused("has uncommitted changes of somebody else's, such as 'b'");
+    user.commit(&folder).await.refused("has someone else's uncommitted changes, such as 'b'");
     crate::lake::commit(&user.client, "main").await.unwrap();
     let patterns = vec!["main".to_owned()];
     let protection = SetBranchProtection { repository: lake(), patterns, if_revision: None };

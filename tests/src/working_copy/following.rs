@@ -67,7 +67,7 @@ async fn a_checkout_follows_another_ref() {
     fs::write(folder.join("a"), "mine").unwrap();
     user.run(&["checkout", "main", at]).await.refused("1 path changed here and on 'main'");
     user.run(&["checkout", &first, at]).await.done();
-    user.run(&["commit", "-m", "no", at]).await.refused("takes no commits");
+    user.run(&["commit", "-m", "no", at]).await.refused("which is not a branch");
     user.run(&["checkout", "nowhere", at]).await.refused("'nowhere'");
     user.run(&["checkout", "main", at, "--force"]).await.done();
     assert_eq!(files(&folder), pairs("a=2 b=1"));
@@ -84,7 +84,7 @@ async fn what_was_interrupted_goes_on() {
     fs::write(&link, text.replace("active_operation: \"\"", "active_operation: clone")).unwrap();
     fs::remove_file(folder.join("b")).unwrap();
     user.publish(&[("a", "2")]).await;
-    user.run(&["commit", "-m", "no", at]).await.refused("did not end");
+    user.run(&["commit", "-m", "no", at]).await.refused("was interrupted");
     user.run(&["clone", "braid://lake/main", at]).await.done();
     assert_eq!(files(&folder), pairs("a=1 b=1"));
     user.run(&["pull", at]).await.done();

@@ -63,7 +63,7 @@ async fn folders_that_are_no_working_copies_and_cannot_become_one_are_named() {
     let (outside, below) = (outside.to_str().unwrap(), below.to_str().unwrap());
     user.run(&["status", outside]).await.refused("is not in a working copy");
     user.run(&["clone", "braid://lake/main", outside]).await.refused("is not empty");
-    user.run(&["clone", "braid://lake/main", below]).await.refused("is in the working copy");
+    user.run(&["clone", "braid://lake/main", below]).await.refused("is inside the working copy");
     user.run(&["clone", "braid://lake/main", folder.to_str().unwrap()]).await.refused("already");
     user.run(&["clone", "braid://lake/main/a", "x"]).await.refused("is an object");
     user.run(&["clone", "braid://gone/main", "x"]).await.refused("'gone'");

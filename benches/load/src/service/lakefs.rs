@@ -71,7 +71,7 @@ impl LakeFs {
         let prefix = config["storage_config"]["default_namespace_prefix"].as_str().unwrap_or_default();
         if prefix.is_empty() {
             return Err(Failure::Error(format!(
-                "{} does not say where to keep repositories: give --namespace NAME=s3://BUCKET/PREFIX",
+                "{} has no default storage namespace: give --namespace NAME=s3://BUCKET/PREFIX",
                 self.connection.address()
             )));
         }

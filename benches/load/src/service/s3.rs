@@ -61,7 +61,7 @@ impl S3 {
             Request::CreateBranch { .. } | Request::DeleteBranches { .. } | Request::Commit { .. } => {
                 Ok(Answer::items(1))
             }
-            _ => Err(Failure::Error(format!("S3 has nothing like {request:?}"))),
+            _ => Err(Failure::Error(format!("{request:?} is not supported by the S3 API"))),
         }
     }
 

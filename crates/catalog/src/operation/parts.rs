@@ -181,7 +181,8 @@ pub(crate) fn check_moved_path(path: &[u8]) -> Result<()> {
         return Ok(());
     }
     let shown = String::from_utf8_lossy(&path[..60]).into_owned();
-    let message = format!("path '{shown}…' would have {} bytes; moves may make it {most} long", path.len());
+    let message =
+        format!("path '{shown}…' would have {} bytes; the limit after a move is {most}", path.len());
     Err(Error::new(Code::InvalidPath, shown, message))
 }
 

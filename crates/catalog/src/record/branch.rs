@@ -105,7 +105,8 @@ impl BranchRecord {
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
         let incarnation = Incarnation::from_slice(&stored.incarnation);
         Ok(Self {
-            incarnation: incarnation.ok_or_else(|| value::corrupt(WHAT, "an incarnation has 16 bytes"))?,
+            incarnation: incarnation
+                .ok_or_else(|| value::corrupt(WHAT, "an incarnation must be 16 bytes"))?,
             head: value::commit_id(&stored.head, WHAT)?,
             base: value::tree(&stored.base, WHAT)?,
             sealed: stored.sealed.iter().map(|layer| layer.sealed(WHAT)).collect::<Result<_>>()?,

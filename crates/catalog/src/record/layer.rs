@@ -112,7 +112,7 @@ impl From<&SealedLayer> for StoredLayer {
 impl StoredLayer {
     pub(super) fn sealed(&self, what: &str) -> Result<SealedLayer> {
         let id = LayerId::from_slice(&self.id);
-        let id = id.ok_or_else(|| value::corrupt(what, "a layer id has 16 bytes"))?;
+        let id = id.ok_or_else(|| value::corrupt(what, "a layer id must be 16 bytes"))?;
         Ok(SealedLayer { id, layer: self.layer(what)? })
     }
 
@@ -127,7 +127,7 @@ impl StoredLayer {
         }
         if let Some(StoredGraft { prefix: at, tree }) = &self.grafted {
             let tree = MetarangeId::from_slice(tree);
-            let tree = tree.ok_or_else(|| value::corrupt(what, "a metarange id has 32 bytes"))?;
+            let tree = tree.ok_or_else(|| value::corrupt(what, "a metarange id must be 32 bytes"))?;
             return Ok(Layer::Grafted { prefix: prefix(at)?, tree });
         }
         value::token(&self.staged_token, what).map(Layer::Staged)

@@ -51,7 +51,7 @@ impl LeaseRecord {
         let stored: StoredLease = value::decode(bytes, WHAT)?;
         let holder = stored.holder.try_into().map(Holder);
         Ok(Self {
-            holder: holder.map_err(|_| value::corrupt(WHAT, "a holder has 16 bytes"))?,
+            holder: holder.map_err(|_| value::corrupt(WHAT, "a holder must be 16 bytes"))?,
             fence: stored.fence,
             expires: value::time(stored.expires),
         })

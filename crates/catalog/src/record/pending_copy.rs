@@ -75,7 +75,7 @@ impl PendingCopy {
             namespace: stored.namespace,
             published: value::time(stored.published),
             commits: stored.commits.iter().map(|id| value::commit_id(id, WHAT)).collect::<Result<_>>()?,
-            files: files.ok_or_else(|| value::corrupt(WHAT, "it names a file of no known kind"))?,
+            files: files.ok_or_else(|| value::corrupt(WHAT, "it names a file of an unknown kind"))?,
         })
     }
 }

@@ -125,7 +125,7 @@ impl RepositoryRecord {
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
         Ok(Self {
             id: RepositoryId::from_slice(&stored.id)
-                .ok_or_else(|| value::corrupt(WHAT, "its id has not 16 bytes"))?,
+                .ok_or_else(|| value::corrupt(WHAT, "its id is not 16 bytes long"))?,
             name,
             storage_namespace: stored.storage_namespace.into(),
             default_branch: BranchName::new(stored.default_branch)?,

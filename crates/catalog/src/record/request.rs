@@ -107,7 +107,7 @@ impl RequestRecord {
             Answer::Done
         };
         Ok(Self {
-            fingerprint: fingerprint.map_err(|_| value::corrupt(WHAT, "a fingerprint has 32 bytes"))?,
+            fingerprint: fingerprint.map_err(|_| value::corrupt(WHAT, "a fingerprint must be 32 bytes"))?,
             answer,
             expires: value::time(stored.expires),
         })

@@ -95,17 +95,17 @@ pub(super) fn tree(bytes: &[u8], what: &str) -> Result<Option<MetarangeId>> {
     if bytes.is_empty() {
         return Ok(None);
     }
-    MetarangeId::from_slice(bytes).map(Some).ok_or_else(|| corrupt(what, "a metarange id has 32 bytes"))
+    MetarangeId::from_slice(bytes).map(Some).ok_or_else(|| corrupt(what, "a metarange id must be 32 bytes"))
 }
 
 /// Decodes a commit id field.
 pub(super) fn commit_id(bytes: &[u8], what: &str) -> Result<CommitId> {
-    CommitId::from_slice(bytes).ok_or_else(|| corrupt(what, "a commit id has 32 bytes"))
+    CommitId::from_slice(bytes).ok_or_else(|| corrupt(what, "a commit id must be 32 bytes"))
 }
 
 /// Decodes a staging token field.
 pub(super) fn token(bytes: &[u8], what: &str) -> Result<StagingToken> {
-    StagingToken::from_slice(bytes).ok_or_else(|| corrupt(what, "a staging token has 16 bytes"))
+    StagingToken::from_slice(bytes).ok_or_else(|| corrupt(what, "a staging token must be 16 bytes"))
 }
 
 /// Metadata as it is stored.

@@ -91,7 +91,7 @@ async fn several_branches_and_repositories_change_together_or_not_at_all() {
 
     let operations = vec![operation("main", put("b", "1")), operation("side", delete("a")), in_pond("a")];
     let refused = lake.apply(vec![], operations).await.unwrap_err();
-    let expected = "operation 3 of 3 (if absent): there is an object at 'a' on 'pond/main' already";
+    let expected = "operation 3 of 3 (if absent): an object already exists at 'a' on 'pond/main'";
     assert_eq!((refused.code(), refused.message()), (Code::PreconditionFailed, expected));
     assert_eq!(lake.content("main").await, content([("a", "1")]));
     assert_eq!(lake.content("side").await, content([("a", "2")]));

@@ -141,7 +141,7 @@ async fn what_a_copy_needs_and_does_not_find_is_named() {
     let StagedOperation::Copy { source, path, metadata, .. } = copy("", "x", "x") else { panic!("a copy") };
     let refused = StagedOperation::Copy { source, path, metadata, condition: Condition::IfAbsent };
     let refused = lake.stage("main", &[refused]).await.unwrap_err();
-    assert_eq!(refused.message(), "there is an object at 'x' already (if absent)");
+    assert_eq!(refused.message(), "an object already exists at 'x' (if absent)");
 }
 
 #[tokio::test]
@@ -230,7 +230,7 @@ async fn a_generation_names_one_version_wherever_it_is() {
     lake.stage("main", &[put_if(upload("data/1"), 0)]).await.unwrap();
     let first = lake.entry("main", "a").await.generation();
     let refused = lake.stage("main", &[put_if(upload("data/2"), 0)]).await.unwrap_err();
-    assert_eq!(refused.message(), "there is an object at 'a' already (if generation)");
+    assert_eq!(refused.message(), "an object already exists at 'a' (if generation)");
     lake.seal("main").await;
     assert_eq!(lake.entry("main", "a").await.generation(), first);
     lake.commit("main").await;
@@ -259,6 +259,6 @@ async fn a_generation_names_one_version_wherever_it_is() {
     assert!(lake.apply(vec![demand(second)], operations.clone()).await.is_err());
     lake.apply(vec![demand(first)], operations).await.unwrap();
     let refused = lake.stage("main", &[delete(second)]).await.unwrap_err();
-    assert!(refused.message().contains(&format!("so none of generation {second}")), "{refused}");
+    assert!(refused.message().contains(&format!("expected generation {second}")), "{refused}");
     assert_eq!(lake.stage("main", &[delete(0)]).await.unwrap(), [Applied::Missing]);
 }

@@ -67,7 +67,7 @@ async fn moves_that_cannot_be_are_refused_by_name() {
     lake.put("main", "c/1", "1").await;
     let before = lake.content("main").await;
     for (from, to, code, said) in [
-        ("a/", "a/", Code::IntoItself, "where it is"),
+        ("a/", "a/", Code::IntoItself, "onto itself"),
         ("a/", "a/b/", Code::IntoItself, "into itself"),
         ("a/b/", "a/", Code::IntoItself, "one is inside the other"),
         ("a", "b/", Code::InvalidPath, "'a' is not a directory"),
@@ -223,7 +223,7 @@ async fn long_paths_are_readable_movable_and_deletable_up_to_a_cap() {
     lake.commit("main").await;
     let error = lake.try_move("main", "d/", &format!("e/{long}")).await.unwrap_err();
     assert_eq!(error.code(), Code::InvalidPath);
-    assert!(error.message().contains("moves may make it 4096 long"), "{error}");
+    assert!(error.message().contains("the limit after a move is 4096"), "{error}");
     let gone = braid_types::ObjectPath::existing(at.clone()).unwrap();
     let gone = StagedOperation::Delete { path: gone, condition: Condition::Always };
     assert_eq!(lake.stage("main", &[gone]).await.unwrap(), [Applied::Deleted]);

@@ -105,7 +105,7 @@ impl Admin {
 async fn list_workers(session: Session<'_>) -> Result<Exit, Failure> {
     let found = session.client.list_workers().await?;
     if let Some(doubt) = found.doubt {
-        session.console.note(format_args!("these are the workers that the node knows: {doubt}"));
+        session.console.note(format_args!("showing the workers known to this node: {doubt}"));
     } else if found.workers.is_empty() {
         session.console.note("there are no workers");
     }

@@ -105,7 +105,7 @@ enum Written {
 
 /// A generation as `stat` prints it, or as a number.
 #[derive(Deserialize)]
-#[serde(untagged, expecting = "a generation is a number, or its digits")]
+#[serde(untagged, expecting = "a generation must be a number or a string of digits")]
 enum Generation {
     Number(u64),
     #[serde(deserialize_with = "digits")]
@@ -159,7 +159,7 @@ fn read(line: Written) -> Result<Line, String> {
             one_at_most("copy", if_absent, if_etag.as_deref(), if_generation)?;
             let (source, address) = (parsed::<ObjectAddress>(&from)?, written(&address)?);
             if source.repository != address.repository {
-                return Err(format!("'{from}' is in another repository than '{address}'"));
+                return Err(format!("'{from}' and '{address}' are in different repositories"));
             }
             let copy = Copy {
                 reference: Some(source.reference),
@@ -191,7 +191,7 @@ fn read(line: Written) -> Result<Line, String> {
             Ok(Line::Match(QueryCondition { repository, branch, path, query }))
         }
         Written::Check { if_matches: Some(_), .. } => {
-            Err("a check with `if_matches` has no other condition".to_owned())
+            Err("a check with `if_matches` cannot have another condition".to_owned())
         }
         Written::Check { address, if_absent, if_etag, if_generation, if_matches: None } => {
             let rule = match (if_absent, if_etag, if_generation) {
@@ -200,8 +200,7 @@ fn read(line: Written) -> Result<Line, String> {
                 (false, None, Some(generation)) => Rule::Generation(generation.number()),
                 _ => {
                     return Err(
-                        "a check has `if_absent`, `if_etag` or `if_generation`, or else `if_matches`"
-                            .to_owned(),
+                        "a check needs `if_absent`, `if_etag`, `if_generation` or `if_matches`".to_owned()
                     );
                 }
             };
@@ -219,7 +218,7 @@ fn one_at_most(
     let given = [if_absent, if_etag.is_some(), if_generation.is_some()];
     match given.iter().filter(|given| **given).count() {
         0 | 1 => Ok(()),
-        _ => Err(format!("a {what} has one of `if_absent`, `if_etag` and `if_generation`, not several")),
+        _ => Err(format!("a {what} can have only one of `if_absent`, `if_etag` and `if_generation`")),
     }
 }
 
@@ -297,26 +296,26 @@ mod tests {
             (r#"{"op": "delete", "address": "braid://lake/main/a", "if": 1}"#, "line 2: unknown field `if`"),
             (r#"{"op": "delete", "address": "lake/main/a"}"#, "line 2: 'lake/main/a': an address looks like"),
             (r#"{"op": "delete", "address": "braid://lake/main"}"#, "the path is missing"),
-            (r#"{"op": "check", "address": "braid://lake/main/a"}"#, "a check has"),
+            (r#"{"op": "check", "address": "braid://lake/main/a"}"#, "a check needs"),
             (
                 r#"{"op": "put", "address": "braid://l-1/m/a", "file": "x", "if_absent": true, "if_etag": "e"}"#,
-                "not several",
+                "only one of",
             ),
             (
                 r#"{"op": "delete", "address": "braid://l-1/m/a", "if_generation": 1, "if_etag": "e"}"#,
-                "not several",
+                "only one of",
             ),
             (
                 r#"{"op": "check", "address": "braid://l-1/m/a", "if_generation": -1}"#,
-                "a number, or its digits",
+                "a number or a string of digits",
             ),
             (
                 r#"{"op": "check", "address": "braid://l-1/m/a", "if_generation": "x"}"#,
-                "a number, or its digits",
+                "a number or a string of digits",
             ),
             (
                 r#"{"op": "copy", "from": "braid://pond/main/a", "address": "braid://lake/main/a"}"#,
-                "another repository",
+                "different repositories",
             ),
             (r#"{"op": "copy", "address": "braid://lake/main/a"}"#, "missing field `from`"),
         ] {

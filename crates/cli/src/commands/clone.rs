@@ -114,10 +114,10 @@ fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
     match Link::read(folder)? {
         Some(link) if link.unfinished == CLONE && link.source == *source => Ok(Some(link)),
         Some(link) => Err(Failure::Unfit(format!(
-            "'{shown}' is a working copy of {} already: `braid pull {shown}` brings it up to date",
+            "'{shown}' is already a working copy of {}: `braid pull {shown}` updates it",
             link.source
         ))),
-        None => Err(Failure::Unfit(format!("folder '{shown}' is not empty: name another one"))),
+        None => Err(Failure::Unfit(format!("folder '{shown}' is not empty: choose another one"))),
     }
 }
 
@@ -125,15 +125,15 @@ fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
 /// data.
 fn make_folder(folder: &Path) -> Result<(), Failure> {
     let shown = folder.display();
-    let absolute = std::path::absolute(folder).map_err(Failure::local(format!("make folder '{shown}'")))?;
+    let absolute = std::path::absolute(folder).map_err(Failure::local(format!("create folder '{shown}'")))?;
     let there = absolute.ancestors().find(|above| above.exists()).unwrap_or(Path::new("/"));
     if let Ok((outer, _)) = Link::find(there) {
         return Err(Failure::Unfit(format!(
-            "'{shown}' is in the working copy '{}', which would take it for its own data: name a folder outside",
+            "'{shown}' is inside the working copy '{}': choose a folder outside it",
             outer.display()
         )));
     }
-    fs::create_dir_all(folder).map_err(Failure::local(format!("make folder '{shown}'")))
+    fs::create_dir_all(folder).map_err(Failure::local(format!("create folder '{shown}'")))
 }
 
 async fn note_uncommitted(source: &Source, session: &mut Session<'_>) {

@@ -16,7 +16,7 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::Tally;
 use crate::view::CommitLine;
-use crate::working_copy::{Goal, UpdateContext, Prefer, Text, WorkingCopy};
+use crate::working_copy::{Goal, Prefer, Text, UpdateContext, WorkingCopy};
 
 /// Arguments of `commit`.
 #[derive(Debug, Args)]
@@ -130,12 +130,13 @@ impl Commit {
         note_unfit(&scan, session.console);
         if scan.changes.is_empty() {
             copy.drop_upload(&session.client).await;
-            let message = format!("nothing to commit: '{}' has what {source} has", copy.folder.display());
+            let message = format!("nothing to commit: '{}' matches {source}", copy.folder.display());
             return Err(Failure::Unfit(message));
         }
         let text = Text { message: self.message, metadata: map(self.metadata) };
         let Session { client, console, clock, random, .. } = &mut session;
-        let means = UpdateContext { client, clock: &**clock, random: &**random, parallel: self.parallel.get() };
+        let means =
+            UpdateContext { client, clock: &**clock, random: &**random, parallel: self.parallel.get() };
         let mut uploaded = Tally::new("uploaded");
         let commit = copy.publish(&branch, &scan.changes, text, &means, (&mut uploaded, console)).await?;
         if !uploaded.is_empty() {
@@ -145,9 +146,7 @@ impl Commit {
         let mut downloaded = Tally::new("downloaded");
         let brought = Box::pin(copy.bring(&goal, &means, &mut downloaded, console)).await;
         if !brought.is_ok_and(|brought| brought.conflicts.is_empty()) || downloaded.failed() > 0 {
-            console.note(
-                "it is committed, but the folder is not at the new commit yet: `braid pull` brings it there",
-            );
+            console.note("the commit succeeded, but the folder was not updated to it: run `braid pull`");
         }
         console.report(&CommitLine::from(commit)).await?;
         Ok(Exit::Done)

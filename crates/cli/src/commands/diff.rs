@@ -79,7 +79,7 @@ impl Diff {
 }
 
 fn no_branch(left: &RefExpression) -> Failure {
-    Failure::Usage(format!("'{left}' is not a branch, so nothing of it is uncommitted: name a second ref"))
+    Failure::Usage(format!("'{left}' is not a branch and has no uncommitted changes: give a second ref"))
 }
 
 /// Shows each change.

@@ -8,7 +8,7 @@ use crate::transfer::{Action, Filter};
 
 const OPTIONS: [(&str, Action, &str); 2] = [
     ("exclude", Action::Exclude, "Leave out the files that match a pattern (repeatable)"),
-    ("include", Action::Include, "Take in again files that an --exclude before it leaves out (repeatable)"),
+    ("include", Action::Include, "Include files that an earlier --exclude left out (repeatable)"),
 ];
 
 /// The options `--exclude` and `--include`. Their relative order matters, but clap's derive preserves order

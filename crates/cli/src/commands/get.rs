@@ -164,7 +164,7 @@ fn place(target: &Path, path: &str) -> Result<(Target, LocalName), Failure> {
         return Ok((Target::existing(target)?, name));
     }
     let Some(file) = target.file_name() else {
-        return Err(Failure::Usage(format!("'{}' is no name for a file", target.display())));
+        return Err(Failure::Usage(format!("'{}' is not a valid file name", target.display())));
     };
     let folder = target.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     Ok((Target::existing(folder)?, LocalName { folders: Vec::new(), file: file.to_owned() }))

@@ -125,7 +125,7 @@ async fn wait(
         if found.error_message.is_some() && found.error_message != delayed_by {
             delayed_by = found.error_message.take();
             console
-                .note(format_args!("{}; the server tries again", delayed_by.as_deref().unwrap_or_default()));
+                .note(format_args!("{}; the server will retry", delayed_by.as_deref().unwrap_or_default()));
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(LAST_PAUSE);

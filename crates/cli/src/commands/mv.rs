@@ -57,7 +57,7 @@ impl Mv {
     fn check(&self) -> Result<(), Failure> {
         let Self { source, destination, .. } = self;
         if source.path.is_empty() {
-            return Err(Failure::Usage(format!("'{source}' names no object and no directory")));
+            return Err(Failure::Usage(format!("'{source}' names neither an object nor a directory")));
         }
         if (&source.repository, &source.reference) != (&destination.repository, &destination.reference) {
             let message = format!("'{source}' and '{destination}' must be on the same branch");
@@ -107,7 +107,7 @@ impl Mv {
     fn neither(&self, failure: Failure) -> Failure {
         match failure {
             Failure::Service(error) if error.code() == Code::ObjectNotFound => {
-                let message = format!("there is no object and no directory '{}'", self.source);
+                let message = format!("there is no object or directory '{}'", self.source);
                 Error::new(Code::ObjectNotFound, self.source.path.as_str(), message).into()
             }
             other => other,

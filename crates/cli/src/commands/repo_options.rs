@@ -43,7 +43,7 @@ impl fmt::Display for OptionsView {
             limit => writeln!(f, "inline limit:     {}", Size(limit))?,
         }
         match self.event_retention_days {
-            0 => write!(f, "event retention:  for ever"),
+            0 => write!(f, "event retention:  forever"),
             days => write!(f, "event retention:  {}", Count(days, "day")),
         }
     }

@@ -22,8 +22,7 @@ const MANIFEST_BYTES: u64 = 64 << 10;
 
 /// Note printed when the manifest was found in a storage namespace of another installation: there may be a
 /// newer dump.
-const FOUND_MANIFEST: &str = "this is the dump that the manifest in the storage namespace names; `lakectl refs-dump` does not write it \
-                              but prints its own, for --manifest";
+const FOUND_MANIFEST: &str = "using the dump named by the manifest in the storage namespace; `lakectl refs-dump` does not update it, so pass its output to --manifest";
 
 /// Arguments of `restore`.
 #[derive(Debug, Args)]

@@ -11,7 +11,7 @@ use crate::session::Session;
 use crate::text::{Count, Few};
 use crate::transfer::Tally;
 use crate::view::{BroughtView, FileChangeView};
-use crate::working_copy::{UpdateResult, Goal, UpdateContext, Prefer, Scan, WorkingCopy};
+use crate::working_copy::{Goal, Prefer, Scan, UpdateContext, UpdateResult, WorkingCopy};
 
 /// Number of conflicting paths named in an error. The full list is printed before it.
 const NAMED: usize = 3;
@@ -39,7 +39,7 @@ pub(crate) async fn bring(
     if exit == Exit::Done {
         console.report(&BroughtView::new(copy, &brought)).await?;
     } else {
-        console.note("`braid pull` tries the files again that failed");
+        console.note("`braid pull` retries the failed files");
     }
     Ok(exit)
 }
@@ -78,7 +78,7 @@ async fn refuse_conflicts(brought: &UpdateResult, goal: &Goal, console: &mut Con
         goal.source.reference,
         Few(&named, count),
         match goal.operation {
-            "checkout" => "Commit your changes first, or lose them with `braid checkout --force`",
+            "checkout" => "Commit your changes first, or discard them with `braid checkout --force`",
             _ => "`braid pull --keep` keeps yours there, `braid pull --force` takes the branch's",
         },
     )))

@@ -107,7 +107,7 @@ async fn a_single_file_is_compared_or_refused_before_it_is_sent() {
     let refused = put("b", "--if-absent").await;
     assert_eq!(
         (refused.exit, refused.stderr.as_str()),
-        (Exit::Refused, "error: there is an object at 'a' already\n")
+        (Exit::Refused, "error: an object already exists at 'a'\n")
     );
     assert!(lake.asked::<proto::CreateUploadRequest>("ObjectService/CreateUpload").is_empty());
     assert_eq!(put("b", "--changed").await.exit, Exit::Done);

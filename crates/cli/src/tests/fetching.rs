@@ -124,8 +124,8 @@ async fn what_is_in_the_way_is_named_and_kept() {
     fs::write(inside.join("plain"), "old").unwrap();
     let got = get(&lake, "braid://lake/main", &target).await;
     assert_eq!(got.exit, Exit::Partial);
-    assert!(got.stderr.contains("failed: folder: a folder is in its way"), "{}", got.stderr);
-    assert!(got.stderr.contains("failed: link: a symlink is in its way"));
+    assert!(got.stderr.contains("failed: folder: a folder is in the way"), "{}", got.stderr);
+    assert!(got.stderr.contains("failed: link: a symlink is in the way"));
     assert!(got.stderr.contains("failed: out/x: 'out' in its name is a symlink here"));
     let expected = [("in/plain", "new"), ("secret", "old")];
     assert_eq!(files(outer.path()), expected.map(|(name, text)| (name.to_owned(), text.to_owned())));
@@ -161,7 +161,7 @@ async fn wrong_data_gets_no_name() {
     let got = get(&lake, "braid://lake/main/d/", &target).await;
     assert_eq!(got.exit, Exit::Partial);
     assert!(
-        got.stderr.contains("failed: d/bad: the data of 'd/bad' is not what its entry says"),
+        got.stderr.contains("failed: d/bad: the data of 'd/bad' does not match its entry"),
         "{}",
         got.stderr
     );
@@ -195,7 +195,7 @@ async fn one_object_has_no_name_that_leads_elsewhere() {
     let (outer, target) = target();
     let got = get(&lake, "braid://lake/main/d/..", &target).await;
     assert_eq!(got.exit, Exit::Refused);
-    assert!(got.stderr.contains("'..' in its name would lead elsewhere"), "{}", got.stderr);
+    assert!(got.stderr.contains("'..' is not allowed as a path component"), "{}", got.stderr);
     assert_eq!(get(&lake, "braid://lake/main/d/..", &format!("{target}/named")).await.exit, Exit::Done);
     assert_eq!(names(outer.path()), ["in/named"]);
 }
@@ -208,7 +208,11 @@ async fn what_was_not_asked_for_is_not_written() {
     lake.on("ObjectService/StreamDownloads", unasked);
     let got = get(&lake, "braid://lake/main/x/", &target).await;
     assert_eq!(got.exit, Exit::Partial);
-    assert!(got.stderr.contains("failed: d/a: the server sent it unasked"), "{}", got.stderr);
+    assert!(
+        got.stderr.contains("failed: d/a: the server sent a path outside the requested prefix"),
+        "{}",
+        got.stderr
+    );
     assert!(names(outer.path()).is_empty());
 }
 
@@ -237,7 +241,7 @@ async fn a_broken_stream_goes_on_and_a_branch_is_said_to_have_moved() {
     let got = get(&lake, "braid://lake/main/d/", &target).await;
     assert_eq!(got.exit, Exit::Done, "{}", got.stderr);
     assert_eq!(names(outer.path()), ["in/a", "in/b"]);
-    assert!(got.stderr.contains("later files are of a later state"));
+    assert!(got.stderr.contains("later files come from a newer state"));
     let asked: Vec<proto::StreamDownloadsRequest> = lake.asked("ObjectService/StreamDownloads");
     assert_eq!(asked.iter().map(|asked| asked.after.as_str()).collect::<Vec<_>>(), ["", "d/a"]);
 }

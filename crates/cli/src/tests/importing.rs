@@ -56,14 +56,14 @@ async fn an_import_of_nothing_needs_an_option_of_its_own() {
     let lake = Lake::start().await;
     let failed = proto::Import {
         error_code: "nothing_to_import".into(),
-        error_message: "nothing begins with 's3://b/wra/': nothing was changed".into(),
+        error_message: "no object has the prefix 's3://b/wra/': nothing was changed".into(),
         ..import(proto::ImportStatus::Failed, 0)
     };
     lake.on("ImportService/StartImport", Reply::ok(&failed));
     let words = ["import", "s3://b/wra/", "braid://lake/main/raw/"];
     let shown = ran(&lake, &words).await;
     assert_eq!(shown.exit, Exit::Refused);
-    let expected = "error: nothing begins with 's3://b/wra/': nothing was changed\nhint: check the URI, or use --allow-empty to empty the destination\n";
+    let expected = "error: no object has the prefix 's3://b/wra/': nothing was changed\nhint: check the URI, or use --allow-empty to empty the destination\n";
     assert_eq!(shown.stderr, expected);
 
     let emptied = proto::Import { replaced_objects: Some(1), ..import(proto::ImportStatus::Finished, 0) };
@@ -89,7 +89,7 @@ async fn what_delays_an_import_is_said_once() {
     let shown = ran(&lake, &["import", "s3://b/raw/", "braid://lake/main/raw/"]).await;
     assert_eq!(
         (shown.exit, shown.stderr.as_str()),
-        (Exit::Done, "the object store cannot be reached; the server tries again\n")
+        (Exit::Done, "the object store cannot be reached; the server will retry\n")
     );
 }
 
@@ -101,7 +101,7 @@ async fn one_that_is_left_alone_is_named_and_one_that_ends_badly_says_so() {
     }
     let words = ["import", "s3://b/raw/", "braid://lake/main/raw/"];
     let begun = ran(&lake, &[&words[..], &["--detach"]].concat()).await;
-    assert_eq!(begun.lines(), [format!("import {} goes on", "0a".repeat(16))]);
+    assert_eq!(begun.lines(), [format!("import {} is still running", "0a".repeat(16))]);
     let failed = proto::Import {
         error_code: "dirty_branch".into(),
         error_message: "branch 'main' has uncommitted changes: commit or reset them first".into(),

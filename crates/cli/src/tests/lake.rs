@@ -330,7 +330,7 @@ impl Kept {
     fn rename(&mut self, source: &str, destination: &str, overwrite: bool) -> Result<(), Error> {
         let object = self.object(source)?;
         if !overwrite && self.objects.contains_key(destination) {
-            let message = format!("there is an object '{destination}' already");
+            let message = format!("object '{destination}' already exists");
             return Err(Error::new(Code::DestinationExists, destination, message));
         }
         self.objects.remove(source);

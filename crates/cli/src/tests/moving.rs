@@ -61,7 +61,7 @@ async fn a_directory_is_moved_whole_with_and_without_slashes() {
 async fn what_is_at_the_destination_is_lost_only_if_it_may_be() {
     let lake = lake().await;
     let (exit, _, said) = mv(&lake, "a", "d-x", &[]).await;
-    assert_eq!((exit, said.as_str()), (Exit::Refused, "error: there is an object 'd-x' already\n"));
+    assert_eq!((exit, said.as_str()), (Exit::Refused, "error: object 'd-x' already exists\n"));
     assert_eq!(mv(&lake, "a", "d-x", &["--overwrite"]).await.0, Exit::Done);
     assert!(!lake.paths().contains(&"a".to_owned()));
     let asked: Vec<proto::MoveObjectRequest> = lake.asked("ObjectService/MoveObject");
@@ -72,7 +72,7 @@ async fn what_is_at_the_destination_is_lost_only_if_it_may_be() {
 async fn what_cannot_be_moved_is_said() {
     let lake = lake().await;
     let (exit, _, said) = mv(&lake, "none", "x", &[]).await;
-    let expected = "error: there is no object and no directory 'braid://lake/main/none'\n";
+    let expected = "error: there is no object or directory 'braid://lake/main/none'\n";
     assert_eq!((exit, said.as_str()), (Exit::Refused, expected));
     assert_eq!(mv(&lake, "none/", "x", &[]).await.0, Exit::Refused);
     let itself = Error::new(Code::IntoItself, "d/", "'d/' cannot be moved into itself, to 'd/e/'");

@@ -107,7 +107,7 @@ async fn a_restore_says_what_there_is_now() {
     assert_eq!((read.exit, read.stderr.as_str()), (Exit::Done, ""));
     // The manifest in another installation's storage namespace may not be that of the newest dump.
     let found = ran(&lake, &["restore", "lake", "--storage-namespace", "s3://b", "--take-over"]).await;
-    assert!(found.stderr.contains("`lakectl refs-dump` does not write it"), "{}", found.stderr);
+    assert!(found.stderr.contains("`lakectl refs-dump` does not update it"), "{}", found.stderr);
 
     let asked: Vec<proto::RestoreRefsRequest> = lake.asked("RepositoryService/RestoreRefs");
     assert_eq!((asked[0].repository.as_str(), &asked[0].manifest), ("lake", &None));

@@ -78,7 +78,7 @@ pub(crate) async fn fetch_all(
     }
     if resumed_later.load(Ordering::Relaxed) && !is_commit(&fetching.reference) {
         console.note(
-            "it took longer than the server holds one state of a branch: later files are of a later state",
+            "the download outlasted the server's snapshot of the branch: later files come from a newer state",
         );
     }
     Ok(found.load(Ordering::Relaxed))
@@ -131,7 +131,7 @@ pub(crate) async fn fetch_one(
 /// whose name ends in a slash stands for a folder: S3 consoles and Hadoop write them.
 fn place(names: &mut Names, relative: Option<&str>, size: u64) -> Result<Place, TransferError> {
     let Some(relative) = relative else {
-        return Err(TransferError::file("the server sent it unasked: it is not under the prefix"));
+        return Err(TransferError::file("the server sent a path outside the requested prefix"));
     };
     let is_folder = size == 0 && (relative.is_empty() || relative.ends_with('/'));
     let place = match is_folder {

@@ -21,15 +21,15 @@ pub(crate) struct LocalName {
 /// The reason an object cannot be stored as a file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
-    #[error("its name is that of the folder, and it has data")]
+    #[error("it has the same name as the folder, and is not empty")]
     Folder,
     #[error("a file name cannot begin or end with '/', or have two in a row")]
     EmptyComponent,
-    #[error("'{0}' in its name would lead elsewhere")]
+    #[error("'{0}' is not allowed as a path component")]
     Relative(String),
     #[error("there is a NUL in its name")]
     Nul,
-    #[error("a part of its name has {0} bytes, and file systems take no more than {COMPONENT_BYTES}")]
+    #[error("a path component has {0} bytes; the file system limit is {COMPONENT_BYTES}")]
     LongComponent(usize),
     #[error("'{0}' is an object too, and cannot be both a file and a folder")]
     UnderFile(String),

@@ -10,7 +10,7 @@ use crate::transfer::report::Outcome;
 use crate::transfer::{LocalFile, Sending, open};
 
 /// The reason shown for a file skipped by `--if-absent`.
-pub(crate) const PRESENT: &str = "there is an object already";
+pub(crate) const PRESENT: &str = "the object already exists";
 
 /// The files to skip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -33,7 +33,7 @@ impl Target {
     /// Opens the folder at `path`, creating it if needed.
     pub(crate) fn created(path: &Path) -> Result<Self, Failure> {
         let created = Dir::create_ambient_dir_all(path, ambient_authority());
-        created.map_err(Failure::local(format!("make folder '{}'", path.display())))?;
+        created.map_err(Failure::local(format!("create folder '{}'", path.display())))?;
         Self::existing(path)
     }
 
@@ -120,7 +120,7 @@ fn check_way(folder: &Dir, name: &Path) -> Result<(), TransferError> {
         Ok(found) if found.is_file() => Ok(()),
         Ok(found) => {
             let what = what_is(found.file_type()).unwrap_or("a folder");
-            Err(TransferError::file(format_args!("{what} is in its way")))
+            Err(TransferError::file(format_args!("{what} is in the way")))
         }
     }
 }
@@ -236,8 +236,8 @@ mod tests {
         symlink("nowhere", folder.path().join("dangling")).unwrap();
         assert_eq!(refusal(&folder, "out/x").await, "'out' in its name is a symlink here, not a folder");
         assert_eq!(refusal(&folder, "in/x").await, "'in' in its name is a symlink here, not a folder");
-        assert_eq!(refusal(&folder, "link").await, "a symlink is in its way");
-        assert_eq!(refusal(&folder, "dangling").await, "a symlink is in its way");
+        assert_eq!(refusal(&folder, "link").await, "a symlink is in the way");
+        assert_eq!(refusal(&folder, "dangling").await, "a symlink is in the way");
         assert_eq!(names(outside.path()), ["file"]);
         assert_eq!(fs::read_to_string(outside.path().join("file")).unwrap(), "kept");
         assert!(names(&folder.path().join("inside")).is_empty());
@@ -248,7 +248,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir(folder.path().join("folder")).unwrap();
         fs::write(folder.path().join("file"), "kept").unwrap();
-        assert_eq!(refusal(&folder, "folder").await, "a folder is in its way");
+        assert_eq!(refusal(&folder, "folder").await, "a folder is in the way");
         assert_eq!(refusal(&folder, "file/x").await, "'file' in its name is a file here, not a folder");
         assert_eq!(names(folder.path()), ["file", "folder"]);
     }

@@ -129,7 +129,7 @@ fn unreadable(root: &Path, error: &Error) -> Found {
     let (path, error) = innermost(error);
     let path = shown(root, path.unwrap_or(root));
     let reason = match error {
-        Error::Loop { .. } => "it leads back to a folder that it is in".to_owned(),
+        Error::Loop { .. } => "it links back to a parent folder".to_owned(),
         // The cause without the path, which the error of the directory walk repeats.
         Error::Io(error) => match error.source() {
             Some(cause) => format!("it cannot be read: {cause}"),

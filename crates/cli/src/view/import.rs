@@ -48,7 +48,7 @@ impl From<Import> for ImportView {
 impl fmt::Display for ImportView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.status == "running" {
-            return write!(f, "import {} goes on", Plain(&self.id));
+            return write!(f, "import {} is still running", Plain(&self.id));
         }
         write!(f, "imported {} to {}", Count(self.objects, "object"), Plain(&self.branch))?;
         match &self.commit_id {

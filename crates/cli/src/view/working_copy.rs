@@ -6,7 +6,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::text::{Count, Plain};
-use crate::working_copy::{UpdateResult, Change, Changes, Link, Plan, Row, WorkingCopy};
+use crate::working_copy::{Change, Changes, Link, Plan, Row, UpdateResult, WorkingCopy};
 
 /// Number of digits of a commit id in text output.
 const SHORT_ID: usize = 12;
@@ -114,13 +114,13 @@ impl fmt::Display for StatusView {
             local => write!(f, "{} to commit", Count(*local, "change"))?,
         }
         if *remote > 0 {
-            write!(f, ", {remote} on the branch: `braid pull` brings them")?;
+            write!(f, ", {remote} on the branch: `braid pull` downloads them")?;
         }
         if *conflicts > 0 {
             write!(f, ", {}", Count(*conflicts, "conflict"))?;
         }
         if !unfinished.is_empty() {
-            write!(f, "\nthe last {unfinished} did not end: `braid pull` finishes it")?;
+            write!(f, "\nthe last {unfinished} was interrupted: `braid pull` finishes it")?;
         }
         Ok(())
     }

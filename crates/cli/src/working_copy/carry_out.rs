@@ -122,7 +122,7 @@ impl PlanExecutor<'_> {
         let name = match place(path, version.size) {
             Place::File(name) => name,
             Place::Unfit(reason) => return Err(TransferError::file(reason)),
-            Place::Nowhere => return Err(TransferError::file("it is no file")),
+            Place::Nowhere => return Err(TransferError::file("it is not a file")),
         };
         let mut partial = target.begin(name, self.random).await?;
         let mut writer = partial.writer();
@@ -167,7 +167,7 @@ impl PlanExecutor<'_> {
         };
         match is_known.map_err(TransferError::File)? {
             true => Ok(()),
-            false => Err(TransferError::file("it was changed meanwhile")),
+            false => Err(TransferError::file("it was changed in the meantime")),
         }
     }
 }

@@ -133,12 +133,13 @@ fn scalar(text: &str, key: &str) -> Result<Option<String>, String> {
     let value = text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(':'));
     let Some(value) = value.map(str::trim) else { return Ok(None) };
     if let Some(single) = value.strip_prefix('\'') {
-        let inner = single.strip_suffix('\'').ok_or_else(|| format!("the value of '{key}' does not end"))?;
+        let inner =
+            single.strip_suffix('\'').ok_or_else(|| format!("the value of '{key}' is unterminated"))?;
         return Ok(Some(inner.replace("\'\'", "'")));
     }
     if value.starts_with('"') {
         let read = serde_json::from_str(value);
-        return read.map(Some).map_err(|error| format!("the value of '{key}' is not understood: {error}"));
+        return read.map(Some).map_err(|error| format!("the value of '{key}' is invalid: {error}"));
     }
     Ok(Some(value.to_owned()))
 }

@@ -45,13 +45,12 @@ impl WorkingCopy {
         let unfinished = self.link.unfinished.as_str();
         if !matches!(unfinished, "" | "commit") {
             return Err(Failure::Unfit(format!(
-                "the last {unfinished} did not end: `braid pull` finishes it"
+                "the last {unfinished} was interrupted: `braid pull` finishes it"
             )));
         }
         let no_branch = || {
             Failure::Unfit(format!(
-                "the folder is at '{}', which is no branch and takes no commits: `braid checkout BRANCH` brings your \
-                 changes to one",
+                "cannot commit to '{}', which is not a branch: `braid checkout BRANCH` switches to one",
                 source.reference
             ))
         };
@@ -85,7 +84,7 @@ impl WorkingCopy {
         self.send(&upload, &missing, means, tally, console).await?;
         if tally.failed() > 0 {
             let message =
-                "nothing was committed, because some files could not be uploaded: `braid commit` goes on";
+                "nothing was committed, because some files could not be uploaded: run `braid commit` again";
             return Err(Failure::Unfit(message.into()));
         }
         let commit = self.merge(branch, &upload, text, means.client).await?;
@@ -110,7 +109,7 @@ impl WorkingCopy {
             Some(change) => {
                 let path = path_of(&change);
                 let message =
-                    format!("branch '{branch}' has uncommitted changes of somebody else's, such as '{path}'");
+                    format!("branch '{branch}' has someone else's uncommitted changes, such as '{path}'");
                 Err(Error::new(Code::DirtyBranch, branch.as_str(), message).into())
             }
         }

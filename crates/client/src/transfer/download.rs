@@ -277,7 +277,8 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         let may_be_a_copy = is_stored && may_be_a_copy(checksum, answer.tags_are_md5);
         let tag = answer.tag.as_deref().unwrap_or_default();
         let message = format!(
-            "the data of '{path}' is not what its entry says: checksum '{checksum}', entity tag '{tag}', MD5 '{md5}'"
+            "the data of '{path}' does not match its entry: checksum '{checksum}', \
+             entity tag '{tag}', MD5 '{md5}'"
         );
         Some(Difference { may_be_a_copy, error: Error::new(Code::Corrupt, path, message) })
     }

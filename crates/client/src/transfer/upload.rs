@@ -201,18 +201,18 @@ fn headers(to: &Destination<'_>, size: u64, md5: Option<[u8; 16]>) -> Result<Hea
 /// Checks the store's response against the data that was sent.
 fn stored(path: &str, response: &Response, reading: &Reading, size: u64) -> Result<String, Refusal> {
     if reading.moved() != size {
-        let message = format!("the object store took {} of {size} bytes for '{path}'", reading.moved());
+        let message = format!("the object store accepted {} of {size} bytes for '{path}'", reading.moved());
         return Err(Refusal::Busy(Error::new(Code::Unavailable, path, message)));
     }
     let Some(tag) = etag(response.headers()) else {
-        let message = format!("the object store gave no entity tag for '{path}'");
+        let message = format!("the object store returned no entity tag for '{path}'");
         return Err(Refusal::Final(Error::new(Code::Internal, path, message)));
     };
     if stored_as(&reading.md5(), &tag, tags_are_md5(response.url(), response.headers())) {
         return Ok(tag);
     }
     let message = format!(
-        "the object store holds other data for '{path}' than was sent: entity tag '{tag}', MD5 of the data '{}'",
+        "the stored data of '{path}' differs from what was sent: entity tag '{tag}', MD5 of the data '{}'",
         reading.md5()
     );
     Err(Refusal::Final(Error::new(Code::UploadMismatch, path, message)))

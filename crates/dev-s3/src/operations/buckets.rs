@@ -19,7 +19,7 @@ impl Operations {
             S3Error::with_message(s3s::S3ErrorCode::InvalidBucketName, invalid.to_string())
         })?;
         if !self.buckets.create(&name).await.map_err(S3Error::internal_error)? {
-            return Err(s3_error!(BucketAlreadyOwnedByYou, "there is a bucket \"{name}\" already"));
+            return Err(s3_error!(BucketAlreadyOwnedByYou, "bucket \"{name}\" already exists"));
         }
         Ok(S3Response::new(CreateBucketOutput { location: Some(format!("/{name}")) }))
     }
@@ -30,7 +30,7 @@ impl Operations {
     ) -> S3Result<S3Response<DeleteBucketOutput>> {
         let bucket = request.input.bucket;
         if !self.buckets.is_empty(&bucket).await.map_err(S3Error::internal_error)? {
-            return Err(s3_error!(BucketNotEmpty, "there is something in the bucket \"{bucket}\""));
+            return Err(s3_error!(BucketNotEmpty, "bucket \"{bucket}\" is not empty"));
         }
         self.buckets.end_uploads(&bucket).await.map_err(S3Error::internal_error)?;
         self.buckets.remove(&bucket).await.map_err(S3Error::internal_error)?;

@@ -107,10 +107,10 @@ fn listed(object: Object) -> Line {
 fn check(input: &ListObjectsV2Input) -> S3Result<()> {
     check_prefix(input.prefix.as_deref())?;
     if input.delimiter.as_deref().is_some_and(|delimiter| delimiter != "/") {
-        return Err(s3_error!(InvalidArgument, "a directory bucket takes no other delimiter than \"/\""));
+        return Err(s3_error!(InvalidArgument, "a directory bucket supports only the delimiter \"/\""));
     }
     if input.start_after.is_some() {
-        return Err(s3_error!(InvalidArgument, "a directory bucket takes no start-after"));
+        return Err(s3_error!(InvalidArgument, "a directory bucket does not support start-after"));
     }
     Ok(())
 }

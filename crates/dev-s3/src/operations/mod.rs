@@ -130,6 +130,6 @@ fn ask<T>(input: T) -> S3Request<T> {
 fn only_ordinary(bucket: &str, what: &str) -> S3Result<()> {
     match BucketKind::of(bucket) {
         BucketKind::Ordinary => Ok(()),
-        BucketKind::Directory => Err(s3_error!(NotImplemented, "a directory bucket does not have {what}")),
+        BucketKind::Directory => Err(s3_error!(NotImplemented, "a directory bucket does not support {what}")),
     }
 }

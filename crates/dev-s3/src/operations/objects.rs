@@ -48,7 +48,7 @@ impl Operations {
         &self,
         request: S3Request<GetObjectTaggingInput>,
     ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
-        only_ordinary(&request.input.bucket, "tags of objects")?;
+        only_ordinary(&request.input.bucket, "object tags")?;
         self.inner.get_object_tagging(request).await
     }
 
@@ -87,11 +87,15 @@ impl Operations {
     ) -> S3Result<S3Response<DeleteObjectsOutput>> {
         let objects = &request.input.delete.objects;
         if objects.len() > 1000 {
-            return Err(s3_error!(MalformedXML, "1000 objects are deleted at once, not {}", objects.len()));
+            return Err(s3_error!(
+                MalformedXML,
+                "at most 1000 objects can be deleted at once, not {}",
+                objects.len()
+            ));
         }
         let is_directory = BucketKind::of(&request.input.bucket) == BucketKind::Directory;
         if is_directory && objects.iter().any(|object| object.key.trim().is_empty()) {
-            return Err(s3_error!(InvalidRequest, "a key is nothing but white space"));
+            return Err(s3_error!(InvalidRequest, "a key must not be only whitespace"));
         }
         self.inner.delete_objects(request).await
     }

@@ -28,7 +28,7 @@ impl Operations {
         {
             return Err(s3_error!(
                 InvalidPartOrder,
-                "the parts of an object in a directory bucket are 1, 2, 3 and so on"
+                "part numbers in a directory bucket must be consecutive from 1"
             ));
         }
         self.check_sizes(input, &numbers).await?;
@@ -78,10 +78,10 @@ impl Operations {
         }
         check_prefix(input.prefix.as_deref())?;
         if input.delimiter.is_some() {
-            return Err(s3_error!(NotImplemented, "uploads are listed without a delimiter here"));
+            return Err(s3_error!(NotImplemented, "listing uploads with a delimiter is not supported"));
         }
         if input.upload_id_marker.as_deref().is_some_and(|marker| !marker.is_empty()) {
-            return Err(s3_error!(InvalidArgument, "a directory bucket takes no upload-id-marker"));
+            return Err(s3_error!(InvalidArgument, "a directory bucket does not support upload-id-marker"));
         }
         let names = Names::asked(input.encoding_type.as_ref())?;
         let length =

@@ -49,21 +49,21 @@ pub enum InvalidTikvUri {
         text: String,
     },
     /// A host is empty.
-    #[error("'{text}' lacks the name of a host")]
+    #[error("'{text}' has no host name")]
     NoHost {
         /// The text.
         text: String,
     },
     /// A host is invalid.
     #[error(
-        "'{host}' is not a host: it has letters, digits, '.', '-' and '_', or is an IPv6 address in brackets"
+        "'{host}' is not a valid host: use letters, digits, '.', '-' and '_', or an IPv6 address in brackets"
     )]
     Host {
         /// The invalid host.
         host: String,
     },
     /// A port is invalid.
-    #[error("'{port}' of '{endpoint}' is not a port: it is 1 to 65535")]
+    #[error("'{port}' of '{endpoint}' is not a port: it must be 1 to 65535")]
     Port {
         /// The host and its port.
         endpoint: String,
@@ -71,9 +71,7 @@ pub enum InvalidTikvUri {
         port: String,
     },
     /// There is no such setting.
-    #[error(
-        "'{name}' is not a setting of a cluster: those are keyspace, prefix, ca, cert, key and server-name"
-    )]
+    #[error("unknown cluster setting '{name}': expected keyspace, prefix, ca, cert, key or server-name")]
     UnknownSetting {
         /// Its name.
         name: String,
@@ -91,7 +89,7 @@ pub enum InvalidTikvUri {
         name: String,
     },
     /// The name of a keyspace or prefix is invalid.
-    #[error("'{name}' is not {what}: that has 1 to {NAME_BYTES} letters, digits, '-' and '_'")]
+    #[error("'{name}' is not {what}: use 1 to {NAME_BYTES} letters, digits, '-' and '_'")]
     Name {
         /// The name.
         name: String,
@@ -99,7 +97,7 @@ pub enum InvalidTikvUri {
         what: &'static str,
     },
     /// A setting requires another.
-    #[error("the setting '{name}' needs the setting '{needs}' beside it")]
+    #[error("the setting '{name}' requires the setting '{needs}'")]
     Lacks {
         /// The setting given.
         name: &'static str,
@@ -217,7 +215,7 @@ impl Query {
                 return Err(InvalidTikvUri::Twice { name: name.to_owned() });
             }
         }
-        for (name, what) in [(&query.keyspace, "the name of a keyspace"), (&query.prefix, "a prefix")] {
+        for (name, what) in [(&query.keyspace, "a valid keyspace name"), (&query.prefix, "a prefix")] {
             if let Some(name) = name.clone().filter(|name| !is_name(name)) {
                 return Err(InvalidTikvUri::Name { name, what });
             }
@@ -308,28 +306,28 @@ mod tests {
         for (text, said) in [
             ("pd:2379", "'pd:2379' does not start with 'tikv://'"),
             ("http://pd", "does not start with 'tikv://'"),
-            ("tikv://", "'tikv://' lacks the name of a host"),
-            ("tikv://pd,", "lacks the name of a host"),
-            ("tikv://:2379", "lacks the name of a host"),
-            ("tikv://p d", "'p d' is not a host"),
-            ("tikv://user@pd", "'user@pd' is not a host"),
-            ("tikv://pd/prefix", "'pd/prefix' is not a host"),
-            ("tikv://[::g]", "'[::g]' is not a host"),
+            ("tikv://", "'tikv://' has no host name"),
+            ("tikv://pd,", "has no host name"),
+            ("tikv://:2379", "has no host name"),
+            ("tikv://p d", "'p d' is not a valid host"),
+            ("tikv://user@pd", "'user@pd' is not a valid host"),
+            ("tikv://pd/prefix", "'pd/prefix' is not a valid host"),
+            ("tikv://[::g]", "'[::g]' is not a valid host"),
             ("tikv://pd:", "'' of 'pd:' is not a port"),
             ("tikv://pd:0", "'0' of 'pd:0' is not a port"),
             ("tikv://pd:65536", "'65536' of 'pd:65536' is not a port"),
             ("tikv://pd:1:2", "'1:2' of 'pd:1:2' is not a port"),
-            ("tikv://pd?tls=yes", "'tls' is not a setting of a cluster"),
-            ("tikv://pd?", "'' is not a setting"),
+            ("tikv://pd?tls=yes", "unknown cluster setting 'tls'"),
+            ("tikv://pd?", "unknown cluster setting ''"),
             ("tikv://pd?keyspace", "the setting 'keyspace' has no value"),
             ("tikv://pd?ca=", "the setting 'ca' has no value"),
             ("tikv://pd?ca=a&ca=b", "the setting 'ca' is given twice"),
-            ("tikv://pd?keyspace=a.b", "'a.b' is not the name of a keyspace"),
+            ("tikv://pd?keyspace=a.b", "'a.b' is not a valid keyspace name"),
             ("tikv://pd?prefix=a/b", "'a/b' is not a prefix"),
-            ("tikv://pd?ca=a&cert=c", "the setting 'cert' needs the setting 'key'"),
-            ("tikv://pd?ca=a&key=k", "the setting 'key' needs the setting 'cert'"),
-            ("tikv://pd?cert=c&key=k", "the setting 'cert' needs the setting 'ca'"),
-            ("tikv://pd?server-name=s", "the setting 'server-name' needs the setting 'ca'"),
+            ("tikv://pd?ca=a&cert=c", "the setting 'cert' requires the setting 'key'"),
+            ("tikv://pd?ca=a&key=k", "the setting 'key' requires the setting 'cert'"),
+            ("tikv://pd?cert=c&key=k", "the setting 'cert' requires the setting 'ca'"),
+            ("tikv://pd?server-name=s", "the setting 'server-name' requires the setting 'ca'"),
         ] {
             let error = parse(text).unwrap_err().to_string();
             assert!(error.contains(said), "{text}: {error}");

@@ -72,7 +72,7 @@ fn query(
     limit: Option<i32>,
 ) -> S3Result<ListingQuery> {
     let limit = usize::try_from(limit.unwrap_or(1000));
-    let limit = limit.map_err(|_| refuse!(InvalidArgument, "max-keys is not negative"))?;
+    let limit = limit.map_err(|_| refuse!(InvalidArgument, "max-keys must not be negative"))?;
     let after = after.filter(|after| !after.is_empty());
     Ok(ListingQuery { prefix: prefix.unwrap_or_default(), delimiter, after, limit })
 }

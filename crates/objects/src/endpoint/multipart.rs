@@ -114,7 +114,7 @@ impl LocalS3 {
     ) -> S3Result<S3Response<ListMultipartUploadsOutput>> {
         let input = request.input;
         if input.delimiter.is_some() {
-            return Err(refuse!(NotImplemented, "uploads are listed without a delimiter"));
+            return Err(refuse!(NotImplemented, "listing uploads with a delimiter is not supported"));
         }
         let names = Names::asked(input.encoding_type.as_ref())?;
         let limit = page_limit(input.max_uploads)?;

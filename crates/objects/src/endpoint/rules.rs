@@ -31,7 +31,7 @@ impl BucketRules for LocalRules {
         if is_local_bucket(bucket) {
             return Ok(());
         }
-        Err(s3_error!(NoSuchBucket, "no bucket \"{bucket}\": the names of buckets here hold a dot"))
+        Err(s3_error!(NoSuchBucket, "no bucket \"{bucket}\": bucket names in this store contain a dot"))
     }
 
     fn tag(&self, _: &str) -> Option<String> {

@@ -73,13 +73,13 @@ impl LocalS3 {
     /// Opens the source of a copy.
     pub(super) async fn source(&self, source: &CopySource, conditions: &ReadConditions) -> S3Result<Content> {
         let CopySource::Bucket { bucket, key, version_id: None } = source else {
-            return Err(refuse!(NotImplemented, "only the objects of buckets can be copied"));
+            return Err(refuse!(NotImplemented, "the copy source must be an object in a bucket"));
         };
         self.rules.check(bucket)?;
         let content = self.store.content(bucket, key).map_err(s3_error)?;
         match conditions.check(&content.object().etag, content.object().modified) {
             // A copy cannot respond with "not modified".
-            Err(_) => Err(refuse!(PreconditionFailed, "the source is another than the one asked for")),
+            Err(_) => Err(refuse!(PreconditionFailed, "the copy source does not match the precondition")),
             Ok(()) => Ok(content),
         }
     }
@@ -90,7 +90,7 @@ impl LocalS3 {
     ) -> S3Result<S3Response<DeleteObjectOutput>> {
         let input = request.input;
         if input.if_match_size.is_some() || input.if_match_last_modified_time.is_some() {
-            return Err(refuse!(NotImplemented, "a removal takes no other condition than If-Match"));
+            return Err(refuse!(NotImplemented, "a delete supports only the If-Match condition"));
         }
         let condition = write_condition(input.if_match, None)?;
         self.store.delete(&input.bucket, &input.key, condition).await.map_err(s3_error)?;
@@ -138,7 +138,7 @@ impl LocalS3 {
         if object.version_id.is_some() || object.size.is_some() || object.last_modified_time.is_some() {
             return (
                 object.key,
-                Err(refuse!(NotImplemented, "a removal takes no other condition than a tag")),
+                Err(refuse!(NotImplemented, "a delete supports only an etag as its condition")),
             );
         }
         let condition = object.e_tag.map_or(Condition::None, |tag| Condition::Matches(tag.into_value()));
@@ -188,7 +188,10 @@ async fn receive(
         }
     }
     if incoming.length.is_some_and(|declared| u64::try_from(declared) != Ok(length)) {
-        return Err(refuse!(IncompleteBody, "{length} bytes came, which is not what was declared"));
+        return Err(refuse!(
+            IncompleteBody,
+            "received {length} bytes, which differs from the declared length"
+        ));
     }
     let written = upload.finish().await.map_err(s3_error)?;
     let checksum = expected.check(&written.md5)?;

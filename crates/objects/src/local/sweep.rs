@@ -18,7 +18,7 @@ pub(super) fn sweep(files: &dyn Files, index: &Index, boot: u64, stop: &AtomicBo
         }
     }
     if removed > 0 {
-        tracing::info!(removed, "content that nobody names removed");
+        tracing::info!(removed, "removed unreferenced content");
     }
 }
 

@@ -177,6 +177,6 @@ pub(super) async fn on_disk<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T, ObjectError> {
     let done = tokio::task::spawn_blocking(work).await;
-    let stopped = |_| ObjectError::Io { key: key.to_owned(), reason: "the disk's thread ended".to_owned() };
+    let stopped = |_| ObjectError::Io { key: key.to_owned(), reason: "the disk thread stopped".to_owned() };
     done.map_err(stopped)?.map_err(|error| disk_error(key, &error))
 }

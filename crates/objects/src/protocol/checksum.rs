@@ -67,7 +67,7 @@ impl Expected {
     pub fn check(self, md5: &[u8; 16]) -> S3Result<Checksum> {
         if let Some(declared) = self.headers.get("content-md5") {
             let declared = STANDARD.decode(declared.as_bytes()).ok().filter(|digest| digest.len() == 16);
-            let declared = declared.ok_or_else(|| s3_error!(InvalidDigest, "Content-MD5 is no MD5"))?;
+            let declared = declared.ok_or_else(|| s3_error!(InvalidDigest, "invalid Content-MD5"))?;
             if declared != md5 {
                 return Err(s3_error!(BadDigest, "the content's MD5 is not the one declared"));
             }
@@ -79,7 +79,8 @@ impl Expected {
         }
         for (name, value) in checksum_headers(&found) {
             let declared = self.headers.get(name).or_else(|| trailers.get(name));
-            let declared = declared.ok_or_else(|| s3_error!(InvalidRequest, "{name} was announced only"))?;
+            let declared =
+                declared.ok_or_else(|| s3_error!(InvalidRequest, "{name} was announced but not sent"))?;
             if declared.as_bytes() != value.as_bytes() {
                 return Err(s3_error!(BadDigest, "the content's {name} is {value}, not the one declared"));
             }

@@ -35,7 +35,7 @@ impl ReadConditions {
             None => self.if_unmodified_since.as_ref().is_some_and(|since| !unmodified(since)),
         };
         if unwanted_change {
-            return Err(s3_error!(PreconditionFailed, "the object is another than the one asked for"));
+            return Err(s3_error!(PreconditionFailed, "the object does not match the precondition"));
         }
         let known = match &self.if_none_match {
             Some(condition) => matches(condition, etag),
@@ -125,7 +125,9 @@ pub fn write_condition(
         (None, Some(ETagCondition::Any)) => Ok(Condition::Absent),
         (Some(ETagCondition::Any), None) => Ok(Condition::Present),
         (Some(ETagCondition::ETag(etag)), None) => Ok(Condition::Matches(etag.into_value())),
-        (_, Some(_)) => Err(s3_error!(NotImplemented, "a write takes If-Match, or If-None-Match with *")),
+        (_, Some(_)) => {
+            Err(s3_error!(NotImplemented, "a write supports only If-Match, or If-None-Match with *"))
+        }
     }
 }
 

@@ -93,7 +93,7 @@ fn refused_encryption(headers: &HeaderMap, encryption: Encryption) -> Option<Ref
     let reason = match (asked.as_str(), encryption) {
         ("" | "AES256", Encryption::Always) => return None,
         ("", Encryption::None) => return None,
-        ("AES256", Encryption::None) => "is not done here: this store keeps data as it is",
+        ("AES256", Encryption::None) => "is not supported: this store does not encrypt data",
         _ => "is not implemented here: set the encryption of the bucket that the data is stored in",
     };
     Some(Refusal { code: "NotImplemented", message: format!("header \"{HEADER}: {asked}\" {reason}") })

@@ -26,7 +26,7 @@ pub fn token(next: &str) -> String {
 pub fn from_token(token: &str) -> S3Result<String> {
     let bytes = URL_SAFE_NO_PAD.decode(token).ok();
     let text = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-    text.ok_or_else(|| refuse!(InvalidArgument, "the continuation token is not one of ours"))
+    text.ok_or_else(|| refuse!(InvalidArgument, "invalid continuation token"))
 }
 
 /// Validates a part number.
@@ -35,7 +35,9 @@ pub fn from_token(token: &str) -> S3Result<String> {
 /// `InvalidArgument`.
 pub fn part_number(number: i32) -> S3Result<u16> {
     let valid = u16::try_from(number).ok().filter(|number| (1..=MAX_PART_NUMBER).contains(number));
-    valid.ok_or_else(|| refuse!(InvalidArgument, "a part's number is 1 to {MAX_PART_NUMBER}, not {number}"))
+    valid.ok_or_else(|| {
+        refuse!(InvalidArgument, "the part number must be 1 to {MAX_PART_NUMBER}, not {number}")
+    })
 }
 
 /// Returns the page size limit for the requested value.
@@ -44,6 +46,6 @@ pub fn part_number(number: i32) -> S3Result<u16> {
 /// `InvalidArgument`.
 pub fn page_limit(asked: Option<i32>) -> S3Result<usize> {
     let asked = usize::try_from(asked.unwrap_or(1000));
-    let asked = asked.map_err(|_| refuse!(InvalidArgument, "a page's length is not negative"))?;
+    let asked = asked.map_err(|_| refuse!(InvalidArgument, "the page size must not be negative"))?;
     Ok(asked.clamp(1, MAX_PAGE))
 }

@@ -16,12 +16,11 @@ use super::{Names, etag, page_limit, part_number, timestamp};
 pub fn asked_parts(asked: Option<CompletedMultipartUpload>) -> S3Result<Vec<(u16, String)>> {
     let asked = asked.and_then(|upload| upload.parts).unwrap_or_default();
     if asked.is_empty() {
-        return Err(refuse!(MalformedXML, "an object is made of one part at least"));
+        return Err(refuse!(MalformedXML, "at least one part is required"));
     }
     let part = |part: s3s::dto::CompletedPart| {
         let number = part_number(part.part_number.unwrap_or_default())?;
-        let tag =
-            part.e_tag.ok_or_else(|| refuse!(MalformedXML, "part {number} is named without its etag"))?;
+        let tag = part.e_tag.ok_or_else(|| refuse!(MalformedXML, "part {number} has no etag"))?;
         Ok((number, tag.into_value()))
     };
     asked.into_iter().map(part).collect()
@@ -107,7 +106,7 @@ pub fn listed_upload(key: String, upload: String, started: i64) -> MultipartUplo
 /// `InvalidArgument`.
 pub fn part_marker(input: &ListPartsInput) -> S3Result<u16> {
     let marker = input.part_number_marker.unwrap_or(0);
-    u16::try_from(marker).map_err(|_| refuse!(InvalidArgument, "part-number-marker is a number of a part"))
+    u16::try_from(marker).map_err(|_| refuse!(InvalidArgument, "part-number-marker must be a part number"))
 }
 
 /// Builds the response to `ListParts`. `more` is whether further parts follow.

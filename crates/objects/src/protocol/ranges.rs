@@ -23,9 +23,7 @@ pub fn asked_range(range: Option<Asked>, part: Option<i32>, size: u64) -> S3Resu
             error.set_status_code(StatusCode::RANGE_NOT_SATISFIABLE);
             Err(error)
         }
-        (Some(_), Some(_)) => {
-            Err(refuse!(InvalidRequest, "a read has a range or the number of a part, not both"))
-        }
+        (Some(_), Some(_)) => Err(refuse!(InvalidRequest, "a range and a part number cannot be combined")),
     }
 }
 
@@ -53,7 +51,7 @@ pub fn content_range(range: &std::ops::Range<u64>, size: u64) -> String {
 pub fn copied_range(asked: Option<&str>, size: u64) -> S3Result<Option<std::ops::Range<u64>>> {
     let Some(asked) = asked else { return Ok(None) };
     let malformed =
-        || refuse!(InvalidArgument, "x-amz-copy-source-range is bytes=first-last, not \"{asked}\"");
+        || refuse!(InvalidArgument, "x-amz-copy-source-range must be bytes=first-last, not \"{asked}\"");
     let (first, last) = ends(asked).ok_or_else(malformed)?;
     if last >= size {
         return Err(refuse!(InvalidRange, "the range {asked} is not within the source, of {size} bytes"));

@@ -53,7 +53,7 @@ pub(super) fn refusal(
         return Some(refusal);
     }
     if lives_too_long(uri) {
-        let message = format!("X-Amz-Expires is at most {} seconds", MAX_PRESIGN_TTL.as_secs());
+        let message = format!("X-Amz-Expires must be at most {} seconds", MAX_PRESIGN_TTL.as_secs());
         return Some(Refusal { code: "AuthorizationQueryParametersError", message });
     }
     if let Some(refusal) = refused_header(headers, encryption) {
@@ -75,7 +75,7 @@ pub(super) fn refusal(
         return Some(not_implemented(&format!("parameter \"{name}\" of {method}")));
     }
     if names.contains(&"partNumber") != names.contains(&"uploadId") && method == Method::PUT {
-        let message = "a part is named by \"partNumber\" and \"uploadId\" together".to_owned();
+        let message = "\"partNumber\" and \"uploadId\" must be given together".to_owned();
         return Some(Refusal { code: "InvalidArgument", message });
     }
     let posts_without_purpose =

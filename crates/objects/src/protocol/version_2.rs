@@ -45,7 +45,7 @@ pub(super) async fn check(request: &Parts, bucket: Option<&str>, keys: &dyn S3Au
         let found = parameters(&request.uri).find(|(name, _)| *name == wanted);
         let value = found.and_then(|(_, value)| decode_name(value));
         value.ok_or_else(|| {
-            refuse!(AccessDenied, "a presigned URL of Version 2 has the parameter \"{wanted}\"")
+            refuse!(AccessDenied, "a Version 2 presigned URL needs the parameter \"{wanted}\"")
         })
     };
     let (key_id, expires, signature) = (value("AWSAccessKeyId")?, value("Expires")?, value("Signature")?);
@@ -63,7 +63,7 @@ fn verify(secret: &SecretKey, text: &str, signature: &[u8]) -> S3Result<()> {
 }
 
 fn mismatch() -> s3s::S3Error {
-    refuse!(SignatureDoesNotMatch, "the signature in the URL is not that of this request and key")
+    refuse!(SignatureDoesNotMatch, "the signature in the URL does not match this request and key")
 }
 
 fn text_to_sign(method: &Method, headers: &HeaderMap, expires: &str, resource: &str) -> String {

@@ -171,7 +171,7 @@ impl S3Bucket {
         let body = body.map_err(|_| ObjectError::Timeout { key: key.to_owned() })?;
         let body = body.map_err(|error| ObjectError::Unavailable {
             key: key.to_owned(),
-            reason: format!("the object's content broke off: {error}"),
+            reason: format!("the object's transfer was interrupted: {error}"),
         })?;
         Ok(body.into_bytes())
     }
@@ -182,7 +182,7 @@ impl S3Bucket {
         self.put(&key, Bytes::new(), PutOptions::if_absent()).await?;
         let again = self.put(&key, Bytes::new(), PutOptions::if_absent()).await;
         if let Err(error) = self.delete(&key).await {
-            tracing::warn!(%error, "an empty object that conditional writes were tried with is left");
+            tracing::warn!(%error, "cannot delete the empty object used to test conditional writes");
         }
         match again {
             Err(ObjectError::AlreadyExists { .. }) => Ok(()),
@@ -370,7 +370,7 @@ fn described(object: &Object, is_encoded: bool) -> Result<ObjectMeta, ObjectErro
     let key = if is_encoded { decode_name(encoded) } else { Some(encoded.to_owned()) };
     let key = key.ok_or_else(|| ObjectError::InvalidKey {
         key: encoded.to_owned(),
-        rule: "a listed key is percent-encoded UTF-8".to_owned(),
+        rule: "a listed key is not percent-encoded UTF-8".to_owned(),
     })?;
     Ok(ObjectMeta {
         key,

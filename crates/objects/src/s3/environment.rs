@@ -73,13 +73,12 @@ fn check(error: Option<CredentialsError>) -> Result<(), NoCredentials> {
     match error {
         None => Ok(()),
         Some(CredentialsError::CredentialsNotLoaded(_)) => {
-            let sources =
-                "neither variables nor a profile, a web identity, the container or the instance has any";
+            let sources = "tried environment variables, profile, web identity, container and instance";
             Err(NoCredentials(sources.to_owned()))
         }
         Some(error @ CredentialsError::InvalidConfiguration(_)) => Err(NoCredentials(root(&error))),
         Some(error) => {
-            tracing::warn!(error = %DisplayErrorContext(&error), "the source of credentials for S3 fails; it will be asked again");
+            tracing::warn!(error = %DisplayErrorContext(&error), "cannot get S3 credentials; will retry");
             Ok(())
         }
     }

@@ -36,7 +36,7 @@ where
             }
         }
         other => {
-            tracing::warn!(key, error = %DisplayErrorContext(&other), "a request to S3 had no answer");
+            tracing::warn!(key, error = %DisplayErrorContext(&other), "an S3 request got no response");
             ObjectError::Unknown { key, reason: root(&other) }
         }
     }

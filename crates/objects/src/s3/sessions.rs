@@ -234,7 +234,7 @@ fn not_begun(error: ObjectError) -> ObjectError {
             ObjectError::Denied { key, reason }
         }
         ObjectError::Timeout { key } => {
-            ObjectError::Unavailable { key, reason: "no session began in time".to_owned() }
+            ObjectError::Unavailable { key, reason: "creating a session timed out".to_owned() }
         }
         ObjectError::Unknown { key, reason } => ObjectError::Unavailable { key, reason },
         other => other,

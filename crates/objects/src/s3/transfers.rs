@@ -306,7 +306,7 @@ fn chunks(key: String, body: SdkStream) -> ByteStream<ObjectError> {
             None => Ok(None),
             Some(Ok(chunk)) => Ok(Some((chunk, (key, body)))),
             Some(Err(error)) => {
-                let reason = format!("the object's content broke off: {error}");
+                let reason = format!("the object's transfer was interrupted: {error}");
                 Err(ObjectError::Unavailable { key, reason })
             }
         }

@@ -34,7 +34,7 @@ impl Upload {
     /// Writes the next part.
     pub(super) async fn add(&mut self, bytes: Bytes) -> Result<(), ObjectError> {
         let number = u16::try_from(self.parts.len() + 1).ok().filter(|number| *number <= MAX_PART_NUMBER);
-        let rule = "content of unknown length has at most 160 GB".to_owned();
+        let rule = "content of unknown length is limited to 160 GB".to_owned();
         let too_long = || ObjectError::InvalidRequest { key: self.key.clone(), rule };
         let number = number.ok_or_else(too_long)?;
         let length = bytes.len() as u64;
@@ -87,7 +87,7 @@ impl Drop for Upload {
         let (bucket, key, id) = (self.bucket.clone(), self.key.clone(), self.id.clone());
         tokio::spawn(async move {
             if let Err(error) = bucket.abort_upload(&key, &id).await {
-                tracing::warn!(%key, %error, "an upload that broke off was not given up");
+                tracing::warn!(%key, %error, "cannot abort an interrupted upload");
             }
         });
     }

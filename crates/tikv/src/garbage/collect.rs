@@ -46,7 +46,7 @@ async fn target(core: &Core, now: Timestamp, budget: &mut RetryBudget) -> Result
         return Ok(None);
     };
     if core.own_safe_points.is_none() && has_tidb(core, now, budget).await? {
-        tracing::info!("TiDB uses the cluster: collecting garbage is left to it");
+        tracing::info!("TiDB uses the cluster: leaving garbage collection to it");
         return Ok(None);
     }
     Ok(Some(now.before(retention)))

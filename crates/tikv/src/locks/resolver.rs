@@ -177,7 +177,10 @@ impl Resolver {
         match state::read(reply, lock, now)? {
             State::Committed(commit) => Ok(Some(commit)),
             State::RolledBack => Ok(None),
-            state => Err(Error::Malformed { call: state::CALL, what: format!("{state:?} of what is over") }),
+            state => Err(Error::Malformed {
+                call: state::CALL,
+                what: format!("{state:?} for a finished transaction"),
+            }),
         }
     }
 
@@ -208,7 +211,10 @@ impl Resolver {
         match self.look(&lock, ResolverRole::Sweeper, Timestamp::MAX, budget).await? {
             State::Committed(commit) => Ok(Some(commit)),
             State::RolledBack => Ok(None),
-            state => Err(Error::Malformed { call: state::CALL, what: format!("{state:?} of what is over") }),
+            state => Err(Error::Malformed {
+                call: state::CALL,
+                what: format!("{state:?} for a finished transaction"),
+            }),
         }
     }
 

@@ -87,8 +87,8 @@ impl Channels {
         let connecting = tokio::time::timeout(self.connect_timeout, self.dial(&endpoint));
         match connecting.await {
             Ok(Ok(channel)) => Ok(channel),
-            Ok(Err(error)) => Err(format!("'{address}' cannot be connected to: {}", root_cause(&error))),
-            Err(_) => Err(format!("'{address}' cannot be connected to within {:?}", self.connect_timeout)),
+            Ok(Err(error)) => Err(format!("cannot connect to '{address}': {}", root_cause(&error))),
+            Err(_) => Err(format!("cannot connect to '{address}' within {:?}", self.connect_timeout)),
         }
     }
 
@@ -103,7 +103,7 @@ impl Channels {
     async fn endpoint(&self, address: &Address) -> Result<Endpoint, String> {
         let scheme = if self.security.is_some() { "https" } else { "http" };
         let endpoint = Endpoint::from_shared(format!("{scheme}://{address}"))
-            .map_err(|error| format!("'{address}' is no address: {error}"))?
+            .map_err(|error| format!("'{address}' is not a valid address: {error}"))?
             .connect_timeout(self.connect_timeout)
             .tcp_nodelay(true)
             .http2_keep_alive_interval(self.keep_alive_interval)

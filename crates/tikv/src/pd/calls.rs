@@ -113,7 +113,7 @@ impl Pd {
         let stores = stores.filter(|store| store.state() != StoreState::Tombstone && !is_analytical(store));
         let addresses: Vec<Address> = stores.map(address_of).collect::<Result<_, _>>()?;
         if addresses.is_empty() {
-            return Err(Failure::transient("PD knows no store at all"));
+            return Err(Failure::transient("PD knows no stores"));
         }
         Ok(addresses)
     }
@@ -131,7 +131,7 @@ impl Pd {
             }
         };
         let missing = |reason: &str| Error::NoKeyspace { name: name.to_owned(), reason: reason.to_owned() };
-        let keyspace = answer.keyspace.ok_or_else(|| missing("PD has none of this name"))?;
+        let keyspace = answer.keyspace.ok_or_else(|| missing("PD has no keyspace of this name"))?;
         match keyspace.state() {
             KeyspaceState::Enabled => Ok(keyspace),
             _ => Err(missing("it is not enabled")),
@@ -197,7 +197,7 @@ fn is_refusal(status: &Status) -> bool {
 
 fn address_of(store: &Store) -> Result<Address, Failure> {
     Address::parse(&store.address).map_err(|_| {
-        Failure::transient(format!("the store {} has no address but '{}'", store.id, store.address))
+        Failure::transient(format!("the store {} has the invalid address '{}'", store.id, store.address))
     })
 }
 

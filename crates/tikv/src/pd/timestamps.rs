@@ -172,14 +172,14 @@ impl Open {
             return Err(error.message);
         }
         if answer.count != count {
-            return Err(format!("{} timestamps came for {count}", answer.count));
+            return Err(format!("received {} timestamps, expected {count}", answer.count));
         }
         let timestamp = answer.timestamp.unwrap_or_default();
         if timestamp.suffix_bits != 0 {
             return Err("PD keeps time by data centre (enable-local-tso), which is not supported".into());
         }
         Timestamp::from_parts(timestamp.physical, timestamp.logical)
-            .ok_or_else(|| format!("{timestamp:?} is no timestamp"))
+            .ok_or_else(|| format!("{timestamp:?} is not a valid timestamp"))
     }
 
     /// Returns the response stream. It is opened with the first request already queued, because PD sends

@@ -154,7 +154,7 @@ impl Directory {
         }
         Err(Failure::Transient(TransientError::new(
             Pause::Growing,
-            format!("PD's news of the region {id} is old"),
+            format!("PD's information about the region {id} is stale"),
         )))
     }
 
@@ -168,7 +168,7 @@ impl Directory {
             let here = described.peers.iter().find(|peer| peer.store_id == store);
             match Region::read(described.clone(), here) {
                 Ok(region) => _ = regions.insert(Arc::new(region)),
-                Err(what) => tracing::warn!(what, "a store describes a region that makes no sense"),
+                Err(what) => tracing::warn!(what, "a store returned an invalid region"),
             }
         }
     }

@@ -55,7 +55,7 @@ impl Region {
         let peers = region.peers;
         let led = leader.and_then(|leader| peers.iter().position(|peer| peer.id == leader.id));
         let asked = led.or_else(|| peers.iter().position(could_lead));
-        let asked = asked.ok_or_else(|| format!("the region {} has no peer that could lead", region.id))?;
+        let asked = asked.ok_or_else(|| format!("the region {} has no peer eligible to lead", region.id))?;
         let RegionEpoch { conf_ver, version } = region.region_epoch.unwrap_or_default();
         let epoch = Epoch { version, conf_ver };
         Ok(Self { id: region.id, epoch, start, end, peers, asked, unreachable: 0 })

@@ -9,7 +9,7 @@ use tonic::{Code, Request, Status};
 use tracing::{Instrument, debug_span};
 
 use super::calls::{RegionReply, RegionRequest};
-use super::reaction::{RoutingHint, Reaction, react};
+use super::reaction::{Reaction, RoutingHint, react};
 use crate::failure::{Failure, TransientError};
 use crate::keyspace::Keyspace;
 use crate::net::{Address, Channels, Connection, reason};
@@ -177,7 +177,7 @@ impl Sender {
             connection.map_err(|cause| Failure::Transient(TransientError::new(Pause::None, cause)))
         };
         let connected = tokio::time::timeout(allowed, connecting).await.unwrap_or_else(|_| {
-            Err(Failure::transient(format!("the store {store} cannot be connected to in {allowed:?}")))
+            Err(Failure::transient(format!("cannot connect to the store {store} within {allowed:?}")))
         });
         if connected.is_err() {
             self.directory.pass_on(region);

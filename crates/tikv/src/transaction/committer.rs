@@ -82,7 +82,7 @@ impl Committer {
         };
         metrics::histogram!(meters::COMMIT_SECONDS, "phases" => phases).record(began.elapsed());
         if let Outcome::Unknown(cause) = &outcome {
-            tracing::warn!(start = %self.start, cause, "it is not known whether a transaction was committed");
+            tracing::warn!(start = %self.start, cause, "the outcome of a commit is unknown");
         }
         outcome
     }

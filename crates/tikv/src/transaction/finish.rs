@@ -130,7 +130,7 @@ impl Finish<'_> {
         let follow = async move {
             let finish = Finish { core: &core, start, primary: &primary, keys: &left };
             if let Err(error) = finish.commit_rest(commit).await {
-                tracing::debug!(%start, %error, "keys of a commit are left to whoever meets them");
+                tracing::debug!(%start, %error, "leaving the remaining locks of a commit to lock resolution");
             }
         };
         self.core.tasks.spawn(follow.in_current_span());

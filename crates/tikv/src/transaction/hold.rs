@@ -216,7 +216,7 @@ impl Holder<'_> {
             return Ok(read_errors(requests, reply.errors)?);
         }
         if values && reply.values.len() != requests.len() {
-            return Err(malformed("it has not as many values as keys").into());
+            return Err(malformed("the numbers of keys and values differ").into());
         }
         let missing = |place: usize, value: &Bytes| match reply.not_founds.get(place) {
             Some(missing) => *missing,

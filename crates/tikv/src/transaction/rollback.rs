@@ -37,7 +37,7 @@ pub(super) async fn release(core: &Core, start: Timestamp, for_update: Timestamp
         send_by_region(core.sender.directory(), keys, batch_limits(core), &mut budget, |()| false, sent)
             .await;
     if let Err(error) = released {
-        tracing::debug!(%start, %error, "held keys are left to their time");
+        tracing::debug!(%start, %error, "leaving held keys to expire");
     }
 }
 
@@ -61,7 +61,7 @@ pub(super) async fn roll_back(core: &Core, start: Timestamp, keys: Vec<Bytes>) {
         send_by_region(core.sender.directory(), keys, batch_limits(core), &mut budget, |()| false, sent)
             .await;
     if let Err(error) = rolled_back {
-        tracing::debug!(%start, %error, "locks are left to their time");
+        tracing::debug!(%start, %error, "leaving locks to expire");
     }
 }
 

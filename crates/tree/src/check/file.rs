@@ -46,7 +46,7 @@ impl Report {
     /// Compares a stated value with the actual one.
     fn compare<T: PartialEq>(&mut self, name: &str, said: &T, is: &T, show: impl Fn(&T) -> String) {
         if said != is {
-            self.fault(None, format!("its {name} is said to be {}, and is {}", show(said), show(is)));
+            self.fault(None, format!("its {name} is recorded as {}, but is {}", show(said), show(is)));
         }
     }
 

@@ -154,8 +154,7 @@ fn encode_segment(segment: Segment) -> Result<StoredSegment, TreeError> {
 }
 
 fn decode_segment(stored: StoredSegment, format: &TreeFormat) -> Result<Segment, TreeError> {
-    let index =
-        |index: u64| usize::try_from(index).map_err(|_| damaged("it has a range of an impossible number"));
+    let index = |index: u64| usize::try_from(index).map_err(|_| damaged("it has an invalid range number"));
     let pieces = stored.pieces.into_iter().map(|piece| decode_piece(piece, format));
     Ok(Segment {
         base: index(stored.base_start)?..index(stored.base_end)?,
@@ -202,7 +201,7 @@ fn reopen(range: &RangeDescriptor, file: Bytes, format: &TreeFormat) -> Result<P
         cursor.next().map_err(|corruption| TreeError::corruption(range.id, &corruption))?
     {
         if open.add(key, value)? {
-            return Err(damaged("a range goes on behind its end"));
+            return Err(damaged("a range extends past its end"));
         }
     }
     Ok(Piece::Open(Box::new(open)))

@@ -478,7 +478,7 @@ fn a_member_of_a_set_says_one_thing_and_has_no_id_of_its_own() {
     let named = said(Some(Member::Commit(commit("r"))));
     assert_eq!(
         named,
-        "members: item 0: commit: request_id: it must be empty: the id of the set counts for all members"
+        "members: item 0: commit: request_id: it must be empty: the id of the set applies to all members"
     );
     let nameless = proto::CreateTagRequest { repository: "lake".into(), ..Default::default() };
     assert!(said(Some(Member::Tag(nameless))).starts_with("members: item 0: tag: name: "));

@@ -119,7 +119,7 @@ impl Story<'_> {
             (more, other, fewer) == (added.len(), some, deleted.len()),
             "the diff is not what was changed"
         );
-        step.end(&format!("+{more} ~{other} -{fewer}, as it must be"));
+        step.end(&format!("+{more} ~{other} -{fewer}, as expected"));
         Ok(expected)
     }
 
@@ -183,7 +183,7 @@ impl Story<'_> {
         match self.lake.client.merge(self.merge_request(MergeStrategy::Refuse)).await {
             Err(error) if error.code() == Code::MergeConflict => {}
             Err(error) => return Err(error.into()),
-            Ok(_) => bail!("a merge with conflicts went through"),
+            Ok(_) => bail!("a merge with conflicts unexpectedly succeeded"),
         }
         let request = ListMergeConflicts {
             repository: self.lake.repository().clone(),

@@ -30,7 +30,7 @@ pub(super) fn repository(bucket: &str) -> S3Result<RepositoryName> {
 pub(super) fn read_address(bucket: &str, key: &str) -> S3Result<ReadAddress> {
     let repository = repository(bucket)?;
     let (reference, path) = split(key)?;
-    let nowhere = || refuse!(NoSuchKey, "\"{key}\" is no ref and path");
+    let nowhere = || refuse!(NoSuchKey, "\"{key}\" is not of the form ref/path");
     Ok(ReadAddress {
         repository,
         reference: RefExpression::parse(reference).map_err(|_| nowhere())?,
@@ -42,7 +42,7 @@ pub(super) fn read_address(bucket: &str, key: &str) -> S3Result<ReadAddress> {
 pub(super) fn write_address(bucket: &str, key: &str) -> S3Result<WriteAddress> {
     let repository = repository(bucket)?;
     let (branch, path) = split(key)?;
-    let no_branch = || refuse!(NoSuchBucket, "\"{branch}\" is no branch of \"{bucket}\"");
+    let no_branch = || refuse!(NoSuchBucket, "\"{branch}\" is not a branch of \"{bucket}\"");
     Ok(WriteAddress {
         repository,
         branch: BranchName::new(branch).map_err(|_| no_branch())?,
@@ -70,7 +70,7 @@ pub(super) fn list_address(prefix: &str) -> S3Result<ListAddress> {
 
 fn split(key: &str) -> S3Result<(&str, &str)> {
     let parts = key.split_once('/').filter(|(reference, path)| !reference.is_empty() && !path.is_empty());
-    parts.ok_or_else(|| refuse!(NoSuchKey, "the key of an object is a ref, \"/\" and a path, not \"{key}\""))
+    parts.ok_or_else(|| refuse!(NoSuchKey, "an object key must be a ref, \"/\" and a path, not \"{key}\""))
 }
 
 #[cfg(test)]

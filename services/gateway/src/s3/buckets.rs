@@ -86,12 +86,12 @@ impl LakeS3 {
         let client = self.client(&request);
         let found = match RepositoryName::new(name.as_str()) {
             Ok(repository) => client.get_repository(&repository).await,
-            Err(_) => return Err(refuse!(InvalidBucketName, "a repository cannot be called \"{name}\"")),
+            Err(_) => return Err(refuse!(InvalidBucketName, "\"{name}\" is not a valid repository name")),
         };
         match found {
-            Ok(_) => Err(refuse!(BucketAlreadyExists, "repository \"{name}\" exists already")),
+            Ok(_) => Err(refuse!(BucketAlreadyExists, "repository \"{name}\" already exists")),
             Err(error) if error.code() == Code::RepositoryNotFound => {
-                Err(refuse!(NotImplemented, "repositories are not made by this protocol"))
+                Err(refuse!(NotImplemented, "repositories cannot be created through the S3 API"))
             }
             Err(error) => Err(s3_error(&error)),
         }

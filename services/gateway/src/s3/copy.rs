@@ -52,10 +52,13 @@ pub(super) async fn source(
     conditions: &ReadConditions,
 ) -> S3Result<Found> {
     let CopySource::Bucket { bucket, key, version_id: None } = source else {
-        return Err(refuse!(NotImplemented, "only objects of repositories can be copied, without versions"));
+        return Err(refuse!(
+            NotImplemented,
+            "the copy source must be an object in a repository, without a version id"
+        ));
     };
     let found = find(client, bucket, key).await?;
-    let other = |_: S3Error| refuse!(PreconditionFailed, "the source is another than the one asked for");
+    let other = |_: S3Error| refuse!(PreconditionFailed, "the copy source does not match the precondition");
     // A copy has no "not modified" response, so any unmet condition is a failed precondition.
     found.check(conditions).map_err(other)?;
     Ok(found)

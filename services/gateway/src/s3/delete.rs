@@ -32,7 +32,7 @@ impl LakeS3 {
         let client = self.client(&request);
         let input = request.input;
         if input.if_match_size.is_some() || input.if_match_last_modified_time.is_some() {
-            return Err(refuse!(NotImplemented, "a removal takes no other condition than If-Match"));
+            return Err(refuse!(NotImplemented, "a delete supports only the If-Match condition"));
         }
         let condition = write_condition(input.if_match, None)?;
         remove(&client, &input.bucket, &input.key, condition).await?;
@@ -49,7 +49,7 @@ impl LakeS3 {
         if objects.is_empty() || objects.len() > MOST {
             return Err(refuse!(
                 MalformedXML,
-                "1 to {MOST} objects are removed at once, not {}",
+                "1 to {MOST} objects can be deleted at once, not {}",
                 objects.len()
             ));
         }
@@ -98,7 +98,7 @@ impl LakeS3 {
         plain: &mut OfBranch,
     ) -> S3Result<bool> {
         if object.version_id.is_some() || object.size.is_some() || object.last_modified_time.is_some() {
-            return Err(refuse!(NotImplemented, "a removal takes no other condition than a tag"));
+            return Err(refuse!(NotImplemented, "a delete supports only an etag as its condition"));
         }
         let condition = object.e_tag.map(|tag| WriteCondition::Matches(tag.into_value()));
         match (write_address(bucket, &object.key), condition) {

@@ -43,7 +43,7 @@ impl Outcome {
         self.0
             .lock()
             .take()
-            .unwrap_or_else(|| Err(refuse!(IncompleteBody, "the content was not taken whole")))
+            .unwrap_or_else(|| Err(refuse!(IncompleteBody, "the content was not received completely")))
     }
 
     /// Returns the content's own error if there is one, otherwise the write's `error`.
@@ -97,7 +97,7 @@ impl Incoming {
 
     /// Returns the content as a source for the object store, and a handle to its outcome.
     pub(super) fn into_source(self) -> S3Result<(Source, Outcome)> {
-        let negative = |_| refuse!(InvalidArgument, "a length is not negative");
+        let negative = |_| refuse!(InvalidArgument, "the length must not be negative");
         let declared = self.length.map(u64::try_from).transpose().map_err(negative)?;
         let outcome = Outcome::default();
         let checks = Checks {
@@ -159,7 +159,10 @@ impl Checks {
     fn finish(self) -> S3Result<Received> {
         let size = self.size;
         if self.declared.is_some_and(|declared| declared != size) {
-            return Err(refuse!(IncompleteBody, "{size} bytes came, which is not what was declared"));
+            return Err(refuse!(
+                IncompleteBody,
+                "received {size} bytes, which differs from the declared length"
+            ));
         }
         let checksum = self.expected.check(&self.md5.finalize().into())?;
         Ok(Received { size, checksum })

@@ -136,5 +136,5 @@ fn length(range: Option<&std::ops::Range<u64>>, size: u64) -> S3Result<i64> {
 
 /// Converts a length to the protocol library's type.
 pub(super) fn signed(length: u64) -> S3Result<i64> {
-    i64::try_from(length).map_err(|_| refuse!(InternalError, "{length} bytes are more than can be"))
+    i64::try_from(length).map_err(|_| refuse!(InternalError, "a length of {length} bytes is too large"))
 }

@@ -102,11 +102,11 @@ fn checked(tags: impl Iterator<Item = (String, String)>) -> S3Result<Metadata> {
         if !(1..=KEY_CHARS).contains(&key.chars().count()) || value.chars().count() > VALUE_CHARS {
             return Err(refuse!(
                 InvalidTag,
-                "a tag has a key of 1 to {KEY_CHARS} characters and a value of up to {VALUE_CHARS}"
+                "a tag needs a key of 1 to {KEY_CHARS} characters and a value of up to {VALUE_CHARS}"
             ));
         }
         if kept.insert(format!("{PREFIX}{key}"), value).is_some() || kept.len() > MOST {
-            return Err(refuse!(InvalidTag, "an object has at most {MOST} tags, each key once"));
+            return Err(refuse!(InvalidTag, "an object can have at most {MOST} tags, with unique keys"));
         }
     }
     Ok(kept)

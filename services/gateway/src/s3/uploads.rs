@@ -25,7 +25,7 @@ impl LakeS3 {
         let client = self.client(&request);
         let input = request.input;
         if input.delimiter.as_ref().is_some_and(|delimiter| !delimiter.is_empty()) {
-            return Err(refuse!(NotImplemented, "uploads are listed without a delimiter"));
+            return Err(refuse!(NotImplemented, "listing uploads with a delimiter is not supported"));
         }
         let names = Names::asked(input.encoding_type.as_ref())?;
         let limit = page_limit(input.max_uploads)?;

@@ -81,7 +81,7 @@ fn root_of(key: &str) -> Option<&str> {
 /// Handles a directory marker for the root of a branch, which already exists. Some clients create an empty
 /// object for each part of a key.
 async fn put_root(client: &Client, bucket: &str, branch: &str) -> S3Result<S3Response<PutObjectOutput>> {
-    let no_branch = || refuse!(NoSuchBucket, "\"{branch}\" is no branch of \"{bucket}\"");
+    let no_branch = || refuse!(NoSuchBucket, "\"{branch}\" is not a branch of \"{bucket}\"");
     let name = BranchName::new(branch).map_err(|_| no_branch())?;
     client.get_branch(&repository(bucket)?, &name).await.map_err(|error| write_error(&error))?;
     Ok(S3Response::new(PutObjectOutput { e_tag: Some(etag(EMPTY_MD5)), ..PutObjectOutput::default() }))

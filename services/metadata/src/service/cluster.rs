@@ -14,7 +14,7 @@ use crate::cluster::Cluster;
 
 impl Core {
     fn cluster(&self) -> Result<&dyn Cluster, Error> {
-        let message = "this server works alone: it was started with neither --workers nor --coordinators";
+        let message = "this server is standalone: it was started with neither --workers nor --coordinators";
         self.cluster.as_deref().ok_or_else(|| Error::new(Code::PreconditionFailed, "cluster", message))
     }
 }

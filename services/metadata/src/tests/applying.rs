@@ -92,7 +92,7 @@ async fn uploads_and_deletes_on_several_branches_and_repositories_are_done_toget
     let again = Apply { preconditions: vec![absent(&dev, "x"), absent(&main_branch(), "a")], ..request };
     let refused = client.apply(again).await.unwrap_err();
     assert_eq!((refused.code(), refused.subject()), (Code::PreconditionFailed, "a"));
-    let expected = "precondition 2 of 2 (if absent): there is an object at 'a' on 'lake/main' already";
+    let expected = "precondition 2 of 2 (if absent): an object already exists at 'a' on 'lake/main'";
     assert_eq!(refused.message(), expected);
 }
 

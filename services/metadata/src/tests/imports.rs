@@ -94,7 +94,7 @@ async fn a_prefix_without_objects_is_named_and_empties_a_directory_only_if_that_
     let misspelt = import(vec![prefix_of("s3://theirs/wra/", "a/")], None);
     let failed = ended(&client, client.start_import(misspelt.clone()).await.unwrap()).await;
     let why = (failed.error_code.as_deref(), failed.error_message.as_deref());
-    let message = "nothing begins with 's3://theirs/wra/': nothing was changed";
+    let message = "no object has the prefix 's3://theirs/wra/': nothing was changed";
     assert_eq!(why, (Some("nothing_to_import"), Some(message)));
     assert!(client.stat_object(&lake(), &reference("main"), &path("a/old")).await.is_ok());
 

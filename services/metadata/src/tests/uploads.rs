@@ -20,7 +20,7 @@ async fn intents_are_good_for_one_place_and_one_day() {
     let forged = Link { intent: "AAAA".to_owned(), ..link.clone() };
     let elsewhere = Link { path: path("b"), ..link.clone() };
     for (on, link, reason) in [
-        (&main_branch(), forged, "was not given out"),
+        (&main_branch(), forged, "was not issued"),
         (&main_branch(), elsewhere, "belongs to path 'a'"),
         (&dev, link.clone(), "belongs to branch 'main'"),
     ] {

@@ -50,7 +50,7 @@ impl LakeFs {
     /// Uploads data to a presigned URL and returns the store's entity tag.
     async fn store(&mut self, url: &str, data: Bytes) -> Result<String, Failure> {
         let rest =
-            url.strip_prefix("http://").ok_or_else(|| Failure::error("presigned URLs must be of HTTP"))?;
+            url.strip_prefix("http://").ok_or_else(|| Failure::error("presigned URLs must use HTTP"))?;
         let start = rest.find('/').unwrap_or(rest.len());
         let (address, target) = rest.split_at(start);
         if self.store.as_ref().is_none_or(|store| store.address() != address) {

@@ -193,7 +193,7 @@ impl ImportRequest {
     fn check(&self) -> Result<()> {
         let (count, most) = (self.sources.len(), limits::IMPORT_SOURCES);
         if count == 0 || count > most {
-            return Err(too_many(format!("an import has 1 to {most} sources, not {count}")));
+            return Err(too_many(format!("an import must have 1 to {most} sources, not {count}")));
         }
         let mut prefixes = 0;
         for source in &self.sources {
@@ -207,7 +207,7 @@ impl ImportRequest {
         if prefixes > limits::IMPORT_PREFIXES {
             let most = limits::IMPORT_PREFIXES;
             return Err(too_many(format!(
-                "an import has at most {most} sources that are prefixes, not {prefixes}"
+                "an import can have at most {most} prefix sources, not {prefixes}"
             )));
         }
         self.commit.as_ref().map_or(Ok(()), CommitText::check)

@@ -76,7 +76,7 @@ impl Context {
                 Err(Error::new(
                     code,
                     name.as_str(),
-                    format!("repository '{}' has {has} already", repository.name),
+                    format!("repository '{}' already has {has}", repository.name),
                 ))
             };
             if others.contains(&key) {

@@ -31,7 +31,7 @@ impl Context {
         if let Err(error) = &ended
             && is_damage(error)
         {
-            tracing::warn!(repository = %name, %error, "garbage collection counts all references again");
+            tracing::warn!(repository = %name, %error, "garbage collection is recounting all references");
             job.change_record(|_, record| record.ledger = Manifest::default()).await?;
             ended = Box::pin(collect(&job, store)).await;
         }

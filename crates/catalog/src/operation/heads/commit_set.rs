@@ -58,7 +58,7 @@ impl BranchQueues {
     ) -> Result<Vec<CommitId>> {
         let most = limits::SET_MEMBERS;
         if members.is_empty() || members.len() > most {
-            let message = format!("a commit set has 1 to {most} members, not {}", members.len());
+            let message = format!("a commit set must have 1 to {most} members, not {}", members.len());
             return Err(Error::new(Code::LimitExceeded, "members", message));
         }
         let steps: Vec<Step> = (1..).zip(members).map(|(number, member)| member.step(number)).collect();

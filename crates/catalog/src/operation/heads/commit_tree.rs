@@ -76,7 +76,7 @@ impl HeadUpdate for CommitTree {
 fn no_objects(commit: &CommitTree) -> Error {
     let CommitTree { tree, branch, .. } = commit;
     let message = format!(
-        "the tree of metarange '{tree}' has no objects, and would leave none on branch '{branch}': delete them there if they are to go"
+        "metarange '{tree}' has no objects and would empty branch '{branch}': delete the objects instead"
     );
     Error::new(Code::InvalidArgument, tree.to_hex(), message)
 }

@@ -210,7 +210,7 @@ impl Direction {
 }
 
 fn parent_required(id: CommitId, parents: usize) -> Error {
-    let message = format!("commit '{id}' has {parents} parents: say which one to compare it with");
+    let message = format!("commit '{id}' has {parents} parents: specify which one to compare it with");
     Error::new(Code::ParentRequired, id.to_hex(), message)
 }
 

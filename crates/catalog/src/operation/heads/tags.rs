@@ -178,7 +178,7 @@ pub(crate) async fn refuse_taken_name(
     name: &TagName,
 ) -> Result<()> {
     if reads.get(&record::tag::key(&repository.id, name)).await?.is_some() {
-        let message = format!("repository '{}' has a tag '{name}' already", repository.name);
+        let message = format!("repository '{}' already has a tag '{name}'", repository.name);
         return Err(Error::new(Code::TagExists, name.as_str(), message));
     }
     if let Ok(branch) = BranchName::new(name.as_str())

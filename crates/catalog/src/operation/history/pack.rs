@@ -101,7 +101,7 @@ impl Packer {
         let mut manifest = load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest;
         match Box::pin(self.extend(&mut manifest)).await {
             Err(error) if is_damage(&error) => {
-                tracing::warn!(repository = %self.repository.name, %error, "packing begins again");
+                tracing::warn!(repository = %self.repository.name, %error, "restarting packing");
                 // If the file is gone because another builder merged it, this drops nothing.
                 let _ = self.context.drop_packs(&self.repository, &manifest).await?;
                 Ok(Attempt::LostRace(error))

@@ -258,7 +258,7 @@ fn tree(bytes: &Bytes) -> Result<TreeId> {
     if bytes.is_empty() {
         return Ok(None);
     }
-    MetarangeId::from_slice(bytes).map(Some).ok_or_else(|| malformed("a metarange id has 32 bytes"))
+    MetarangeId::from_slice(bytes).map(Some).ok_or_else(|| malformed("a metarange id must be 32 bytes"))
 }
 
 fn malformed(what: &str) -> Error {

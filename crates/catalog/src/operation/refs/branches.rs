@@ -214,7 +214,7 @@ async fn refuse_taken_name(
     name: &BranchName,
 ) -> Result<()> {
     if reads.get(&record::branch::key(&repository.id, name)).await?.is_some() {
-        let message = format!("repository '{}' has a branch '{name}' already", repository.name);
+        let message = format!("repository '{}' already has a branch '{name}'", repository.name);
         return Err(Error::new(Code::BranchExists, name.as_str(), message));
     }
     if let Ok(tag) = TagName::new(name.as_str())

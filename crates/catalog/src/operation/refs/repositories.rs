@@ -158,7 +158,7 @@ impl Context {
 /// Rejects a repository name or a storage namespace that is already in use.
 pub(crate) async fn refuse_taken(reads: &dyn Reads, name: &RepositoryName, namespace: &str) -> Result<()> {
     if reads.get(&record::repository::key(name)).await?.is_some() {
-        let message = format!("repository '{name}' exists already");
+        let message = format!("repository '{name}' already exists");
         return Err(Error::new(Code::RepositoryExists, name.as_str(), message));
     }
     if reads.get(&record::repository::namespace_key(namespace)).await?.is_some() {
@@ -171,7 +171,7 @@ pub(crate) async fn refuse_taken(reads: &dyn Reads, name: &RepositoryName, names
 pub(crate) fn check_namespace(namespace: &str) -> Result<()> {
     if namespace.is_empty() || namespace.len() > limits::STORAGE_NAMESPACE_BYTES {
         let message = format!(
-            "a storage namespace has 1 to {} bytes, not {}",
+            "a storage namespace must have 1 to {} bytes, not {}",
             limits::STORAGE_NAMESPACE_BYTES,
             namespace.len()
         );

@@ -225,8 +225,7 @@ fn check_retention(rules: &RetentionRules) -> Result<()> {
     if count <= limits::RETENTION_BRANCHES {
         return Ok(());
     }
-    let message =
-        format!("rules for {count} branches are too many: there are at most {}", limits::RETENTION_BRANCHES);
+    let message = format!("too many branch rules ({count}): the limit is {}", limits::RETENTION_BRANCHES);
     Err(Error::new(Code::LimitExceeded, "branches", message))
 }
 

@@ -98,8 +98,10 @@ impl Branches {
     fn into_parts(self) -> Result<(Vec<BranchAddress>, Vec<Option<RepositoryId>>)> {
         let count = self.pins.len();
         if count > limits::TRANSACTION_BRANCHES {
-            let message =
-                format!("a transaction is on at most {} branches, not {count}", limits::TRANSACTION_BRANCHES);
+            let message = format!(
+                "a transaction can span at most {} branches, not {count}",
+                limits::TRANSACTION_BRANCHES
+            );
             return Err(Error::new(Code::LimitExceeded, "branches", message));
         }
         let mut addresses: Vec<(usize, BranchAddress)> =

@@ -107,7 +107,7 @@ pub(crate) fn check_directory(prefix: &PathPrefix) -> Result<()> {
 fn check_apart(source: &PathPrefix, destination: &PathPrefix) -> Result<()> {
     let (from, to) = (source.as_str(), destination.as_str());
     if from == to {
-        return Err(into_itself(from, format!("'{from}' cannot be moved to where it is")));
+        return Err(into_itself(from, format!("'{from}' cannot be moved onto itself")));
     }
     if to.starts_with(from) {
         return Err(into_itself(from, format!("'{from}' cannot be moved into itself, to '{to}'")));
@@ -125,6 +125,6 @@ pub(crate) fn into_itself(source: &str, message: String) -> Error {
 
 fn taken(found: &[u8], destination: &str) -> Error {
     let found = String::from_utf8_lossy(found);
-    let message = format!("there is an object '{found}' under '{destination}' already");
+    let message = format!("object '{found}' already exists under '{destination}'");
     Error::new(Code::DestinationExists, destination, message)
 }

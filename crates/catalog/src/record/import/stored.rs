@@ -171,7 +171,7 @@ impl StoredImport {
 
     fn state(&self) -> Result<ImportState> {
         Ok(match self.phase() {
-            Phase::Unknown => return Err(value::corrupt(WHAT, "it does not say how far it is")),
+            Phase::Unknown => return Err(value::corrupt(WHAT, "its progress is missing")),
             Phase::Running => ImportState::Running,
             Phase::Cancelled => ImportState::Cancelled,
             Phase::Finished => ImportState::Finished {

@@ -32,7 +32,7 @@ async fn an_import_of_nothing_fails_and_changes_nothing() {
                 panic!("it did not fail");
             };
             assert_eq!(error.code(), Code::NothingToImport);
-            let message = "nothing begins with 's3://bucket/out/', 's3://bucket/o': nothing was changed";
+            let message = "no object has the prefix 's3://bucket/out/', 's3://bucket/o': nothing was changed";
             assert_eq!((error.subject(), error.message()), ("s3://bucket/out/", message));
             assert_eq!(lake.content("main").await, before);
         }

@@ -103,7 +103,7 @@ async fn records_that_cannot_be_restored_are_refused_by_file_and_name() {
     let wrong = refusal(&lake, both, branches(), vec![]).await;
     says(wrong, Code::InvalidDump, &[&orphan.id().to_hex(), "its parent", &other.id().to_hex()]);
     let wrong = refusal(&lake, vec![renamed(commits().remove(0), "00")], branches(), vec![]).await;
-    says(wrong, Code::Corrupt, &["record '00'", &format!("it is of '{id}'")]);
+    says(wrong, Code::Corrupt, &["record '00'", &format!("it belongs to '{id}'")]);
     let nonsense = Value::framed(id.to_hex().as_bytes(), b"\xff\xff");
     let nonsense = vec![Record { key: id.to_hex().into(), value: nonsense }];
     says(refusal(&lake, nonsense, branches(), vec![]).await, Code::Corrupt, &[&format!("record '{id}'")]);

@@ -67,7 +67,7 @@ impl Put {
             Err(error) => return Err(error.into()),
         };
         if self.if_absent {
-            let message = format!("there is an object at '{path}' already");
+            let message = format!("an object already exists at '{path}'");
             return Err(Error::new(Code::PreconditionFailed, path.as_str(), message).into());
         }
         let is_same = entry.size == body.size()
@@ -95,7 +95,7 @@ async fn report(object: Object, console: &mut Console) -> Result<Exit, Failure> 
 
 /// Spools standard input to a temporary file: an upload needs its size in advance and may have to restart.
 async fn spooled(session: &mut Session<'_>) -> Result<Body, Failure> {
-    let file = tempfile::tempfile().map_err(Failure::local("make a temporary file"))?;
+    let file = tempfile::tempfile().map_err(Failure::local("create a temporary file"))?;
     let mut spool = tokio::fs::File::from_std(file);
     let copied = tokio::io::copy(&mut session.stdin, &mut spool).await;
     copied.map_err(Failure::local("read standard input"))?;
@@ -112,14 +112,12 @@ fn path_of(target: &BranchTreeAddress, source: Option<&Path>) -> Result<ObjectPa
         return Ok(ObjectPath::new(path)?);
     }
     let Some(source) = source else {
-        return Err(Failure::Usage(format!("standard input has no name: give '{target}' a whole path")));
+        return Err(Failure::Usage(format!("standard input has no name: give '{target}' a full path")));
     };
     match source.file_name().map(|name| name.to_str()) {
         Some(Some(name)) => Ok(ObjectPath::new(format!("{path}{name}"))?),
         Some(None) => Err(Failure::Unfit(format!("the name of '{}' is not UTF-8", source.display()))),
-        None => {
-            Err(Failure::Usage(format!("'{}' has no name of its own: give a whole path", source.display())))
-        }
+        None => Err(Failure::Usage(format!("'{}' has no file name: give a full path", source.display()))),
     }
 }
 

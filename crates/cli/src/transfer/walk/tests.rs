@@ -60,7 +60,7 @@ fn what_is_no_file_is_named() {
     assert_eq!(all(&folder, false), expected);
     let followed = all(&folder, true);
     assert!(followed.contains(&"link 1".into()));
-    assert!(followed.contains(&"loop unfit: it leads back to a folder that it is in".into()));
+    assert!(followed.contains(&"loop unfit: it links back to a parent folder".into()));
     assert!(followed.iter().any(|line| line.starts_with("dangling unfit: it cannot be read: No such file")));
 }
 

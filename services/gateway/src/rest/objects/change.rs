@@ -73,7 +73,7 @@ pub(crate) async fn delete_many(
     let (repository, branch) = branch_on(segments)?;
     if asked.paths.len() > MOST_PATHS {
         let count = asked.paths.len();
-        return Err(ApiError::bad_request(format!("{count} paths are too many: at most {MOST_PATHS}")));
+        return Err(ApiError::bad_request(format!("too many paths ({count}): the limit is {MOST_PATHS}")));
     }
     let (mut paths, mut errors) = (Vec::new(), Vec::new());
     // The empty path holds nothing, so it counts as deleted. Hadoop's clients send it for the root of a

@@ -51,7 +51,7 @@ pub(crate) async fn read(
     let object = caller.client.stat_object(&at.repository, &at.reference, &at.path).await?;
     let answer = Answer::to(object, &headers);
     if answer.status == StatusCode::RANGE_NOT_SATISFIABLE {
-        let refusal = ApiError::new(answer.status, "the range asked for is not in the object");
+        let refusal = ApiError::new(answer.status, "the requested range is outside the object");
         return Ok((answer.headers(), refusal).into_response());
     }
     let body = match answer.part {

@@ -81,7 +81,7 @@ fn refuse_storage_class(asked: Option<&str>) -> Result<(), ApiError> {
         None | Some("STANDARD") => Ok(()),
         Some(class) => {
             let message =
-                format!("storage class '{class}' cannot be chosen: objects have that of their bucket");
+                format!("storage class '{class}' cannot be chosen: objects use their bucket's class");
             Err(ApiError::new(StatusCode::NOT_IMPLEMENTED, message))
         }
     }

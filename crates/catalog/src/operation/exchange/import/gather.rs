@@ -131,7 +131,7 @@ fn without_objects(sources: &[ImportSource], heads: &[Head]) -> Error {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
-    let message = format!("nothing begins with '{}'{more}: nothing was changed", uris.join("', '"));
+    let message = format!("no object has the prefix '{}'{more}: nothing was changed", uris.join("', '"));
     Error::new(Code::NothingToImport, uris.first().copied().unwrap_or_default(), message)
 }
 

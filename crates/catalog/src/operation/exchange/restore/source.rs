@@ -98,7 +98,7 @@ impl Source {
 }
 
 fn no_dump(namespace: &str) -> Error {
-    let message = format!("storage namespace '{namespace}' has no manifest of a dump of references");
+    let message = format!("storage namespace '{namespace}' has no refs dump manifest");
     Error::new(Code::DumpNotFound, namespace, message)
 }
 

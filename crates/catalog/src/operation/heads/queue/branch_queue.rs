@@ -231,7 +231,7 @@ impl Drop for TaskGuard {
 
 fn too_many(at: &BranchAddress) -> Error {
     let message = format!(
-        "{WAITING} requests wait for branch '{}' of repository '{}' already: try again",
+        "{WAITING} requests are already waiting for branch '{}' of repository '{}': try again",
         at.branch, at.repository
     );
     Error::new(Code::Busy, at.branch.as_str(), message)

@@ -44,7 +44,7 @@ impl Condition {
         match (self, found) {
             (Self::Always, _) | (Self::IfAbsent | Self::IfGeneration(0), None) => None,
             (Self::IfAbsent | Self::IfGeneration(0), Some(_)) => {
-                Some(format!("there is an object at {place} already"))
+                Some(format!("an object already exists at {place}"))
             }
             (Self::IfMatches(..), None) => Some(format!("there is no object at {place}")),
             (Self::IfMatches(path, query), Some(found)) => {
@@ -53,14 +53,14 @@ impl Condition {
                 (!is_match).then(|| format!("the object at {place} does not match '{}'", query.text()))
             }
             (Self::IfEtag(etag), None) => {
-                Some(format!("there is no object at {place}, so none with etag '{etag}'"))
+                Some(format!("there is no object at {place}; expected etag '{etag}'"))
             }
             (Self::IfEtag(etag), Some(found)) if *etag == found.checksum => None,
             (Self::IfEtag(etag), Some(found)) => {
                 Some(format!("the object at {place} has etag '{}', not '{etag}'", found.checksum))
             }
             (Self::IfGeneration(generation), None) => {
-                Some(format!("there is no object at {place}, so none of generation {generation}"))
+                Some(format!("there is no object at {place}; expected generation {generation}"))
             }
             (Self::IfGeneration(generation), Some(found)) if *generation == found.generation() => None,
             (Self::IfGeneration(generation), Some(found)) => {

@@ -156,7 +156,7 @@ impl<'a> Deciding<'a> {
             return Err(Error::new(Code::ObjectNotFound, source.as_str(), message));
         };
         if !overwrite && self.value(on, destination).is_some() {
-            let message = format!("there is an object {to} already");
+            let message = format!("object {to} already exists");
             return Err(Error::new(Code::DestinationExists, destination.as_str(), message));
         }
         self.change(on, destination, PathState::Put(value));

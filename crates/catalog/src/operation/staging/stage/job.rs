@@ -146,7 +146,7 @@ impl Job {
             StagedOperation::Copy { path, .. } | StagedOperation::Edit { path, .. } => {
                 let entry = copies.next().map(Value::entry).and_then(std::result::Result::ok);
                 entry.map(Applied::Copied).ok_or_else(|| {
-                    let message = format!("the stored answer does not tell what was copied to '{path}'");
+                    let message = format!("the stored response does not record what was copied to '{path}'");
                     Error::new(Code::Corrupt, path.as_str(), message)
                 })
             }
@@ -170,11 +170,11 @@ fn check<'a>(
 ) -> Result<()> {
     let most = limits::TRANSACTION_OPERATIONS;
     if operations == 0 || operations > most {
-        let message = format!("a transaction has 1 to {most} operations, not {operations}");
+        let message = format!("a transaction must have 1 to {most} operations, not {operations}");
         return Err(Error::new(Code::LimitExceeded, "operations", message));
     }
     if preconditions > most {
-        let message = format!("a transaction has at most {most} preconditions, not {preconditions}");
+        let message = format!("a transaction can have at most {most} preconditions, not {preconditions}");
         return Err(Error::new(Code::LimitExceeded, "preconditions", message));
     }
     for operation in each {
