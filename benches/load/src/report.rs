@@ -125,9 +125,14 @@ mod tests {
     #[test]
     fn a_page_stands_alone_and_says_what_was_measured() {
         let page = page(&results());
-        for part in
-            ["10,000 objects", "<h2>stat</h2>", "Single committed objects", "grpc://b:1", "1,050", "99.9 %"]
-        {
+        for part in [
+            "10,000 objects",
+            "<h2>stat</h2>",
+            "Lookups of committed objects anywhere in the lake",
+            "grpc://b:1",
+            "1,050",
+            "99.9 %",
+        ] {
             assert!(page.contains(part), "'{part}' is missing in {page}");
         }
         for other in ["<script", "src=", "href=", "@import", "url("] {

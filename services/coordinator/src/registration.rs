@@ -33,7 +33,7 @@ impl Coordinators {
                 match beat {
                     Ok(()) => tracing::info!(worker = worker.address, "registered with the coordinators"),
                     Err(error) => {
-                        tracing::warn!(%error, "cannot register with any coordinator; trying again")
+                        tracing::warn!(%error, "cannot register with any coordinator; trying again");
                     }
                 }
             }

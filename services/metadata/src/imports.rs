@@ -52,7 +52,7 @@ impl Imports {
         match self.catalog.run_import(repository, id, &self.store).await {
             Ok(true) => tracing::info!(%repository, import = %id, "an import ended"),
             Ok(false) => {
-                tracing::debug!(%repository, import = %id, "an import has ended or belongs to another node")
+                tracing::debug!(%repository, import = %id, "an import has ended or belongs to another node");
             }
             Err(error) => {
                 tracing::warn!(%repository, import = %id, %error, "import interrupted; will restart later");

@@ -240,7 +240,9 @@ mod tests {
             || Response::from(http::Response::builder().header("etag", "\"abc-1\"").body("").unwrap());
         let reading = Reading::default();
         let early = stored("p", &answer(), &reading, 3);
-        assert!(matches!(early, Err(Refusal::Busy(error)) if error.message().contains("took 0 of 3 bytes")));
+        assert!(
+            matches!(early, Err(Refusal::Busy(error)) if error.message().contains("accepted 0 of 3 bytes"))
+        );
         let _: Vec<_> = reading
             .stream(Piece::whole(&Bytes::from_static(b"abc").into()), None)
             .try_collect()
