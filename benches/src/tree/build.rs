@@ -7,7 +7,7 @@ use braid_sstable::{Compression, WriterOptions};
 use braid_tree::{Folded, Summary, build};
 
 use super::generator::Generator;
-use super::room::{Cores, BenchEnv, format, small_cache};
+use super::room::{BenchEnv, Cores, format, small_cache};
 use super::settings::Settings;
 use crate::data::{self, Addresses};
 use crate::figures::Figures;

@@ -7,7 +7,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Change, Diff, RangeStore, TreeId};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv, small_cache};
+use super::room::{BenchEnv, Cores, small_cache};
 use super::scan::scan;
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};

@@ -7,7 +7,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Folded, RangeStore, TreeId};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv};
+use super::room::{BenchEnv, Cores};
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
 use crate::figures::Figures;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use braid_tree::{RangeStore, TreeId};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv, new_ranges, small_cache};
+use super::room::{BenchEnv, Cores, new_ranges, small_cache};
 use super::settings::Settings;
 use crate::data;
 use crate::figures::Figures;

@@ -8,7 +8,7 @@ use braid_objects::Counts;
 use braid_tree::{EntryView, RangeStore, TreeId, lookup, open_tree};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv};
+use super::room::{BenchEnv, Cores};
 use super::settings::Settings;
 use crate::data;
 use crate::figures::Figures;

@@ -8,7 +8,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Conflicts, Merge, MergeResult, RangeStore, Strategy, merge};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv, small_cache};
+use super::room::{BenchEnv, Cores, small_cache};
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
 use crate::figures::Figures;

@@ -10,7 +10,7 @@ use braid_cache::{CacheOptions, RangeMemory};
 use braid_tree::{RangeStore, TreeId, lookup, open_tree};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv};
+use super::room::{BenchEnv, Cores};
 use super::settings::Settings;
 use crate::figures::Figures;
 use crate::machine;

@@ -7,7 +7,7 @@ use braid_cache::CacheOptions;
 use braid_tree::{Cursor, EntryView, FileId, RangeStore, TreeCursor, TreeId, open_tree};
 
 use super::lake::Lake;
-use super::room::{Cores, BenchEnv, small_cache};
+use super::room::{BenchEnv, Cores, small_cache};
 use super::settings::Settings;
 use crate::figures::Figures;
 use crate::timing::{median, median_of, timed};

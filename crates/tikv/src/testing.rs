@@ -42,7 +42,7 @@ pub use call::{Call, Counts};
 pub use cluster::{HeldLock, Record, RegionView, TestCluster};
 pub use fault::{Effect, Filter, RegionFault};
 pub use faults::Fault;
-pub use journal::{EndingCall, Role, ResponseKind};
+pub use journal::{EndingCall, ResponseKind, Role};
 pub use options::{Options, Release, TlsIdentity};
 pub use stop::{Held, Stop, When};
 pub use wires::Lifeline;

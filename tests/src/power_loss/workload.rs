@@ -135,7 +135,12 @@ impl Machine {
     }
 
     /// Merges, once nothing is staged on either branch.
-    async fn merge(&self, from: &'static str, into: &'static str, told: &mut Acknowledged) -> Result<(), Dead> {
+    async fn merge(
+        &self,
+        from: &'static str,
+        into: &'static str,
+        told: &mut Acknowledged,
+    ) -> Result<(), Dead> {
         self.commit(from, told).await?;
         self.commit(into, told).await?;
         let request = MergeRequest {

@@ -21,7 +21,7 @@ mod scan;
 mod stamp;
 mod version;
 
-pub(crate) use bring::{UpdateResult, Goal, UpdateContext};
+pub(crate) use bring::{Goal, UpdateContext, UpdateResult};
 pub(crate) use changes::{Change, Changes};
 pub(crate) use copy::{CLONE, WorkingCopy};
 pub(crate) use decide::Prefer;

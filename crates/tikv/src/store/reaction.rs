@@ -98,15 +98,21 @@ fn other(error: &errorpb::Error) -> Reaction {
         e if e.mismatch_peer_id.is_some() => sure("mismatch_peer_id", stale, grow),
         e if e.is_witness.is_some() => sure("is_witness", stale, grow),
         e if e.region_not_initialized.is_some() => sure("region_not_initialized", stale, grow),
-        e if e.max_timestamp_not_synced.is_some() => sure("max_timestamp_not_synced", RoutingHint::None, grow),
+        e if e.max_timestamp_not_synced.is_some() => {
+            sure("max_timestamp_not_synced", RoutingHint::None, grow)
+        }
         e if e.read_index_not_ready.is_some() => sure("read_index_not_ready", RoutingHint::None, grow),
-        e if e.proposal_in_merging_mode.is_some() => sure("proposal_in_merging_mode", RoutingHint::None, grow),
+        e if e.proposal_in_merging_mode.is_some() => {
+            sure("proposal_in_merging_mode", RoutingHint::None, grow)
+        }
         e if e.data_is_not_ready.is_some() => sure("data_is_not_ready", RoutingHint::None, grow),
         e if e.disk_full.is_some() => sure("disk_full", RoutingHint::None, grow),
         e if e.recovery_in_progress.is_some() => sure("recovery_in_progress", RoutingHint::None, grow),
         e if e.flashback_in_progress.is_some() => sure("flashback_in_progress", RoutingHint::None, grow),
         e if e.flashback_not_prepared.is_some() => sure("flashback_not_prepared", RoutingHint::None, grow),
-        e if e.bucket_version_not_match.is_some() => sure("bucket_version_not_match", RoutingHint::None, grow),
+        e if e.bucket_version_not_match.is_some() => {
+            sure("bucket_version_not_match", RoutingHint::None, grow)
+        }
         e if e.raft_entry_too_large.is_some() => sure("raft_entry_too_large", RoutingHint::None, grow),
         _ => unsure("unknown", stale),
     }

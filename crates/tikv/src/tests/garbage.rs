@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::support::{
-    KillableClient, all, b, begin, client, client_with, get, impatient, memory, pairs, put, settings, small_cluster,
-    split_cluster,
+    KillableClient, all, b, begin, client, client_with, get, impatient, memory, pairs, put, settings,
+    small_cluster, split_cluster,
 };
 use crate::testing::{Call, Effect, Filter, Options, Release, TestCluster, When};
 use crate::{Error, KeyRange, Settings, Timestamp};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::testing::{EndingCall, Role, ResponseKind, TestCluster};
+use crate::testing::{EndingCall, ResponseKind, Role, TestCluster};
 use crate::{Settings, Timestamp};
 
 /// Maximum latency of a response to the client.

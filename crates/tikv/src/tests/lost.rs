@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::support::{
-    KillableClient, all, b, begin, client, client_with, committed, conflict, get, impatient, memory, pairs, put,
-    refused, settings, small_cluster, split_cluster, unknown,
+    KillableClient, all, b, begin, client, client_with, committed, conflict, get, impatient, memory, pairs,
+    put, refused, settings, small_cluster, split_cluster, unknown,
 };
 use crate::testing::{Call, Effect, Filter, Options, Release, TestCluster, When};
 use crate::{ConflictReason, Outcome, Settings};

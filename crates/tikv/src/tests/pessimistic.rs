@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::support::{
-    LONG, KillableClient, all, b, begin, begin_pessimistic, calls, client, client_with, committed, conflict, get,
-    impatient, memory, pairs, put, settings, small_cluster, split_cluster,
+    KillableClient, LONG, all, b, begin, begin_pessimistic, calls, client, client_with, committed, conflict,
+    get, impatient, memory, pairs, put, settings, small_cluster, split_cluster,
 };
 use crate::testing::{Call, Effect, Filter, Options, RegionFault, TestCluster, When};
 use crate::{ConflictReason, Error, Outcome, Settings};

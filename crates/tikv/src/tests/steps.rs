@@ -203,8 +203,11 @@ async fn run(case: &Case, counts: &mut Counts) {
     match &outcome {
         Some(Outcome::Unknown(cause)) => {
             assert!(case.may_be_unknown(), "{case:?}: {cause}");
-            let judged =
-                counts.unknowns.judge(&cluster, UnknownCommit { start, began, told: Instant::now() }, &patient());
+            let judged = counts.unknowns.judge(
+                &cluster,
+                UnknownCommit { start, began, told: Instant::now() },
+                &patient(),
+            );
             judged.unwrap_or_else(|why| panic!("{case:?}: {why}"));
         }
         Some(Outcome::Committed(_)) | None => {}

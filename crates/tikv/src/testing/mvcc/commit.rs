@@ -3,7 +3,9 @@
 use bytes::Bytes;
 
 use super::row::Write;
-use super::{Abort, Check, KeyOutcome, Lock, LockKind, Mutation, MutationKind, Mvcc, Prewrite, Range, Refusal};
+use super::{
+    Abort, Check, KeyOutcome, Lock, LockKind, Mutation, MutationKind, Mvcc, Prewrite, Range, Refusal,
+};
 
 impl Mvcc {
     /// Commits a transaction on `keys`, all or none. Idempotent.
@@ -24,7 +26,9 @@ impl Mvcc {
             Some(_) => Ok(()),
             None => match self.fate(key, start) {
                 KeyOutcome::Committed(_) => Ok(()),
-                KeyOutcome::RolledBack | KeyOutcome::Unknown => Err(Refusal::TxnLockNotFound { start, key: key.clone() }),
+                KeyOutcome::RolledBack | KeyOutcome::Unknown => {
+                    Err(Refusal::TxnLockNotFound { start, key: key.clone() })
+                }
             },
         }
     }
