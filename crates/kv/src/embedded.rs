@@ -1,21 +1,23 @@
-//! The embedded store: one [redb](https://docs.rs/redb) file, one writer.
+//! The embedded store: one [redb](https://docs.rs/redb) file with a write-ahead log, one writer.
 //!
 //! * A *view* is a redb read transaction. Every snapshot and every transaction reads one, in place: a read takes
 //!   microseconds and never waits for a writer.
 //! * A transaction buffers its writes until it commits. One *writer* thread takes all waiting commits, checks
 //!   each against the *history* (the commit timestamps of keys, as far back as the oldest open transaction
-//!   reads), applies those that pass in one redb transaction, syncs once, publishes the new view, and replies
-//!   to all. A sync is thus shared by all commits that arrived during the previous one.
+//!   reads), applies those that pass in one redb transaction, appends them to the log, syncs it, publishes the
+//!   new view, and replies to all. A sync is thus shared by all commits that arrived during the previous one.
 //! * Keys held for update are in a lock table in memory: they end with the process, as do the transactions.
 //!
 //! A commit is acknowledged only after its sync. If writing fails, commits that were certainly not written
 //! are refused and the others have an unknown outcome. The store then rejects writes until it is reopened,
 //! because the disk's content is unknown after a failed sync.
 
+mod durable;
 mod file;
 mod format;
 mod history;
 mod job;
+mod log;
 mod record;
 mod shared;
 mod view;
@@ -32,6 +34,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use braid_types::{Clock, Random};
+use durable::Durable;
 use job::{CommitJob, DestroyJob, Job, Reply};
 use parking_lot::Mutex;
 use redb::StorageBackend;
@@ -62,6 +65,8 @@ pub struct EmbeddedSettings {
     pub pinned_growth: u64,
     /// Bytes of the page cache.
     pub cache_bytes: usize,
+    /// Bytes of the write-ahead log. A commit that finds it full waits until all changed pages are written.
+    pub log_bytes: usize,
 }
 
 impl Default for EmbeddedSettings {
@@ -72,6 +77,7 @@ impl Default for EmbeddedSettings {
             pins: 1024,
             pinned_growth: 1 << 30,
             cache_bytes: 256 << 20,
+            log_bytes: 1 << 20,
         }
     }
 }
@@ -92,8 +98,8 @@ struct Inner {
 }
 
 impl Embedded {
-    /// Opens or creates the store in the file `path`, whose directory must exist. Blocks for milliseconds to
-    /// recover a store that was not closed.
+    /// Opens or creates the store in the file `path`, whose directory must exist. Its write-ahead log is `path`
+    /// with `.log` added. Blocks for milliseconds to recover a store that was not closed.
     ///
     /// # Errors
     /// [`KvError::InUse`] if the file is already open, [`KvError::Format`] if a newer version wrote it,
@@ -104,39 +110,39 @@ impl Embedded {
         clock: Arc<dyn Clock>,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        let backend = file::open(path, random)?;
+        let backends = (file::open(path, random)?, file::open_log(path)?);
         let length = file::length_of(path);
-        Self::open_measured(backend, &path.display().to_string(), length, settings, clock, random)
+        Self::open_measured(backends, &path.display().to_string(), length, settings, clock, random)
     }
 
-    /// Opens the store on `backend`, called `"backend"` in errors. For tests with failing disks.
+    /// Opens the store on the `backends` of its file and its log. For tests with failing disks.
     ///
     /// # Errors
     /// Same as [`open`](Embedded::open).
     #[cfg(feature = "testing")]
     pub fn open_backend(
-        backend: impl StorageBackend,
+        backends: (impl StorageBackend, impl StorageBackend),
         settings: EmbeddedSettings,
         clock: Arc<dyn Clock>,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        Self::open_on(backend, "backend", settings, clock, random)
+        Self::open_on(backends, "backend", settings, clock, random)
     }
 
-    /// Opens the store on `backend`, called `name` in errors.
+    /// Opens the store on `backends`, called `name` in errors.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn open_on(
-        backend: impl StorageBackend,
+        backends: (impl StorageBackend, impl StorageBackend),
         name: &str,
         settings: EmbeddedSettings,
         clock: Arc<dyn Clock>,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        Self::open_measured(backend, name, Box::new(|| 0), settings, clock, random)
+        Self::open_measured(backends, name, Box::new(|| 0), settings, clock, random)
     }
 
     fn open_measured(
-        backend: impl StorageBackend,
+        (backend, log): (impl StorageBackend, impl StorageBackend),
         name: &str,
         length: Length,
         settings: EmbeddedSettings,
@@ -146,10 +152,13 @@ impl Embedded {
         let database = redb::Builder::new().set_cache_size(settings.cache_bytes).create_with_backend(backend);
         let database = database.map_err(|error| format::open_error(error, &name))?;
         let store_id = format::prepare(&database, random)?;
-        let shared = Arc::new(Shared::new(settings, clock, view::View::newest(&database)?, length));
+        let leap = u64::from_be_bytes(random.bytes());
+        let durable = Durable::recover(database, Box::new(log), settings.log_bytes, leap)?;
+        let view = view::View::newest(durable.database(), format::last(durable.database())?)?;
+        let shared = Arc::new(Shared::new(settings, clock, view, length));
 
         let (jobs, queue) = mpsc::channel();
-        let writer = Writer::new(database, Arc::clone(&shared), queue);
+        let writer = Writer::new(durable, Arc::clone(&shared), queue);
         let thread = thread::Builder::new().name("braid-kv-writer".to_owned()).spawn(move || writer.run());
         let thread = thread.map_err(|error| KvError::Storage {
             operation: "start the writer thread",

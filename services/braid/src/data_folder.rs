@@ -5,6 +5,7 @@
 //! DATA/LOCK         held while a process uses the folder
 //! DATA/master.key   the key that seals stored secrets (mode 0600)
 //! DATA/kv.redb      mutable state
+//! DATA/kv.redb.log  its newest changes
 //! DATA/objects/     the local object store
 //! ```
 

@@ -94,25 +94,37 @@ impl Server {
         let opened = wait_for_kv(&bootstrap, |missing| readiness.kv_is_missing(missing)).await;
         let OpenKv { kv, home } = opened?;
         readiness.kv_is(Arc::clone(&kv), &home);
-        let keys = Arc::new(bootstrap.keys(&kv).await?);
-        let first_key = if config.first_key { keys.create_first_admin().await? } else { None };
-        let local_cluster = Box::pin(LocalCluster::start(&mut config, &bootstrap, stores.clone())).await?;
-        let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
-        let parts = Parts {
-            workers: cluster.as_ref().map(|cluster| Arc::clone(&cluster.workers)),
-            cluster: cluster.map(|cluster| cluster as Arc<dyn Cluster>),
-            ..parts(&bootstrap, &kv, stores, &keys)
+        let services = async {
+            let keys = Arc::new(bootstrap.keys(&kv).await?);
+            let first_key = if config.first_key { keys.create_first_admin().await? } else { None };
+            let local_cluster =
+                Box::pin(LocalCluster::start(&mut config, &bootstrap, stores.clone())).await?;
+            let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
+            let parts = Parts {
+                workers: cluster.as_ref().map(|cluster| Arc::clone(&cluster.workers)),
+                cluster: cluster.map(|cluster| cluster as Arc<dyn Cluster>),
+                ..parts(&bootstrap, &kv, stores, &keys)
+            };
+            watch(&parts);
+            let settings = settings(&config);
+            let metadata = Metadata::new(parts.clone(), settings.clone())?;
+            if let Some(local) = &local_cluster {
+                local.jobs.compute_with(&metadata);
+            }
+            if let Some(slot) = gateway {
+                let session_key = bootstrap.master.derive_all("sessions");
+                slot.fill(&over(&metadata, parts, settings, &session_key, &config)?);
+            }
+            anyhow::Ok((keys, first_key, local_cluster, metadata))
         };
-        watch(&parts);
-        let settings = settings(&config);
-        let metadata = Metadata::new(parts.clone(), settings.clone())?;
-        if let Some(local) = &local_cluster {
-            local.jobs.compute_with(&metadata);
-        }
-        if let Some(slot) = gateway {
-            let session_key = bootstrap.master.derive_all("sessions");
-            slot.fill(&over(&metadata, parts, settings, &session_key, &config)?);
-        }
+        let (keys, first_key, local_cluster, metadata) = match Box::pin(services).await {
+            Ok(started) => started,
+            Err(error) => {
+                // Earlier versions open the embedded store only if it was closed.
+                kv.close().await;
+                return Err(error);
+            }
+        };
         let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http, local_cluster };
         on_failure.disarm();
         Ok(Self {

@@ -64,9 +64,15 @@ impl Machine {
     ) -> std::result::Result<Self, String> {
         let random = Arc::new(SeededRandom::new(seed));
         let limits = Limits { keys: 10_000, ..Limits::default() };
-        let settings = EmbeddedSettings { limits, cache_bytes: 8 << 20, ..EmbeddedSettings::default() };
+        let settings = EmbeddedSettings {
+            limits,
+            cache_bytes: 8 << 20,
+            log_bytes: 8 << 10,
+            ..EmbeddedSettings::default()
+        };
         let database = disk.database("kv.redb").map_err(|error| error.to_string())?;
-        let kv = Embedded::open_backend(database, settings, clock.clone(), &*random);
+        let log = disk.database("kv.redb.log").map_err(|error| error.to_string())?;
+        let kv = Embedded::open_backend((database, log), settings, clock.clone(), &*random);
         let kv = kv.map_err(|error| error.to_string())?;
         let store = disk.open_store(clock.clone(), SMALL).map_err(|error| error.to_string())?;
         let key = InternalKey { access_key_id: "internal".to_owned(), secret: "secret".to_owned() };

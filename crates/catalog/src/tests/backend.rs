@@ -37,7 +37,15 @@ impl Backend {
             Self::Embedded => {
                 let settings = EmbeddedSettings { cache_bytes: 16 << 20, ..EmbeddedSettings::default() };
                 let random = SeededRandom::new(1);
-                Arc::new(Embedded::open_backend(InMemoryBackend::new(), settings, clock, &random).unwrap())
+                Arc::new(
+                    Embedded::open_backend(
+                        (InMemoryBackend::new(), InMemoryBackend::new()),
+                        settings,
+                        clock,
+                        &random,
+                    )
+                    .unwrap(),
+                )
             }
             Self::Tikv => {
                 let settings = TikvSettings { lanes: 4, ..TikvSettings::default() };

@@ -9,7 +9,6 @@ use crate::KvError;
 use braid_types::Random;
 use redb::backends::FileBackend;
 use std::{
-    ffi::OsString,
     fs::{self, File, OpenOptions},
     io,
     path::{Path, PathBuf},
@@ -31,6 +30,21 @@ pub(super) fn open(path: &Path, random: &dyn Random) -> Result<FileBackend, KvEr
     let file = OpenOptions::new().read(true).write(true).open(path);
     let file = file.map_err(|error| storage("open the file", &error))?;
     FileBackend::new(file).map_err(|error| format::open_error(error, &path.display()))
+}
+
+/// Opens the write-ahead log of the store in the file `path`, or creates an empty one.
+pub(super) fn open_log(path: &Path) -> Result<FileBackend, KvError> {
+    let path = log_name(path);
+    let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&path);
+    let file = file.map_err(|error| storage("open the write-ahead log", &error))?;
+    let synced = open_directory(&path).and_then(|directory| directory.sync_all());
+    synced.map_err(|error| storage("sync the directory", &error))?;
+    FileBackend::new(file).map_err(|error| format::open_error(error, &path.display()))
+}
+
+/// Returns the name of the write-ahead log.
+pub(super) fn log_name(path: &Path) -> PathBuf {
+    path.with_added_extension("log")
 }
 
 /// Returns a function that reads the length of the file `path`, or 0 on failure.
@@ -68,9 +82,7 @@ fn make(path: &Path, random: &dyn Random) -> Result<(), KvError> {
 
 /// Returns the file's temporary name during creation.
 pub(super) fn name_while_new(path: &Path) -> PathBuf {
-    let mut name = OsString::from(path);
-    name.push(".new");
-    name.into()
+    path.with_added_extension("new")
 }
 
 fn storage(operation: &'static str, error: &io::Error) -> KvError {

@@ -13,12 +13,17 @@ pub(super) const DATA: TableDefinition<'static, &[u8], &[u8]> = TableDefinition:
 /// Metadata of the store.
 const FACTS: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("braid-kv");
 
-/// The newest supported format, which is also the one written: a `u32`, big endian.
+/// A `u32`, big endian.
 const FORMAT_FACT: &str = "format";
-pub(super) const FORMAT: u32 = 1;
+/// The format of a store that was closed: the file holds everything.
+const CLOSED_FORMAT: u32 = 1;
+/// The newest format, that of an open store: the newest commits are in the write-ahead log.
+pub(super) const FORMAT: u32 = 2;
+/// The epoch of the log's records that are not in the file: a `u64`, big endian. Missing if the store never had a log.
+const EPOCH_FACT: &str = "log epoch";
 /// 16 random bytes.
 const STORE_ID_FACT: &str = "store id";
-/// The greatest timestamp of a commit: a `u64`, big endian. Written with every commit.
+/// The greatest timestamp of a commit: a `u64`, big endian. Written with every checkpoint.
 const LAST_FACT: &str = "last timestamp";
 
 /// Initializes an empty file, or validates an existing store; returns the store's id.
@@ -37,27 +42,53 @@ pub(super) fn prepare(database: &Database, random: &dyn Random) -> Result<[u8; 1
 }
 
 fn create(database: &Database, random: &dyn Random) -> Result<(), redb::Error> {
-    let write = begin(database)?;
+    let write = database.begin_write()?;
     write.open_table(DATA)?;
     {
         let mut facts = write.open_table(FACTS)?;
-        facts.insert(FORMAT_FACT, &FORMAT.to_be_bytes()[..])?;
+        facts.insert(FORMAT_FACT, &CLOSED_FORMAT.to_be_bytes()[..])?;
         facts.insert(STORE_ID_FACT, &random.bytes::<16>()[..])?;
     }
     put_last(&write, Timestamp::default())?;
+    commit_durably(write)
+}
+
+/// Commits so that a crash afterwards needs no repair.
+pub(super) fn commit_durably(mut write: WriteTransaction) -> Result<(), redb::Error> {
+    write.set_quick_repair(true);
     Ok(write.commit()?)
 }
 
-/// Begins a durable write transaction after which a crash needs no repair.
-pub(super) fn begin(database: &Database) -> Result<WriteTransaction, redb::Error> {
-    let mut write = database.begin_write()?;
-    write.set_quick_repair(true);
-    Ok(write)
+/// The state of the write-ahead log, as the file records it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LogState {
+    pub(super) epoch: u64,
+    /// Whether the log may hold commits that the file lacks.
+    pub(super) is_open: bool,
 }
 
-/// Returns the greatest commit timestamp in this state.
-pub(super) fn last(read: &ReadTransaction) -> Result<Timestamp, KvError> {
-    Ok(u64::from_be_bytes(fact(read, LAST_FACT)?).into())
+/// Returns the state of the log; none if the store never had one.
+pub(super) fn log_state(database: &Database) -> Result<Option<LogState>, KvError> {
+    let read = database.begin_read().map_err(|error| failure("open the store", error))?;
+    let is_open = u32::from_be_bytes(fact(&read, FORMAT_FACT)?) != CLOSED_FORMAT;
+    match fact(&read, EPOCH_FACT) {
+        Err(KvError::Corrupted { .. }) if !is_open => Ok(None),
+        epoch => Ok(Some(LogState { epoch: u64::from_be_bytes(epoch?), is_open })),
+    }
+}
+
+pub(super) fn put_log_state(write: &WriteTransaction, state: LogState) -> Result<(), redb::Error> {
+    let mut facts = write.open_table(FACTS)?;
+    let format = if state.is_open { FORMAT } else { CLOSED_FORMAT };
+    facts.insert(FORMAT_FACT, &format.to_be_bytes()[..])?;
+    facts.insert(EPOCH_FACT, &state.epoch.to_be_bytes()[..])?;
+    Ok(())
+}
+
+/// Returns the greatest timestamp as of the last checkpoint.
+pub(super) fn last(database: &Database) -> Result<Timestamp, KvError> {
+    let read = database.begin_read().map_err(|error| failure("open the store", error))?;
+    Ok(u64::from_be_bytes(fact(&read, LAST_FACT)?).into())
 }
 
 /// Writes the greatest timestamp committed.

@@ -1,7 +1,7 @@
 //! One committed state of the file, and the snapshot over it.
 
 use super::{
-    format::{self, DATA, failure},
+    format::{DATA, failure},
     record,
     shared::Shared,
 };
@@ -21,11 +21,11 @@ pub(super) struct View {
 type Pair<'a> = (AccessGuard<'a, &'static [u8]>, AccessGuard<'a, &'static [u8]>);
 
 impl View {
-    /// Returns the newest committed state.
-    pub(super) fn newest(database: &Database) -> Result<Arc<Self>, KvError> {
+    /// Returns the newest committed state, which has this timestamp.
+    pub(super) fn newest(database: &Database, timestamp: Timestamp) -> Result<Arc<Self>, KvError> {
         let read = database.begin_read().map_err(|error| failure("begin to read", error))?;
         let data = read.open_table(DATA).map_err(|error| failure("begin to read", error))?;
-        Ok(Arc::new(Self { timestamp: format::last(&read)?, data }))
+        Ok(Arc::new(Self { timestamp, data }))
     }
 
     pub(super) fn timestamp(&self) -> Timestamp {

@@ -1,8 +1,10 @@
 //! The writer thread: it batches waiting jobs, writes them together, syncs once and replies.
 
 use super::{
-    format::{self, DATA, failure},
+    durable::Durable,
+    format::{DATA, failure},
     job::{CommitJob, DestroyJob, Job},
+    log::Record,
     record,
     shared::Shared,
     view::View,
@@ -11,7 +13,7 @@ use crate::{
     Conflict, ConflictReason, KvError, Outcome, Timestamp,
     writes::{Change, Writes},
 };
-use redb::{Database, ReadableTable, StorageError, Table};
+use redb::{ReadableTable, StorageError, Table};
 use std::sync::{Arc, mpsc};
 use tokio::sync::oneshot;
 
@@ -23,7 +25,7 @@ const DESTROYED_AT_ONCE: usize = 4096;
 type Data<'a> = Table<'a, &'static [u8], &'static [u8]>;
 
 pub(super) struct Writer {
-    database: Database,
+    durable: Durable,
     shared: Arc<Shared>,
     queue: mpsc::Receiver<Job>,
 }
@@ -50,13 +52,13 @@ enum Failure {
 }
 
 impl Writer {
-    pub(super) fn new(database: Database, shared: Arc<Shared>, queue: mpsc::Receiver<Job>) -> Self {
-        Self { database, shared, queue }
+    pub(super) fn new(durable: Durable, shared: Arc<Shared>, queue: mpsc::Receiver<Job>) -> Self {
+        Self { durable, shared, queue }
     }
 
     /// Runs until it receives a stop job or all senders are dropped.
-    pub(super) fn run(self) {
-        let _halting = HaltOnPanic(&self.shared);
+    pub(super) fn run(mut self) {
+        let _halting = HaltOnPanic(Arc::clone(&self.shared));
         let mut stop = None;
         while stop.is_none()
             && let Ok(first) = self.queue.recv()
@@ -69,7 +71,11 @@ impl Writer {
         }
         // Snapshots may outlive the last handle.
         self.shared.close();
-        drop(self.database);
+        if self.shared.not_halted().is_err() {
+            drop(self.durable);
+        } else if let Err(error) = self.durable.close(self.shared.given()) {
+            tracing::warn!(%error, "the embedded store was not closed; the next start replays its write-ahead log");
+        }
         if let Some(Some(stopped)) = stop {
             // The caller may have stopped waiting.
             let _ = stopped.send(());
@@ -90,7 +96,7 @@ impl Writer {
         None
     }
 
-    fn process(&self, mut batch: Vec<Work>) {
+    fn process(&mut self, mut batch: Vec<Work>) {
         if let Err(halted) = self.shared.not_halted() {
             return batch.into_iter().for_each(|work| work.refuse(&halted));
         }
@@ -113,28 +119,36 @@ impl Writer {
 
     /// Durably writes and publishes the work that passes its checks. Appends to `results` one entry for each
     /// item processed.
-    fn write(&self, batch: &[Work], results: &mut Vec<WriteResult>) -> Result<(), Failure> {
+    fn write(&mut self, batch: &[Work], results: &mut Vec<WriteResult>) -> Result<(), Failure> {
         let certain = |error: redb::Error| Failure::Certain(failure("write", error));
-        let write = format::begin(&self.database).map_err(certain)?;
+        let (write, mut logged) = self.durable.begin().map_err(certain)?;
         {
             let mut data = write.open_table(DATA).map_err(|error| certain(error.into()))?;
             for work in batch {
-                results.push(self.apply(work, &mut data).map_err(|error| certain(error.into()))?);
+                results
+                    .push(self.apply(work, &mut data, &mut logged).map_err(|error| certain(error.into()))?);
             }
         }
         if results.iter().all(WriteResult::is_conflict) {
             return write.abort().map_err(|error| certain(error.into()));
         }
-        format::put_last(&write, self.shared.given()).map_err(certain)?;
-        write.commit().map_err(|error| Failure::Uncertain(failure("commit", error)))?;
-        self.shared.publish(View::newest(&self.database));
+        let last = self.shared.given();
+        self.durable
+            .commit(write, logged, last)
+            .map_err(|error| Failure::Uncertain(failure("commit", error)))?;
+        self.shared.publish(View::newest(self.durable.database(), last));
         Ok(())
     }
 
-    fn apply(&self, work: &Work, data: &mut Data<'_>) -> Result<WriteResult, StorageError> {
+    fn apply(
+        &self,
+        work: &Work,
+        data: &mut Data<'_>,
+        logged: &mut Record,
+    ) -> Result<WriteResult, StorageError> {
         let commit = match work {
             Work::Commit(commit) => commit,
-            Work::Destroy(destroy) => return remove_some(destroy, data),
+            Work::Destroy(destroy) => return remove_some(destroy, data, logged),
         };
         // This also finds an insert of the same key earlier in the batch: only this thread writes.
         if let Some(conflict) = existing(&commit.writes, data)? {
@@ -142,7 +156,7 @@ impl Writer {
         }
         match self.shared.admit(&commit.writes, &commit.owner) {
             Ok(timestamp) => {
-                put_all(&commit.writes, data)?;
+                put_all(&commit.writes, data, logged)?;
                 Ok(WriteResult::Given(timestamp))
             }
             Err(conflict) => Ok(WriteResult::Conflict(conflict)),
@@ -160,18 +174,29 @@ fn existing(writes: &Writes, data: &Data<'_>) -> Result<Option<Conflict>, Storag
     Ok(None)
 }
 
-fn put_all(writes: &Writes, data: &mut Data<'_>) -> Result<(), StorageError> {
+fn put_all(writes: &Writes, data: &mut Data<'_>, logged: &mut Record) -> Result<(), StorageError> {
     for (key, write) in writes.iter() {
         match &write.change {
-            Change::Put(value) => drop(data.insert(&key[..], &record::seal(key, value)[..])?),
-            Change::Delete => drop(data.remove(&key[..])?),
+            Change::Put(value) => {
+                let stored = record::seal(key, value);
+                logged.push(key, Some(&stored));
+                data.insert(&key[..], &stored[..])?;
+            }
+            Change::Delete => {
+                logged.push(key, None);
+                data.remove(&key[..])?;
+            }
             Change::Lock => {}
         }
     }
     Ok(())
 }
 
-fn remove_some(destroy: &DestroyJob, data: &mut Data<'_>) -> Result<WriteResult, StorageError> {
+fn remove_some(
+    destroy: &DestroyJob,
+    data: &mut Data<'_>,
+    logged: &mut Record,
+) -> Result<WriteResult, StorageError> {
     if destroy.range.is_empty() {
         return Ok(WriteResult::Destroyed { more: false });
     }
@@ -180,6 +205,7 @@ fn remove_some(destroy: &DestroyJob, data: &mut Data<'_>) -> Result<WriteResult,
         keys.push(pair?.0.value().to_vec());
     }
     for key in &keys {
+        logged.push(key, None);
         data.remove(&key[..])?;
     }
     Ok(WriteResult::Destroyed { more: keys.len() == DESTROYED_AT_ONCE })
@@ -239,9 +265,9 @@ impl WriteResult {
     }
 }
 
-struct HaltOnPanic<'a>(&'a Shared);
+struct HaltOnPanic(Arc<Shared>);
 
-impl Drop for HaltOnPanic<'_> {
+impl Drop for HaltOnPanic {
     fn drop(&mut self) {
         if std::thread::panicking() {
             self.0.halt("the writer panicked".to_owned());

@@ -20,7 +20,7 @@ async fn transaction(store: &Embedded, key: &str) -> Box<dyn Transaction> {
 /// gate comes last, so that it opens before the store is dropped.
 async fn waiting_store() -> (Disk, Embedded, tokio::task::JoinHandle<Outcome>, ClosedGate) {
     let disk = Disk::new();
-    let store = open_on(disk.clone()).unwrap();
+    let store = open_on(&disk).unwrap();
     let txn = transaction(&store, "a").await;
     let gate = disk.close_gate();
     let commit = tokio::spawn(txn.commit());
@@ -32,10 +32,10 @@ async fn waiting_store() -> (Disk, Embedded, tokio::task::JoinHandle<Outcome>, C
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn commits_that_wait_share_a_sync() {
     let disk = Disk::new();
-    let store = open_on(disk.clone()).unwrap();
+    let store = open_on(&disk).unwrap();
     let before = disk.syncs();
     assert!(matches!(transaction(&store, "a").await.commit().await, Outcome::Committed(_)));
-    let for_one = disk.syncs() - before;
+    assert_eq!(disk.syncs() - before, 1, "a commit takes one sync");
 
     let (disk, store, first, gate) = waiting_store().await;
     let mut commits = Vec::new();
@@ -50,7 +50,7 @@ async fn commits_that_wait_share_a_sync() {
     assert!(matches!(first.await.unwrap(), Outcome::Committed(_)));
     let outcomes = join_all(commits).await;
     assert!(outcomes.iter().all(|outcome| matches!(outcome, Outcome::Committed(_))), "{outcomes:?}");
-    assert_eq!(disk.syncs() - before, 2 * for_one, "one batch was under way, and one was waiting");
+    assert_eq!(disk.syncs() - before, 2, "one batch was under way, and one was waiting");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,7 +16,7 @@ const SEEDS: u64 = 150;
 /// Runs the workload until the power fails; returns the resulting disk and the outcomes reported until then.
 async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<ReportedOutcome>) {
     let disk = Disk::new();
-    let store = open_on(disk.clone()).unwrap();
+    let store = open_on(&disk).unwrap();
     disk.follow(plan);
     let told = workload::run(&store, 0).await;
     drop(store);
@@ -26,7 +26,7 @@ async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<ReportedOutcome>) {
 /// Returns the number of disk operations in a fault-free workload.
 async fn operations() -> u64 {
     let disk = Disk::new();
-    let store = open_on(disk.clone()).unwrap();
+    let store = open_on(&disk).unwrap();
     disk.follow(Plan::default());
     workload::run(&store, 0).await;
     disk.operations() as u64
@@ -39,7 +39,7 @@ async fn acknowledged_transactions_survive_and_others_are_whole_or_absent() {
     for seed in 0..SEEDS {
         let at = usize::try_from(seed * operations / SEEDS).unwrap();
         let (disk, told) = lose_power(Plan { power_off_at: Some(at), ..Plan::default() }, seed).await;
-        let store = open_on(disk).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+        let store = open_on(&disk).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
         workload::check(&store, &told).await.unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
         workload::assert_writable(&store, &told).await;
         committed += usize::from(workload::any(&told, |outcome| matches!(outcome, Outcome::Committed(_))));
@@ -58,7 +58,7 @@ async fn without_syncs_acknowledged_transactions_are_lost() {
             lose_power(Plan { power_off_at: Some(at), lies: true, ..Plan::default() }, seed).await;
         // Such a disk may hold anything: only a fully recovered store counts here.
         let checked = tokio::spawn(async move {
-            let store = open_on(disk).map_err(|_| ())?;
+            let store = open_on(&disk).map_err(|_| ())?;
             Ok::<_, ()>(workload::check(&store, &told).await)
         });
         lost += usize::from(matches!(checked.await, Ok(Ok(Err(_)))));

@@ -23,9 +23,13 @@ pub(super) struct Plan {
     pub(super) lies: bool,
 }
 
-/// The disk; clones share it.
+/// The disk, with the store's file and its log; clones share it.
 #[derive(Clone, Debug)]
 pub(super) struct Disk(Arc<Shared>);
+
+/// One file of a disk.
+#[derive(Debug)]
+pub(super) struct File(Disk, usize);
 
 #[derive(Debug)]
 struct Shared {
@@ -39,6 +43,11 @@ struct State {
     plan: Plan,
     operations: usize,
     syncs: usize,
+    files: [Content; 2],
+}
+
+#[derive(Debug, Default)]
+struct Content {
     /// The page cache, which readers see.
     cached: Vec<u8>,
     /// Data that is certain to survive a power loss.
@@ -62,11 +71,16 @@ struct Gate {
 impl Disk {
     /// Creates an empty disk without faults.
     pub(super) fn new() -> Self {
-        Self::holding(Vec::new())
+        Self::holding(Default::default())
     }
 
-    fn holding(content: Vec<u8>) -> Self {
-        let state = State { cached: content.clone(), durable: content, ..State::default() };
+    fn holding(contents: [Vec<u8>; 2]) -> Self {
+        let files = contents.map(|content| Content {
+            cached: content.clone(),
+            durable: content,
+            pending: Vec::new(),
+        });
+        let state = State { files, ..State::default() };
         Self(Arc::new(Shared {
             state: Mutex::new(state),
             gate: Mutex::default(),
@@ -74,26 +88,17 @@ impl Disk {
         }))
     }
 
+    /// The store's file and its log.
+    pub(super) fn files(&self) -> (File, File) {
+        (File(self.clone(), 0), File(self.clone(), 1))
+    }
+
     /// Returns the disk after a power loss: all synced data and a random part of the rest.
     pub(super) fn after_power_loss(&self, seed: u64) -> Self {
         let mut random = SmallRng::seed_from_u64(seed);
         let kept = f64::from(random.random_range(0..=4u8)) / 4.0;
         let state = self.0.state.lock();
-        let mut content = state.durable.clone();
-        for change in &state.pending {
-            match change {
-                Change::Length(length) if random.random_bool(kept) => content.resize(*length, 0),
-                Change::Length(_) => {}
-                Change::Write { offset, data } => {
-                    for (index, sector) in data.chunks(SECTOR).enumerate() {
-                        if random.random_bool(kept) {
-                            write(&mut content, offset + index * SECTOR, sector);
-                        }
-                    }
-                }
-            }
-        }
-        Self::holding(content)
+        Self::holding(state.files.each_ref().map(|file| file.after_power_loss(kept, &mut random)))
     }
 
     /// Schedules the plan's faults, counting operations from now.
@@ -104,11 +109,16 @@ impl Disk {
 
     /// Returns a copy of the disk with one bit flipped in each occurrence of `pattern`.
     pub(super) fn rotten(&self, pattern: &[u8]) -> Self {
-        let mut content = self.0.state.lock().durable.clone();
-        let places: Vec<_> = (0..content.len()).filter(|at| content[*at..].starts_with(pattern)).collect();
-        assert!(!places.is_empty(), "the disk holds the pattern");
-        places.into_iter().for_each(|at| content[at] ^= 1);
-        Self::holding(content)
+        let mut contents = self.0.state.lock().files.each_ref().map(|file| file.durable.clone());
+        let mut changed = 0;
+        for content in &mut contents {
+            let places: Vec<_> =
+                (0..content.len()).filter(|at| content[*at..].starts_with(pattern)).collect();
+            changed += places.len();
+            places.into_iter().for_each(|at| content[at] ^= 1);
+        }
+        assert!(changed > 0, "the disk holds the pattern");
+        Self::holding(contents)
     }
 
     pub(super) fn operations(&self) -> usize {
@@ -155,6 +165,26 @@ impl Drop for ClosedGate {
     }
 }
 
+impl Content {
+    fn after_power_loss(&self, kept: f64, random: &mut SmallRng) -> Vec<u8> {
+        let mut content = self.durable.clone();
+        for change in &self.pending {
+            match change {
+                Change::Length(length) if random.random_bool(kept) => content.resize(*length, 0),
+                Change::Length(_) => {}
+                Change::Write { offset, data } => {
+                    for (index, sector) in data.chunks(SECTOR).enumerate() {
+                        if random.random_bool(kept) {
+                            write(&mut content, offset + index * SECTOR, sector);
+                        }
+                    }
+                }
+            }
+        }
+        content
+    }
+}
+
 impl State {
     /// Counts an operation; fails if the power is off by now.
     fn begin(&mut self) -> io::Result<usize> {
@@ -167,28 +197,28 @@ impl State {
         Ok(number)
     }
 
-    fn change(&mut self, change: Change) -> io::Result<()> {
+    fn change(&mut self, file: usize, change: Change) -> io::Result<()> {
         let number = self.begin()?;
         if self.plan.full_at.is_some_and(|at| number >= at) {
             return Err(io::Error::from(io::ErrorKind::StorageFull));
         }
-        apply(&mut self.cached, &change);
-        self.pending.push(change);
+        apply(&mut self.files[file].cached, &change);
+        self.files[file].pending.push(change);
         Ok(())
     }
 
-    fn sync(&mut self) -> io::Result<()> {
+    fn sync(&mut self, file: usize) -> io::Result<()> {
         self.begin()?;
         let number = self.syncs;
         self.syncs += 1;
         if self.plan.lies {
             return Ok(());
         }
-        let pending = std::mem::take(&mut self.pending);
+        let pending = std::mem::take(&mut self.files[file].pending);
         if self.plan.failing_sync == Some(number) {
             return Err(io::Error::other("the disk failed"));
         }
-        pending.iter().for_each(|change| apply(&mut self.durable, change));
+        pending.iter().for_each(|change| apply(&mut self.files[file].durable, change));
         Ok(())
     }
 }
@@ -208,31 +238,31 @@ fn write(content: &mut Vec<u8>, offset: usize, data: &[u8]) {
     content[offset..end].copy_from_slice(data);
 }
 
-impl StorageBackend for Disk {
+impl StorageBackend for File {
     fn len(&self) -> io::Result<u64> {
-        Ok(self.0.state.lock().cached.len() as u64)
+        Ok(self.0.0.state.lock().files[self.1].cached.len() as u64)
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        let state = self.0.state.lock();
+        let state = self.0.0.state.lock();
         let from = usize::try_from(offset).expect("the disk is small");
-        let data = state.cached.get(from..from + out.len());
+        let data = state.files[self.1].cached.get(from..from + out.len());
         out.copy_from_slice(data.ok_or(io::ErrorKind::UnexpectedEof)?);
         Ok(())
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
         let length = usize::try_from(len).expect("the disk is small");
-        self.0.state.lock().change(Change::Length(length))
+        self.0.0.state.lock().change(self.1, Change::Length(length))
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.pass_gate();
-        self.0.state.lock().sync()
+        self.0.pass_gate();
+        self.0.0.state.lock().sync(self.1)
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         let offset = usize::try_from(offset).expect("the disk is small");
-        self.0.state.lock().change(Change::Write { offset, data: data.to_vec() })
+        self.0.0.state.lock().change(self.1, Change::Write { offset, data: data.to_vec() })
     }
 }

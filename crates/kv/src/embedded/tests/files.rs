@@ -83,7 +83,7 @@ async fn commits_let_go_of_pins_that_are_over() {
     let clock = clock();
     let shared = Arc::clone(&clock) as Arc<dyn Clock>;
     let random = SeededRandom::new(1);
-    let store = Embedded::open_on(InMemoryBackend::new(), "in memory", settings(), shared, &random).unwrap();
+    let store = Embedded::open_on(in_memory(), "in memory", settings(), shared, &random).unwrap();
     store.snapshot().await.unwrap().pin();
     put(&store, "a").await;
     assert_eq!(store.0.shared.pinned(), 1);
