@@ -1,17 +1,30 @@
 //! The id of a range or metarange: a hash over its records.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
-use sha2::{Digest, Sha256};
+use ring::digest::{Context, SHA256};
 
 use crate::identhash;
 
 /// Computes the id of a range or metarange from its records, in key order. As in lakeFS, the id is the
 /// SHA-256 of the lengths and bytes of keys and values, followed by the properties set before closing. It
 /// covers the records, not their layout in a file.
-#[derive(Debug, Clone, Default)]
+#[derive(Clone)]
 pub struct RecordHasher {
-    hash: Sha256,
+    hash: Context,
+}
+
+impl Default for RecordHasher {
+    fn default() -> Self {
+        Self { hash: Context::new(&SHA256) }
+    }
+}
+
+impl fmt::Debug for RecordHasher {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RecordHasher").finish_non_exhaustive()
+    }
 }
 
 impl RecordHasher {
@@ -30,7 +43,7 @@ impl RecordHasher {
     /// `metaranges`.
     pub fn finish(mut self, hashed_properties: &BTreeMap<String, String>) -> [u8; 32] {
         identhash::map(&mut self.hash, hashed_properties);
-        self.hash.finalize().into()
+        self.hash.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
     }
 
     fn part(&mut self, bytes: &[u8]) {

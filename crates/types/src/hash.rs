@@ -4,12 +4,25 @@
 //! `00` bytes, `01` string, `02` signed 64-bit number, `03` list of strings, `04` map, `05` embedded object.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
-use sha2::{Digest, Sha256};
+use ring::digest::{Context, SHA256};
 
 /// Collects typed values and computes the SHA-256 of their encoding.
-#[derive(Debug, Clone, Default)]
-pub struct IdentityHasher(Sha256);
+#[derive(Clone)]
+pub struct IdentityHasher(Context);
+
+impl Default for IdentityHasher {
+    fn default() -> Self {
+        Self(Context::new(&SHA256))
+    }
+}
+
+impl fmt::Debug for IdentityHasher {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("IdentityHasher").finish_non_exhaustive()
+    }
+}
 
 impl IdentityHasher {
     /// Creates an empty hasher.
@@ -31,8 +44,9 @@ impl IdentityHasher {
 
     /// Adds a signed number.
     pub fn int64(mut self, value: i64) -> Self {
-        self.0.update([2, 8]);
-        self.0.update(value.to_be_bytes());
+        let mut encoded = [2, 8, 0, 0, 0, 0, 0, 0, 0, 0];
+        encoded[2..].copy_from_slice(&value.to_be_bytes());
+        self.0.update(&encoded);
         self
     }
 
@@ -52,13 +66,13 @@ impl IdentityHasher {
 
     /// Adds an object by its own hash.
     pub fn object(mut self, hash: &[u8; 32]) -> Self {
-        self.0.update([5]);
+        self.0.update(&[5]);
         self.bytes(hash)
     }
 
     /// Returns the hash of everything added.
     pub fn finish(self) -> [u8; 32] {
-        self.0.finalize().into()
+        self.0.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
     }
 
     fn add(&mut self, tag: u8, value: &[u8]) {
@@ -70,6 +84,6 @@ impl IdentityHasher {
     fn header(&mut self, tag: u8, length: usize) {
         let mut header = [tag, 2, 8, 0, 0, 0, 0, 0, 0, 0, 0];
         header[3..].copy_from_slice(&(length as u64).to_be_bytes());
-        self.0.update(header);
+        self.0.update(&header);
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sha2::{Digest, Sha256};
+use ring::digest::{Context, SHA256};
 
 /// A source of random bytes.
 pub trait Random: Send + Sync + Debug + 'static {
@@ -53,10 +53,10 @@ impl Random for SeededRandom {
     fn fill(&self, bytes: &mut [u8]) {
         for chunk in bytes.chunks_mut(32) {
             let counter = self.counter.fetch_add(1, Ordering::Relaxed);
-            let mut hasher = Sha256::new();
-            hasher.update(self.seed.to_be_bytes());
-            hasher.update(counter.to_be_bytes());
-            chunk.copy_from_slice(&hasher.finalize()[..chunk.len()]);
+            let mut hasher = Context::new(&SHA256);
+            hasher.update(&self.seed.to_be_bytes());
+            hasher.update(&counter.to_be_bytes());
+            chunk.copy_from_slice(&hasher.finish().as_ref()[..chunk.len()]);
         }
     }
 }

@@ -300,18 +300,18 @@ proptest! {
     #[test]
     fn branches_agree_with_plain_maps(steps in steps()) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async { run(Lake::new().await, steps).await });
+        runtime.block_on(async { Box::pin(run(Lake::new().await, steps)).await });
     }
 
     #[test]
     fn branches_with_structural_layers_agree_with_plain_maps(steps in steps()) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async { run(Lake::with_layers().await, steps).await });
+        runtime.block_on(async { Box::pin(run(Lake::with_layers().await, steps)).await });
     }
 
     #[test]
     fn branches_whose_trees_are_made_in_parts_agree_with_plain_maps(steps in steps()) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async { run(Lake::with_part_workers(5).await.0, steps).await });
+        runtime.block_on(async { Box::pin(run(Lake::with_part_workers(5).await.0, steps)).await });
     }
 }
