@@ -1,38 +1,46 @@
-//! Presigned URLs, signed by the SDK.
+//! Presigned URLs.
+
+mod signer;
+#[cfg(test)]
+mod tests;
 
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
+use aws_credential_types::Credentials;
 use aws_sdk_s3::Client;
-use aws_sdk_s3::config::{Builder, RequestChecksumCalculation};
-use aws_sdk_s3::presigning::{PresignedRequest, PresigningConfig};
+use aws_sdk_s3::presigning::PresigningConfig;
 use braid_types::Clock;
+use dashmap::DashMap;
+use http::HeaderValue;
 
 use crate::port::check_ttl;
 use crate::s3::{
-    Addition, S3Config, S3Credentials, S3Encryption, SigningCredentials, client, encode_name, in_region,
+    PAYER, S3Config, S3Credentials, S3Encryption, SigningCredentials, client, encode_name, in_region,
     no_credentials, request_error,
 };
 use crate::{
     InternalKey, ObjectError, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, check_key,
 };
+use signer::{Signer, Unsigned};
+
+/// The most buckets whose signers are cached.
+const CACHED_SIGNERS: usize = 10_000;
+
+/// A signed header that every HTTP client sends by itself.
+const CONTENT_LENGTH: &str = "content-length";
 
 /// Signs URLs without sending a request.
 #[derive(Debug, Clone)]
 pub(crate) struct Presigner {
+    /// Resolves the endpoints of buckets.
     client: Client,
+    signers: Arc<DashMap<String, Arc<Signer>>>,
     credentials: SigningCredentials,
     encryption: Option<S3Encryption>,
     requester_pays: bool,
     is_for_directory: bool,
     clock: Arc<dyn Clock>,
-}
-
-/// The signer and validity period of a URL.
-struct Validity {
-    signer: Builder,
-    config: PresigningConfig,
-    expires_at: i64,
 }
 
 impl Presigner {
@@ -44,7 +52,15 @@ impl Presigner {
         // A URL signed with a directory bucket's session would expire with the session.
         let settings = client(config, url).config().to_builder().disable_s3_express_session_auth(true);
         let client = Client::from_conf(settings.build());
-        Self { client, credentials, encryption, requester_pays, is_for_directory: false, clock }
+        Self {
+            client,
+            signers: Arc::default(),
+            credentials,
+            encryption,
+            requester_pays,
+            is_for_directory: false,
+            clock,
+        }
     }
 
     /// Creates a presigner for the local store's endpoint at `public_url`.
@@ -60,7 +76,7 @@ impl Presigner {
 
     /// Returns a presigner for another region.
     pub(crate) fn to(&self, region: &str) -> Self {
-        Self { client: in_region(&self.client, region), ..self.clone() }
+        Self { client: in_region(&self.client, region), signers: Arc::default(), ..self.clone() }
     }
 
     /// Returns a presigner for a directory bucket, which supports neither per-object encryption nor requester
@@ -76,22 +92,13 @@ impl Presigner {
         ttl: Duration,
         options: PresignGetOptions,
     ) -> Result<Presigned, ObjectError> {
-        let mut validity = self.validity(key, ttl).await?;
-        if self.is_for_directory {
-            // Entity tags are random there, so only the checksum can verify the data.
-            validity.signer = validity.signer.interceptor(Addition::URL_WITH_CHECKSUM);
-        }
         let disposition = options.download_name.as_deref().map(disposition);
-        let request = self.client.get_object().bucket(bucket).key(key);
-        let request = request.set_response_content_type(options.content_type);
-        let request = request.set_response_content_disposition(disposition);
-        let signed = request
-            .customize()
-            .config_override(validity.signer)
-            .presigned(validity.config)
-            .await
-            .map_err(|error| request_error(key, error))?;
-        Ok(presigned(&signed, validity.expires_at))
+        let mut parameters = vec![("x-id", "GetObject")];
+        parameters.extend(disposition.as_deref().map(|value| ("response-content-disposition", value)));
+        parameters.extend(options.content_type.as_deref().map(|value| ("response-content-type", value)));
+        // Entity tags of directory buckets are random: only a checksum shows that data arrived intact.
+        parameters.extend(self.is_for_directory.then_some(("x-amz-checksum-mode", "ENABLED")));
+        self.sign(bucket, Unsigned { method: "GET", key, parameters, headers: Vec::new() }, ttl).await
     }
 
     pub(crate) async fn put(
@@ -101,23 +108,26 @@ impl Presigner {
         ttl: Duration,
         options: PresignPutOptions,
     ) -> Result<Presigned, ObjectError> {
-        let validity = self.validity(key, ttl).await?;
         let length = options.content_length.map(|length| signed_length(key, length)).transpose()?;
-        let request = self.client.put_object().bucket(bucket).key(key).set_content_length(length);
-        // A caller that requests no headers may be unable to send any.
+        // A caller that asks for no header may be unable to send any.
         let takes_headers = options.if_absent || options.content_type.is_some();
         let encryption = self.encryption.as_ref().filter(|_| takes_headers);
-        let request = request.set_server_side_encryption(encryption.map(S3Encryption::algorithm));
-        let request = request.set_ssekms_key_id(encryption.and_then(S3Encryption::key));
-        let request = request.set_content_type(options.content_type);
-        let request = request.set_if_none_match(options.if_absent.then(|| "*".to_owned()));
-        let signed = request
-            .customize()
-            .config_override(validity.signer)
-            .presigned(validity.config)
-            .await
-            .map_err(|error| request_error(key, error))?;
-        Ok(presigned(&signed, validity.expires_at))
+        let (algorithm, kms_key) =
+            (encryption.map(S3Encryption::algorithm), encryption.and_then(S3Encryption::key));
+        let headers = [
+            (CONTENT_LENGTH, length.as_deref()),
+            ("content-type", options.content_type.as_deref()),
+            ("if-none-match", options.if_absent.then_some("*")),
+            ("x-amz-server-side-encryption", algorithm.as_ref().map(AsRef::as_ref)),
+            ("x-amz-server-side-encryption-aws-kms-key-id", kms_key.as_deref()),
+        ];
+        let headers = headers.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        self.sign(
+            bucket,
+            Unsigned { method: "PUT", key, parameters: vec![("x-id", "PutObject")], headers },
+            ttl,
+        )
+        .await
     }
 
     pub(crate) async fn part(
@@ -128,56 +138,71 @@ impl Presigner {
         length: Option<u64>,
     ) -> Result<Presigned, ObjectError> {
         part.check()?;
-        let validity = self.validity(part.key, ttl).await?;
         let length = length.map(|length| signed_length(part.key, length)).transpose()?;
-        let request = self.client.upload_part().bucket(bucket).key(part.key).upload_id(part.upload);
-        let request = request.part_number(part.number.into()).set_content_length(length);
-        let signed = request
-            .customize()
-            .config_override(validity.signer)
-            .presigned(validity.config)
-            .await
-            .map_err(|error| request_error(part.key, error))?;
-        Ok(presigned(&signed, validity.expires_at))
+        let number = part.number.to_string();
+        let parameters = vec![("x-id", "UploadPart"), ("partNumber", &number), ("uploadId", part.upload)];
+        let headers = length.iter().map(|length| (CONTENT_LENGTH, length.as_str())).collect();
+        self.sign(bucket, Unsigned { method: "PUT", key: part.key, parameters, headers }, ttl).await
     }
 
-    async fn validity(&self, key: &str, ttl: Duration) -> Result<Validity, ObjectError> {
+    async fn sign(
+        &self,
+        bucket: &str,
+        mut request: Unsigned<'_>,
+        ttl: Duration,
+    ) -> Result<Presigned, ObjectError> {
+        let key = request.key;
         check_key(key)?;
         let seconds = check_ttl(key, ttl)?;
+        if let Some((name, _)) =
+            request.headers.iter().find(|(_, value)| HeaderValue::from_str(value).is_err())
+        {
+            let rule = format!("the value of '{name}' has control characters");
+            return Err(ObjectError::InvalidRequest { key: key.to_owned(), rule });
+        }
+        request.parameters.extend(self.requester_pays.then_some(PAYER));
         let now = self.clock.now().seconds;
-        let since_1970 = u64::try_from(now).expect("the clock is after 1970");
-        let config = PresigningConfig::builder()
-            .start_time(UNIX_EPOCH + Duration::from_secs(since_1970))
-            .expires_in(Duration::from_secs(seconds.into()))
-            .build()
-            .expect("the time to live was checked");
         let (credentials, expires_at) = (self.credentials.until(now + i64::from(seconds)).await)
             .map_err(|error| no_credentials(key, &error))?;
-        // The signer never sees the uploaded content, so it cannot compute a checksum.
-        let mut signer = aws_sdk_s3::Config::builder()
-            .credentials_provider(credentials)
-            .request_checksum_calculation(RequestChecksumCalculation::WhenRequired);
-        if self.requester_pays {
-            signer = signer.interceptor(Addition::URL_REQUESTER_PAYS);
+        let signer = match self.signers.get(bucket).map(|signer| Arc::clone(&signer)) {
+            Some(signer) => signer,
+            None => Box::pin(self.new_signer(bucket, key)).await?,
+        };
+        let headers = request.headers.iter().filter(|(name, _)| *name != CONTENT_LENGTH);
+        Ok(Presigned {
+            url: signer.sign(&request, &credentials, now, seconds),
+            method: request.method.to_owned(),
+            headers: headers.map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
+            expires_at,
+        })
+    }
+
+    /// Lets the SDK sign one URL of a bucket, to learn the bucket's endpoint. Errors name `key`.
+    async fn new_signer(&self, bucket: &str, key: &str) -> Result<Arc<Signer>, ObjectError> {
+        const PROBE: &str = "probe";
+        let anyone = aws_sdk_s3::Config::builder()
+            .credentials_provider(Credentials::new(PROBE, PROBE, None, None, "braid"));
+        let validity =
+            PresigningConfig::expires_in(Duration::from_secs(1)).expect("a second is a valid lifetime");
+        let request = self.client.get_object().bucket(bucket).key(PROBE).customize().config_override(anyone);
+        let signed = request.presigned(validity).await.map_err(|error| request_error(key, error))?;
+        let signer = Arc::new(Signer::like(signed.uri(), PROBE).ok_or_else(|| ObjectError::Unsupported {
+            key: key.to_owned(),
+            what: format!("presign URLs of bucket '{bucket}'"),
+        })?);
+        if self.signers.len() >= CACHED_SIGNERS {
+            self.signers.clear();
         }
-        Ok(Validity { signer, config, expires_at })
+        self.signers.insert(bucket.to_owned(), Arc::clone(&signer));
+        Ok(signer)
     }
 }
 
-fn signed_length(key: &str, length: u64) -> Result<i64, ObjectError> {
+fn signed_length(key: &str, length: u64) -> Result<String, ObjectError> {
     let rule = || format!("an object has at most {} bytes", i64::MAX);
-    i64::try_from(length).map_err(|_| ObjectError::InvalidRequest { key: key.to_owned(), rule: rule() })
-}
-
-fn presigned(signed: &PresignedRequest, expires_at: i64) -> Presigned {
-    let by_itself = |name: &str| ["host", "content-length"].contains(&name.to_ascii_lowercase().as_str());
-    let headers = signed.headers().filter(|(name, _)| !by_itself(name));
-    Presigned {
-        url: signed.uri().to_owned(),
-        method: signed.method().to_owned(),
-        headers: headers.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
-        expires_at,
-    }
+    let length = i64::try_from(length)
+        .map_err(|_| ObjectError::InvalidRequest { key: key.to_owned(), rule: rule() })?;
+    Ok(length.to_string())
 }
 
 /// Returns a `Content-Disposition` that names the file (RFC 6266), both in ASCII for old browsers and in
@@ -187,18 +212,4 @@ fn disposition(name: &str) -> String {
     let ascii: String = name.chars().map(plain).collect();
     let full = encode_name(name).replace('*', "%2A").replace('/', "%2F");
     format!("attachment; filename=\"{ascii}\"; filename*=UTF-8''{full}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::disposition;
-
-    #[test]
-    fn a_download_name_cannot_break_out_of_its_header() {
-        let header = disposition("a \"b\"\r\n€.txt");
-        assert_eq!(
-            header,
-            "attachment; filename=\"a _b____.txt\"; filename*=UTF-8''a%20%22b%22%0D%0A%E2%82%AC.txt"
-        );
-    }
 }

@@ -8,11 +8,10 @@ use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Region;
 use aws_sdk_s3::config::retry::RetryConfig;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
-use aws_sdk_s3::operation::list_objects_v2::ListObjectsV2Output;
 use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder;
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
-use aws_sdk_s3::types::{EncodingType, Object, ServerSideEncryption};
+use aws_sdk_s3::types::ServerSideEncryption;
 use aws_smithy_types::DateTime;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
@@ -20,9 +19,10 @@ use tokio::sync::OnceCell;
 
 use super::conditional::{self, Attempt, Creation, Found, WRITER};
 use super::config::{S3Config, S3Encryption, S3Timeouts};
+use super::listing::{ListedPage, read_page};
 use super::regions::{Regions, Route};
 use super::traffic::Traffic;
-use super::{decode_name, directory_listing, request_error};
+use super::{directory_listing, request_error};
 use crate::port::ABSENT_KEY;
 use crate::presign::Presigner;
 use crate::{
@@ -155,7 +155,7 @@ impl S3Bucket {
         let limit = i32::try_from(limit.clamp(1, MAX_PAGE)).expect("a page is small");
         let request =
             self.client().await.list_objects_v2().bucket(&self.bucket).prefix(prefix).max_keys(limit);
-        request.encoding_type(EncodingType::Url).set_start_after(after.map(str::to_owned))
+        request.set_start_after(after.map(str::to_owned))
     }
 
     async fn create(&self, key: &str, body: Bytes, content_type: Option<String>) -> Attempt {
@@ -293,15 +293,14 @@ impl ObjectStore for S3Bucket {
         let mut token = None;
         loop {
             let request = self.page_request(prefix, after, limit).await.set_continuation_token(token);
-            let page = request.send().await.map_err(|error| request_error(prefix, error))?;
-            let items = listed(&page)?;
-            let more = page.is_truncated().unwrap_or(false);
+            let ListedPage { objects: items, is_truncated: more, next_token, .. } =
+                read_page(request, prefix).await?;
             if !more || !items.is_empty() {
                 let next = items.last().filter(|_| more).map(|last| last.key.clone());
                 return Ok(Page { items, next });
             }
             // A page may be empty. S3 only guarantees that it says whether it is the last.
-            token = page.next_continuation_token;
+            token = next_token;
             if token.is_none() {
                 let reason = "a listing has more, but does not say where".to_owned();
                 return Err(ObjectError::Io { key: prefix.to_owned(), reason });
@@ -357,28 +356,6 @@ impl ObjectStore for S3Bucket {
     ) -> Result<Presigned, ObjectError> {
         self.presigner().await.put(&self.bucket, key, ttl, options).await
     }
-}
-
-/// Returns the objects of a page. Some stores ignore the request to encode names.
-pub(super) fn listed(page: &ListObjectsV2Output) -> Result<Vec<ObjectMeta>, ObjectError> {
-    let is_encoded = page.encoding_type() == Some(&EncodingType::Url);
-    page.contents().iter().map(|object| described(object, is_encoded)).collect()
-}
-
-fn described(object: &Object, is_encoded: bool) -> Result<ObjectMeta, ObjectError> {
-    let encoded = object.key().unwrap_or_default();
-    let key = if is_encoded { decode_name(encoded) } else { Some(encoded.to_owned()) };
-    let key = key.ok_or_else(|| ObjectError::InvalidKey {
-        key: encoded.to_owned(),
-        rule: "a listed key is not percent-encoded UTF-8".to_owned(),
-    })?;
-    Ok(ObjectMeta {
-        key,
-        size: size(object.size()),
-        etag: bare(object.e_tag()),
-        last_modified: object.last_modified().map_or(0, DateTime::secs),
-        content_type: None,
-    })
 }
 
 pub(super) fn bare(etag: Option<&str>) -> String {

@@ -4,12 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use aws_sdk_s3::types::EncodingType;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-use super::bucket::{S3Bucket, listed};
-use super::request_error;
+use super::bucket::S3Bucket;
+use super::listing::read_page;
 use crate::{ObjectError, ObjectMeta, Page};
 
 /// Time for which a listing stays cached after a page of it was requested.
@@ -77,16 +76,15 @@ async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectE
         let request = bucket.client().await.list_objects_v2().bucket(&bucket.bucket);
         let request =
             request.set_prefix(Some(directory.to_owned()).filter(|directory| !directory.is_empty()));
-        let page = request.encoding_type(EncodingType::Url).set_continuation_token(token).send().await;
-        let page = page.map_err(|error| request_error(prefix, error))?;
-        objects.extend(listed(&page)?.into_iter().filter(|object| object.key.starts_with(prefix)));
+        let page = read_page(request.set_continuation_token(token), prefix).await?;
+        objects.extend(page.objects.into_iter().filter(|object| object.key.starts_with(prefix)));
         if objects.len() > MOST {
             let rule = format!(
                 "more than {MOST} objects of a directory bucket cannot be listed; name a directory in it"
             );
             return Err(ObjectError::InvalidRequest { key: prefix.to_owned(), rule });
         }
-        token = page.next_continuation_token;
+        token = page.next_token;
         if token.is_none() {
             objects.sort_unstable_by(|one, other| one.key.cmp(&other.key));
             return Ok(objects);

@@ -1,6 +1,5 @@
 //! S3 and S3-compatible stores, through the SDK.
 
-mod addition;
 mod body;
 mod bucket;
 mod client;
@@ -12,7 +11,9 @@ mod encoding;
 mod environment;
 mod error;
 mod gather;
+mod listing;
 mod regions;
+mod requester_pays;
 mod sessions;
 mod signing;
 #[cfg(test)]
@@ -25,10 +26,10 @@ pub use bucket::S3Buckets;
 pub use config::{S3Config, S3Credentials, S3Encryption, S3Timeouts};
 pub use environment::NoCredentials;
 
-pub(crate) use addition::Addition;
 #[cfg(test)]
 pub(crate) use bucket::S3Bucket;
 pub(crate) use client::{client, in_region};
 pub(crate) use encoding::{decode_name, encode_name};
 pub(crate) use error::{no_credentials, request_error};
+pub(crate) use requester_pays::PAYER;
 pub(crate) use signing::SigningCredentials;

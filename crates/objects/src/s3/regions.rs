@@ -14,9 +14,10 @@ use dashmap::DashMap;
 use super::client::http_client;
 use super::config::S3Config;
 use super::error::bucket_region;
+use super::requester_pays::RequesterPays;
 use super::sessions::Sessions;
 use super::traffic::{Retries, Traffic, through};
-use super::{Addition, SigningCredentials, client};
+use super::{SigningCredentials, client};
 use crate::presign::Presigner;
 
 /// Timeout for looking up a bucket's region.
@@ -99,7 +100,7 @@ fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Route {
     let http = through(Arc::clone(&traffic), http_client());
     let mut settings = settings(config, &traffic, &http).region(Region::new(region.to_owned()));
     if config.requester_pays {
-        settings = settings.interceptor(Addition::REQUESTER_PAYS);
+        settings = settings.interceptor(RequesterPays);
     }
     Route { client: Client::from_conf(settings.build()), presigner, traffic }
 }
