@@ -19,8 +19,8 @@ use braid_types::{Entry, ObjectPath, Result};
 use bytes::Bytes;
 
 pub(crate) use changes::Changes;
-pub(crate) use layers::Layers;
-pub(crate) use path_interval::PathInterval;
+pub(crate) use layers::{Layers, Staged};
+pub(crate) use path_interval::{LayerInterval, PathInterval};
 pub(crate) use reads::{Reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
 

@@ -8,12 +8,14 @@ mod index;
 mod parser;
 mod query;
 mod results;
+mod scope;
 mod sections;
 mod terms;
 #[cfg(test)]
 mod tests;
 
 pub use builder::IndexBuilder;
-pub use index::{Index, Matches};
+pub use index::Index;
 pub use query::Query;
 pub use results::{Hit, Results};
+pub use scope::{Matches, Scope};

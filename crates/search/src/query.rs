@@ -104,20 +104,23 @@ impl Node {
             Self::Not(node) => !node.matches(path, entry),
             Self::PathPrefix(prefix) => path.starts_with(prefix.as_bytes()),
             Self::Between(column, interval) => interval.contains(&column.of(entry).into()),
+            Self::Term(wanted, test) if wanted == WORD => has_word(path, test),
             Self::Term(wanted, test) => {
                 let mut is_found = false;
-                let visit = &mut |field: &str, kind, value: &str| {
-                    is_found |= field == wanted && test.passes(kind, value);
-                };
-                if wanted == WORD {
-                    visit_words(path, visit);
-                } else {
-                    visit_entry(entry, visit);
-                }
+                visit_entry(entry, &mut |field, kind, value| {
+                    is_found |= field == wanted && test.passes(kind, value)
+                });
                 is_found
             }
         }
     }
+}
+
+/// Returns whether a word of `path` passes the test.
+pub(crate) fn has_word(path: &[u8], test: &Test) -> bool {
+    let mut is_found = false;
+    visit_words(path, &mut |_, kind, word| is_found |= test.passes(kind, word));
+    is_found
 }
 
 impl Column {

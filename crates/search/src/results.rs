@@ -5,8 +5,8 @@ use std::collections::BinaryHeap;
 use braid_tree::EntryView;
 use braid_types::{Result, SearchOrder};
 
-use crate::index::Matches;
 use crate::query::Column;
+use crate::scope::Matches;
 
 /// A match. Hits are sorted in result order.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,22 +39,26 @@ impl Results {
     }
 
     /// Adds the matches of a range. Its paths are decompressed only if one of them can be kept.
-    pub fn add_range(&mut self, Matches { index, marks }: &Matches) -> Result<()> {
+    pub fn add_range(&mut self, matches: &Matches) -> Result<()> {
+        let (Matches { index, marks, .. }, first, last) =
+            (matches, matches.first_path(), matches.last_path());
         let count = marks.iter().filter(|mark| **mark).count();
         self.total += count as u64;
         let ranks: Vec<i64> = match self.column() {
             _ if count == 0 => return Ok(()),
             Some(column) => index.column(column)?.map(|value| self.rank(value)).collect(),
-            None if !self.has_room(0, &index.0.first_path) => return Ok(()),
+            None if !self.has_room(0, &first) => return Ok(()),
             None => vec![0; marks.len()],
         };
         let rows = || ranks.iter().zip(marks);
         if !rows().any(|(rank, mark)| {
-            *mark && self.has_room(*rank, &index.0.first_path) && self.is_after(*rank, &index.0.last_path)
+            *mark
+                && self.has_room(*rank, &first)
+                && last.as_ref().is_none_or(|last| self.is_after(*rank, last))
         }) {
             return Ok(());
         }
-        index.zip_paths(rows(), |path, (rank, mark)| {
+        matches.zip_paths(rows(), |path, (rank, mark)| {
             if *mark {
                 self.offer(*rank, path);
             }

@@ -68,7 +68,7 @@ fn index() -> Index {
 /// Returns the first letters of the matching paths.
 fn found(query: &Query) -> String {
     let mut results = Results::new(SearchOrder::Path, None, 10);
-    results.add_range(&Arc::new(index()).search(query, &[]).unwrap()).unwrap();
+    results.add_range(&Arc::new(index()).search(query, crate::Scope::default()).unwrap()).unwrap();
     let indexed: String = results.finish().0.iter().map(|hit| char::from(hit.path[0])).collect();
     let scanned =
         records().into_iter().filter(|record| query.matches(&record.key, &record.entry_view().unwrap()));

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use braid_types::{Code, SearchOrder};
+use braid_types::{Code, ResetScope, SearchOrder};
 
 use super::lake::{Lake, expr, path, prefix, repo};
 use crate::operation::read::search::SearchRequest;
@@ -65,4 +65,33 @@ async fn pages_show_one_state_and_belong_to_one_query() {
     lake.delete("main", "d/01").await;
     assert_eq!(search("d", &token).await.unwrap().0.items[0].path, path("d/01"));
     assert_eq!(search("e", &token).await.unwrap_err().code(), Code::InvalidPageToken);
+}
+
+#[tokio::test]
+async fn moved_deleted_and_grafted_directories_are_searched_by_their_indexes() {
+    let lake = Lake::new().await;
+    for directory in ["a/", "b/", "c/", "d/"] {
+        lake.fill("main", directory, 100).await;
+    }
+    lake.commit("main").await;
+    assert_eq!(lake.find("main", "42", SearchOrder::Path).await, ["a/42", "b/42", "c/42", "d/42"]);
+    lake.rename("main", "a/", "z/y/").await;
+    lake.erase("main", "b/").await;
+    lake.erase("main", "c/").await;
+    lake.reset("main", ResetScope::Prefix(prefix("c/"))).await;
+    lake.delete("main", "z/y/43").await;
+    lake.put("main", "b/43", "new").await;
+
+    lake.world.counters.ranges.store(0, Ordering::Relaxed);
+    for query in ["a", "path:a/", "path:b/42", "y 43"] {
+        assert_eq!(lake.find("main", query, SearchOrder::Path).await, [""; 0], "{query}");
+    }
+    assert_eq!(lake.world.counters.ranges.load(Ordering::Relaxed), 0);
+    assert_eq!(lake.find("main", "42", SearchOrder::Path).await, ["c/42", "d/42", "z/y/42"]);
+    assert_eq!(lake.find("main", "43", SearchOrder::Path).await, ["b/43", "c/43", "d/43"]);
+    assert_eq!(lake.find("main", "y path:z/y/4", SearchOrder::Newest).await.len(), 9);
+    assert_eq!(
+        lake.find("main", "", SearchOrder::Path).await,
+        Vec::from_iter(lake.content("main").await.into_keys())
+    );
 }

@@ -1,6 +1,7 @@
 //! Path intervals: a partition of all paths such that those of one interval go through the same layers with
 //! the same translations.
 
+use braid_search::Scope;
 use braid_tree::{TreeId, prefix_end};
 use braid_types::StagingToken;
 use bytes::{BufMut, Bytes, BytesMut};
@@ -77,6 +78,12 @@ impl LayerInterval {
     /// Returns the exclusive upper bound in the layer.
     pub(crate) fn until(&self) -> Option<&Bytes> {
         self.until.as_ref()
+    }
+
+    /// Returns the interval as the scope of a search, with these paths hidden.
+    pub(crate) fn scope(&self, hidden: Vec<Bytes>) -> Scope {
+        let Self { top, there, from, until } = self.clone();
+        Scope { from, until, stored_prefix: there, visible_prefix: top, hidden }
     }
 
     /// Returns whether a path of the layer is in the interval.

@@ -1,9 +1,11 @@
-//! Object search. Ranges are searched through their indexes, uncommitted changes entry by entry.
+//! Object search. Ranges are searched through their indexes, also those of moved and imported directories. Staged entries are
+//! tested one by one.
 
 use std::sync::Arc;
 
-use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results};
-use braid_tree::{Change, RangeDescriptor, Record, open_tree, visit_entries};
+use braid_kv::Snapshot;
+use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results, Scope};
+use braid_tree::{RangeDescriptor, Record, open_tree, visit_entries};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, SearchOrder};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -15,7 +17,7 @@ use crate::load::load_repository;
 use crate::page::{Page, PageRequest, PageStart, invalid_token};
 use crate::record::{RepositoryRecord, RepositoryState};
 use crate::storage::Folder;
-use crate::view::{Changes, Object, View};
+use crate::view::{LayerInterval, Layers, Object, PathInterval, Staged, View};
 
 /// Number of ranges searched concurrently.
 const AT_ONCE: usize = 64;
@@ -68,12 +70,12 @@ impl Context {
         let from = resumed.as_deref().unwrap_or(query.prefix().as_bytes());
         let mut search = Search {
             query: &query,
-            changes: view.changes(&start.snapshot, from),
-            next_change: None,
+            view: &view,
+            snapshot: &start.snapshot,
             results: Results::new(*order, after, page.limit() + 1),
             is_counted: resumed.is_some(),
         };
-        search.run(self, &repository, &view, from).await?;
+        search.run(self, &repository, from).await?;
 
         let (mut hits, counted) = search.results.finish();
         let (total, has_more) = (total.unwrap_or(counted), hits.len() > page.limit());
@@ -92,16 +94,16 @@ impl Context {
     async fn search_range(
         &self,
         repository: &RepositoryRecord,
-        range: &RangeDescriptor,
+        range: RangeDescriptor,
         query: Query,
-        hidden: Vec<Bytes>,
+        scope: Scope,
     ) -> Result<Matches> {
         let index = self
             .indexes
-            .try_get_with(range.id, Box::pin(self.load_index(repository, range)))
+            .try_get_with(range.id, Box::pin(self.load_index(repository, &range)))
             .await
             .map_err(Arc::unwrap_or_clone)?;
-        self.pool().run(move || index.search(&query, &hidden)).await
+        self.pool().run(move || index.search(&query, scope)).await
     }
 
     /// Reads the index of a range. One that is missing or damaged is built, and stored for all nodes.
@@ -130,50 +132,63 @@ impl Context {
 
 struct Search<'a> {
     query: &'a Query,
-    changes: Changes,
-    next_change: Option<Change>,
+    view: &'a View,
+    snapshot: &'a Arc<dyn Snapshot>,
     results: Results,
     /// Whether it can stop at a full page.
     is_counted: bool,
 }
 
 impl Search<'_> {
-    async fn run(
-        &mut self,
-        context: &Context,
-        repository: &RepositoryRecord,
-        view: &View,
-        from: &[u8],
-    ) -> Result<()> {
-        let (tree, mut running) = (open_tree(&*view.ranges, view.stack.base).await?, FuturesUnordered::new());
-        self.next_change = self.changes.try_next().await?;
-        for (number, range) in tree.ranges()[tree.position(from)..].iter().enumerate() {
-            if self.is_past(&range.min_key) {
+    async fn run(&mut self, context: &Context, repository: &RepositoryRecord, from: &[u8]) -> Result<()> {
+        let (mut running, mut started) = (FuturesUnordered::new(), 0);
+        for piece in self.view.stack.pieces() {
+            if piece.end().is_some_and(|end| end <= from) {
+                continue;
+            }
+            if self.is_past(&piece.start()) {
                 break;
             }
-            let hidden = self.add_changes(Some(range)).await?;
-            running.push(context.search_range(repository, range, self.query.clone(), hidden));
-            let at_once = if self.is_counted { AT_ONCE.min(number / 2) } else { AT_ONCE };
-            if running.len() >= at_once
-                && let Some(matches) = running.try_next().await?
-            {
-                self.results.add_range(&matches)?;
+            let mut staged = StagedEntries::open(self.snapshot, &piece, from).await?;
+            if let Some((tree, interval)) = piece.tree() {
+                let (tree, start) = (open_tree(&*self.view.ranges, tree).await?, interval.down(from));
+                for range in &tree.ranges()[tree.position(&start)..] {
+                    let first = range.min_key.clone().max(start.clone());
+                    if !interval.has(&first) || self.is_past(&interval.up(first)) {
+                        break;
+                    }
+                    let scope = interval.scope(self.add_staged(&mut staged, Some((range, &interval))).await?);
+                    running.push(context.search_range(repository, range.clone(), self.query.clone(), scope));
+                    let at_once = if self.is_counted { AT_ONCE.min(started / 2) } else { AT_ONCE };
+                    started += 1;
+                    if running.len() >= at_once
+                        && let Some(matches) = running.try_next().await?
+                    {
+                        self.results.add_range(&matches)?;
+                    }
+                }
             }
+            self.add_staged(&mut staged, None).await?;
         }
         while let Some(matches) = running.try_next().await? {
             self.results.add_range(&matches)?;
         }
-        self.add_changes(None).await.map(drop)
+        Ok(())
     }
 
-    /// Searches the uncommitted entries up to the end of a range, or all that are left. Returns their paths in the range.
-    async fn add_changes(&mut self, range: Option<&RangeDescriptor>) -> Result<Vec<Bytes>> {
+    /// Searches the staged entries up to the end of a range, or all that are left. Returns their paths in the range.
+    async fn add_staged(
+        &mut self,
+        staged: &mut StagedEntries,
+        range: Option<(&RangeDescriptor, &LayerInterval)>,
+    ) -> Result<Vec<Bytes>> {
         let mut paths = Vec::new();
-        while let Some(Change { key, value }) =
-            self.next_change.take_if(|change| range.is_none_or(|range| change.key <= range.max_key))
+        while let Some((key, value)) = staged
+            .next
+            .take_if(|(key, _)| range.is_none_or(|(range, interval)| interval.down(key) <= range.max_key))
             && !self.is_past(&key)
         {
-            if range.is_some_and(|range| key >= range.min_key) {
+            if range.is_some_and(|(range, interval)| interval.down(&key) >= range.min_key) {
                 paths.push(key.clone());
             }
             if let Some(record) = value.map(|value| Record { key, value }) {
@@ -182,7 +197,7 @@ impl Search<'_> {
                     self.results.add_entry(&record.key, &entry);
                 }
             }
-            self.next_change = self.changes.try_next().await?;
+            staged.next = staged.rest.next().await?;
         }
         Ok(paths)
     }
@@ -191,6 +206,20 @@ impl Search<'_> {
     fn is_past(&self, path: &[u8]) -> bool {
         let prefix = self.query.prefix().as_bytes();
         (path > prefix && !path.starts_with(prefix)) || (self.is_counted && !self.results.has_room(0, path))
+    }
+}
+
+/// The staged entries of an interval that a search has not passed yet.
+struct StagedEntries {
+    next: Option<Staged>,
+    rest: Layers,
+}
+
+impl StagedEntries {
+    async fn open(snapshot: &Arc<dyn Snapshot>, piece: &PathInterval, from: &[u8]) -> Result<Self> {
+        let mut rest = Layers::new(snapshot, piece);
+        rest.seek(from);
+        Ok(Self { next: rest.next().await?, rest })
     }
 }
 

@@ -200,6 +200,10 @@ async fn check_search(lake: &Lake, at: &str, state: &State) {
         paths(|path, object| path.starts_with("d1/") && object.1.contains_key("y"))
     );
     assert_eq!(
+        lake.find(at, "d1", SearchOrder::Path).await,
+        paths(|path, _| path.split('/').any(|word| word == "d1"))
+    );
+    assert_eq!(
         lake.find(at, "", SearchOrder::Largest).await,
         [paths(|_, object| object.0.len() == 2), paths(|_, object| object.0.len() == 1)].concat()
     );
