@@ -1,10 +1,13 @@
 //! Compiles the contracts under `proto/` without an installed protobuf compiler.
 
 use std::error::Error;
+use std::fmt::Write;
 use std::path::Path;
 use std::{env, fs};
 
+use heck::{ToShoutySnakeCase, ToSnakeCase};
 use prost::Message;
+use prost_types::FileDescriptorSet;
 
 const CONTRACTS: [&str; 19] = [
     "braid/v1/attributes.proto",
@@ -35,6 +38,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let descriptors = protox::compile(CONTRACTS, [&root])?;
     let set = Path::new(&env::var("OUT_DIR")?).join("braid.v1.bin");
     fs::write(set, descriptors.encode_to_vec())?;
+    fs::write(Path::new(&env::var("OUT_DIR")?).join("rpc.rs"), methods(&descriptors)?)?;
     let mut generated = tonic_prost_build::configure().btree_map(".");
     // These hold whole files, which should not be copied.
     for message in [
@@ -48,4 +52,24 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     generated.compile_fds(descriptors)?;
     Ok(())
+}
+
+/// Returns the code of `rpc.rs`: a constant for each method that takes one message.
+fn methods(descriptors: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {
+    let mut code = String::new();
+    for service in descriptors.file.iter().flat_map(|file| &file.service) {
+        let name = service.name();
+        writeln!(code, "/// The methods of `{name}`.\npub mod {} {{", name.to_snake_case())?;
+        for method in service.method.iter().filter(|method| !method.client_streaming()) {
+            let kind = if method.server_streaming() { "Streaming" } else { "Unary" };
+            let [request, response] = [method.input_type(), method.output_type()]
+                .map(|path| path.replace(".braid.v1.", "crate::proto::"));
+            let (path, constant) =
+                (format!("/braid.v1.{name}/{}", method.name()), method.name().to_shouty_snake_case());
+            writeln!(code, "/// `{path}`\npub const {constant}: super::{kind}<{request}, {response}> =")?;
+            writeln!(code, "super::{kind} {{ path: {path:?}, messages: std::marker::PhantomData }};")?;
+        }
+        writeln!(code, "}}")?;
+    }
+    Ok(code)
 }

@@ -1,6 +1,7 @@
 //! Attributes of objects, directories, branches and commits. Those of an object are its metadata.
 
 use braid_types::Error;
+use braid_wire::rpc::attribute_service;
 use braid_wire::{
     Apply, ApplyResult, ApplyStep, ApplyWithAttributes, EditAttributes, EditRefAttributes, GetRefAttributes,
     Object, ObjectMetadata, proto,
@@ -38,21 +39,36 @@ impl Client {
         {
             return self.apply(Apply { preconditions: request.preconditions, operations }).await;
         }
-        let call = |request| async { self.attribute_service().apply_with_attributes(request).await };
         let asked = request.steps.len();
-        as_many(asked, done(self.mutate(proto::ApplyWithAttributesRequest::from(request), call).await?)?)
-            .map_err(Error::that_may_have_happened)
+        as_many(
+            asked,
+            done(
+                self.mutate(
+                    proto::ApplyWithAttributesRequest::from(request),
+                    attribute_service::APPLY_WITH_ATTRIBUTES,
+                )
+                .await?,
+            )?,
+        )
+        .map_err(Error::that_may_have_happened)
     }
 
     /// Returns the attributes of a branch or a commit.
     pub async fn get_ref_attributes(&self, request: GetRefAttributes) -> Result<ObjectMetadata, Error> {
-        let call = |request| async { self.attribute_service().get_ref_attributes(request).await };
-        answer(self.read(proto::GetRefAttributesRequest::from(request), call).await?)
+        answer(
+            self.read(proto::GetRefAttributesRequest::from(request), attribute_service::GET_REF_ATTRIBUTES)
+                .await?,
+        )
     }
 
     /// Changes attributes of a branch or a commit, and returns all.
     pub async fn edit_ref_attributes(&self, request: EditRefAttributes) -> Result<ObjectMetadata, Error> {
-        let call = |request| async { self.attribute_service().edit_ref_attributes(request).await };
-        done(self.mutate(proto::EditRefAttributesRequest::from(request), call).await?)
+        done(
+            self.mutate(
+                proto::EditRefAttributesRequest::from(request),
+                attribute_service::EDIT_REF_ATTRIBUTES,
+            )
+            .await?,
+        )
     }
 }

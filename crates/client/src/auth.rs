@@ -1,6 +1,7 @@
 //! Calls about users and their access keys.
 
 use braid_types::Error;
+use braid_wire::rpc::auth_service;
 use braid_wire::{
     AccessKey, AccessKeys, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
     ListAccessKeys, ListUsers, NewAccessKey, User, Users, proto,
@@ -16,8 +17,7 @@ impl Client {
     /// `user_exists`, `invalid_name`.
     pub async fn create_user(&self, name: &str) -> Result<User, Error> {
         let request = CreateUser { name: name.to_owned() };
-        let call = |request| async { self.auth_service().create_user(request).await };
-        done(self.once(proto::CreateUserRequest::from(request), call).await?)
+        done(self.once(proto::CreateUserRequest::from(request), auth_service::CREATE_USER).await?)
     }
 
     /// Returns a user.
@@ -26,21 +26,18 @@ impl Client {
     /// `user_not_found`, like all calls that name a user.
     pub async fn get_user(&self, name: &str) -> Result<User, Error> {
         let request = GetUser { name: name.to_owned() };
-        let call = |request| async { self.auth_service().get_user(request).await };
-        answer(self.read(proto::GetUserRequest::from(request), call).await?)
+        answer(self.read(proto::GetUserRequest::from(request), auth_service::GET_USER).await?)
     }
 
     /// Lists a page of users, ordered by name.
     pub async fn list_users(&self, request: ListUsers) -> Result<Users, Error> {
-        let call = |request| async { self.auth_service().list_users(request).await };
-        answer(self.read(proto::ListUsersRequest::from(request), call).await?)
+        answer(self.read(proto::ListUsersRequest::from(request), auth_service::LIST_USERS).await?)
     }
 
     /// Deletes a user and all their keys.
     pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
         let request = DeleteUser { name: name.to_owned() };
-        let call = |request| async { self.auth_service().delete_user(request).await };
-        self.once(proto::DeleteUserRequest::from(request), call).await?;
+        self.once(proto::DeleteUserRequest::from(request), auth_service::DELETE_USER).await?;
         Ok(())
     }
 
@@ -50,8 +47,7 @@ impl Client {
     /// `limit_exceeded`.
     pub async fn create_access_key(&self, user: &str) -> Result<NewAccessKey, Error> {
         let request = CreateAccessKey { user: user.to_owned() };
-        let call = |request| async { self.auth_service().create_access_key(request).await };
-        done(self.once(proto::CreateAccessKeyRequest::from(request), call).await?)
+        done(self.once(proto::CreateAccessKeyRequest::from(request), auth_service::CREATE_ACCESS_KEY).await?)
     }
 
     /// Returns one of a user's keys.
@@ -60,14 +56,12 @@ impl Client {
     /// `key_not_found`.
     pub async fn get_access_key(&self, user: &str, id: &str) -> Result<AccessKey, Error> {
         let request = GetAccessKey { user: user.to_owned(), id: id.to_owned() };
-        let call = |request| async { self.auth_service().get_access_key(request).await };
-        answer(self.read(proto::GetAccessKeyRequest::from(request), call).await?)
+        answer(self.read(proto::GetAccessKeyRequest::from(request), auth_service::GET_ACCESS_KEY).await?)
     }
 
     /// Lists a page of a user's keys, ordered by id.
     pub async fn list_access_keys(&self, request: ListAccessKeys) -> Result<AccessKeys, Error> {
-        let call = |request| async { self.auth_service().list_access_keys(request).await };
-        answer(self.read(proto::ListAccessKeysRequest::from(request), call).await?)
+        answer(self.read(proto::ListAccessKeysRequest::from(request), auth_service::LIST_ACCESS_KEYS).await?)
     }
 
     /// Deletes one of a user's keys.
@@ -76,8 +70,7 @@ impl Client {
     /// `key_not_found`.
     pub async fn delete_access_key(&self, user: &str, id: &str) -> Result<(), Error> {
         let request = DeleteAccessKey { user: user.to_owned(), id: id.to_owned() };
-        let call = |request| async { self.auth_service().delete_access_key(request).await };
-        self.once(proto::DeleteAccessKeyRequest::from(request), call).await?;
+        self.once(proto::DeleteAccessKeyRequest::from(request), auth_service::DELETE_ACCESS_KEY).await?;
         Ok(())
     }
 }

@@ -1,88 +1,97 @@
 //! Call handling: credentials, deadlines, request ids, retries and streams.
 
 use std::future::Future;
+use std::task::{Poll, ready};
 use std::time::Duration;
 
 use braid_types::{Code, Error, RequestId};
-use braid_wire::{Call, Mutation, Page, error_from_status};
+use braid_wire::rpc::{Streaming, Unary};
+use braid_wire::{Call, Mutation, Page, error_from_status, proto};
+use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
-use tonic::{Request, Response, Status, Streaming};
+use prost::Message;
+use tonic::metadata::MetadataValue;
+use tonic::{Request, Status};
 
 use crate::client::Client;
+use crate::encoded::Encoded;
 
 /// A stream of response items, in the server's order. It ends after the first error.
 pub type Entries<T> = BoxStream<'static, Result<T, Error>>;
 
-/// The items of one batch.
-type Items<T> = stream::Iter<std::vec::IntoIter<Result<T, Error>>>;
-
 impl Client {
     /// Sends a read-only call.
-    pub(crate) async fn read<M, A, F>(&self, message: M, call: impl Fn(Request<M>) -> F) -> Result<A, Error>
-    where
-        M: Clone,
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.unary(message, Call::Read, self.timeouts().call, call).await
+    pub(crate) async fn read<M: Message, A: Message + Default>(
+        &self,
+        message: M,
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
+        decode(
+            &self.send_with_retries(encode(method.path, &message, Call::Read), self.timeouts().call).await?,
+            Call::Read,
+        )
     }
 
     /// Like `read`, for a call whose work grows with the branch.
-    pub(crate) async fn read_long<M, A, F>(
+    pub(crate) async fn read_long<M: Message, A: Message + Default>(
         &self,
         message: M,
-        call: impl Fn(Request<M>) -> F,
-    ) -> Result<A, Error>
-    where
-        M: Clone,
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.unary(message, Call::Read, self.timeouts().commit, call).await
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
+        decode(
+            &self
+                .send_with_retries(encode(method.path, &message, Call::Read), self.timeouts().commit)
+                .await?,
+            Call::Read,
+        )
     }
 
     /// Sends a mutating call under a new request id.
-    pub(crate) async fn mutate<M, A, F>(&self, message: M, call: impl Fn(Request<M>) -> F) -> Result<A, Error>
-    where
-        M: Mutation + Clone,
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.unary(self.named(message), Call::Write, self.timeouts().call, call).await
+    pub(crate) async fn mutate<M: Message + Mutation, A: Message + Default>(
+        &self,
+        message: M,
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
+        let call = encode(method.path, &self.named(message), Call::Write);
+        decode(&self.send_with_retries(call, self.timeouts().call).await?, Call::Write)
     }
 
-    /// Sends a mutating call that has no request id, without retries.
-    pub(crate) async fn once<M, A, F>(&self, message: M, call: impl Fn(Request<M>) -> F) -> Result<A, Error>
-    where
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.attempt(message, Call::Write, self.timeouts().call, call).await
+    /// Sends a mutating call without retries.
+    pub(crate) async fn once<M: Message, A: Message + Default>(
+        &self,
+        message: M,
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
+        decode(
+            &self.send_once(encode(method.path, &message, Call::Write), self.timeouts().call).await?,
+            Call::Write,
+        )
     }
 
     /// Like `mutate`, for a call whose work grows with the branch.
-    pub(crate) async fn mutate_long<M, A, F>(
+    pub(crate) async fn mutate_long<M: Message + Mutation, A: Message + Default>(
         &self,
         message: M,
-        call: impl Fn(Request<M>) -> F,
-    ) -> Result<A, Error>
-    where
-        M: Mutation + Clone,
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        self.unary(self.named(message), Call::Write, self.timeouts().commit, call).await
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
+        self.mutate_long_as(&self.fresh_request_id(), message, method).await
     }
 
     /// Like `mutate_long`, under the caller's request id: repeated calls take effect once.
-    pub(crate) async fn mutate_long_as<M, A, F>(
+    pub(crate) async fn mutate_long_as<M: Message + Mutation, A: Message + Default>(
         &self,
         id: &RequestId,
         mut message: M,
-        call: impl Fn(Request<M>) -> F,
-    ) -> Result<A, Error>
-    where
-        M: Mutation + Clone,
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
         message.set_request_id(id);
-        self.unary(message, Call::Write, self.timeouts().commit, call).await
+        decode(
+            &self
+                .send_with_retries(encode(method.path, &message, Call::Write), self.timeouts().commit)
+                .await?,
+            Call::Write,
+        )
     }
 
     pub(crate) fn named<M: Mutation>(&self, mut message: M) -> M {
@@ -90,124 +99,44 @@ impl Client {
         message
     }
 
-    async fn unary<M, A, F>(
-        &self,
-        message: M,
-        kind: Call,
-        timeout: Duration,
-        call: impl Fn(Request<M>) -> F,
-    ) -> Result<A, Error>
-    where
-        M: Clone,
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        let mut retries = self.retries();
-        loop {
-            match self.attempt(message.clone(), kind, timeout, &call).await {
-                Ok(answer) => return Ok(answer),
-                Err(error) => retries.after(error).await?,
-            }
-        }
-    }
-
-    /// Sends one attempt of a call.
-    pub(crate) async fn attempt<M, A, F>(
-        &self,
-        message: M,
-        kind: Call,
-        timeout: Duration,
-        call: impl FnOnce(Request<M>) -> F,
-    ) -> Result<A, Error>
-    where
-        F: Future<Output = Result<Response<A>, Status>>,
-    {
-        let mut request = self.request(message);
-        request.set_timeout(timeout);
-        Ok(within(timeout, kind, call(request)).await?.into_inner())
-    }
-
-    fn request<M>(&self, message: M) -> Request<M> {
+    pub(crate) fn request<M>(&self, message: M) -> Request<M> {
         let mut request = Request::new(message);
         request.extensions_mut().clone_from(self.extensions());
         if let Some(value) = self.authorization() {
             request.metadata_mut().insert("authorization", value.clone());
         }
-        if self.accepts_inline {
-            request.metadata_mut().insert(braid_wire::proto::ACCEPT_INLINE, 1.into());
+        let options = [
+            (proto::ACCEPT_INLINE, self.accepts_inline),
+            (proto::OMIT_GENERATIONS, self.omits_generations),
+            (proto::PAGE_BY_NAME, self.pages_by_name),
+        ];
+        for (header, _) in options.into_iter().filter(|(_, is_set)| *is_set) {
+            request.metadata_mut().insert(header, MetadataValue::from_static("1"));
         }
         braid_trace_context::inject(request.metadata_mut().as_mut());
         request
     }
 
-    /// Opens a stream of batches and yields their items. Retries until the first batch arrives; after that an
-    /// error ends the stream, since a new stream would read another snapshot.
-    pub(crate) fn stream<M, A, T, F, C>(&self, message: M, open: C) -> Entries<T>
+    /// Opens a stream of batches and yields their items.
+    pub(crate) fn stream<M, A, T>(&self, message: &M, method: Streaming<M, A>) -> Entries<T>
     where
-        M: Clone + Send + Sync + 'static,
-        A: Send + 'static,
+        M: Message,
+        A: Message + Default,
         T: Send + 'static,
         Vec<T>: TryFrom<A, Error = Error>,
-        C: Fn(Client, Request<M>) -> F + Send + Sync + 'static,
-        F: Future<Output = Result<Response<Streaming<A>>, Status>> + Send + 'static,
     {
-        self.stream_of(message, Call::Read, open)
+        items::<A, T>(self.open(encode(method.path, message, Call::Read)), Call::Read)
     }
 
     /// Like `stream`, for a mutating call that reports its progress. Uses a new request id.
-    pub(crate) fn mutate_with_progress<M, A, T, F, C>(&self, message: M, open: C) -> Entries<T>
+    pub(crate) fn mutate_with_progress<M, A, T>(&self, message: M, method: Streaming<M, A>) -> Entries<T>
     where
-        M: Mutation + Clone + Send + Sync + 'static,
-        A: Send + 'static,
+        M: Message + Mutation,
+        A: Message + Default,
         T: Send + 'static,
         Vec<T>: TryFrom<A, Error = Error>,
-        C: Fn(Client, Request<M>) -> F + Send + Sync + 'static,
-        F: Future<Output = Result<Response<Streaming<A>>, Status>> + Send + 'static,
     {
-        self.stream_of(self.named(message), Call::Write, open)
-    }
-
-    fn stream_of<M, A, T, F, C>(&self, message: M, kind: Call, open: C) -> Entries<T>
-    where
-        M: Clone + Send + Sync + 'static,
-        A: Send + 'static,
-        T: Send + 'static,
-        Vec<T>: TryFrom<A, Error = Error>,
-        C: Fn(Client, Request<M>) -> F + Send + Sync + 'static,
-        F: Future<Output = Result<Response<Streaming<A>>, Status>> + Send + 'static,
-    {
-        let client = self.clone();
-        let opened = async move {
-            let idle = client.timeouts().idle;
-            let start = client.open(message, kind, open).await?;
-            Ok::<_, Error>(stream::try_unfold(start, move |state| batch(state, kind, idle)))
-        };
-        stream::once(opened).try_flatten().try_flatten().boxed()
-    }
-
-    async fn open<M, A, F, C>(
-        &self,
-        message: M,
-        kind: Call,
-        open: C,
-    ) -> Result<(Option<A>, Streaming<A>), Error>
-    where
-        M: Clone,
-        C: Fn(Client, Request<M>) -> F,
-        F: Future<Output = Result<Response<Streaming<A>>, Status>>,
-    {
-        let idle = self.timeouts().idle;
-        let mut retries = self.retries();
-        loop {
-            let request = self.request(message.clone());
-            let opening = async {
-                let mut batches = open(self.clone(), request).await?.into_inner();
-                Ok((batches.message().await?, batches))
-            };
-            match within(idle, kind, opening).await {
-                Ok(opened) => return Ok(opened),
-                Err(error) => retries.after(error).await?,
-            }
-        }
+        items::<A, T>(self.open(encode(method.path, &self.named(message), Call::Write)), Call::Write)
     }
 
     /// Streams all items of a list, page by page, all from one state.
@@ -244,7 +173,7 @@ pub(crate) fn malformed(reason: &str) -> Error {
     Error::new(Code::Internal, "server", format!("invalid response from the server: {reason}"))
 }
 
-async fn within<T>(
+pub(crate) async fn within<T>(
     timeout: Duration,
     kind: Call,
     call: impl Future<Output = Result<T, Status>>,
@@ -258,23 +187,39 @@ async fn within<T>(
     }
 }
 
-/// Returns the batch received on opening, or else the next one, and the rest of the stream. Nothing follows
-/// an error.
-async fn batch<A, T>(
-    (ready, mut batches): (Option<A>, Streaming<A>),
-    kind: Call,
-    idle: Duration,
-) -> Result<Option<(Items<T>, (Option<A>, Streaming<A>))>, Error>
+fn encode(path: &'static str, message: &impl Message, kind: Call) -> Encoded {
+    Encoded { path, message: message.encode_to_vec().into(), kind }
+}
+
+fn decode<A: Message + Default>(message: &[u8], kind: Call) -> Result<A, Error> {
+    A::decode(message).map_err(|error| error_from_status(&Status::internal(error.to_string()), kind))
+}
+
+/// Yields the items of a stream of batches. Nothing follows an error.
+fn items<A, T>(batches: Entries<Bytes>, kind: Call) -> Entries<T>
 where
+    A: Message + Default,
+    T: Send + 'static,
     Vec<T>: TryFrom<A, Error = Error>,
 {
-    let next = match ready {
-        Some(batch) => Some(batch),
-        None => within(idle, kind, batches.message()).await?,
-    };
-    let Some(batch) = next else { return Ok(None) };
-    let items: Vec<Result<T, Error>> = answer::<A, Vec<T>>(batch)?.into_iter().map(Ok).collect();
-    Ok(Some((stream::iter(items), (None, batches))))
+    let (mut batches, mut batch) = (Some(batches), Vec::new().into_iter());
+    Box::pin(stream::poll_fn(move |context| {
+        loop {
+            if let Some(item) = batch.next() {
+                return Poll::Ready(Some(Ok(item)));
+            }
+            let Some(open) = &mut batches else { return Poll::Ready(None) };
+            match ready!(open.poll_next_unpin(context))
+                .map(|message| answer::<A, Vec<T>>(decode(&message?, kind)?))
+            {
+                Some(Ok(items)) => batch = items.into_iter(),
+                end => {
+                    batches = None;
+                    return Poll::Ready(end.and_then(Result::err).map(Err));
+                }
+            }
+        }
+    }))
 }
 
 /// Rejects a response whose number of items differs from the request's.

@@ -4,24 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use braid_types::{Clock, Error, Random, RequestId, SystemClock, SystemRandom};
-use braid_wire::proto::MAX_MESSAGE_BYTES;
-use braid_wire::proto::attribute_service_client::AttributeServiceClient;
-use braid_wire::proto::auth_service_client::AuthServiceClient;
-use braid_wire::proto::cluster_service_client::ClusterServiceClient;
-use braid_wire::proto::commit_service_client::CommitServiceClient;
-use braid_wire::proto::feed_service_client::FeedServiceClient;
-use braid_wire::proto::gc_service_client::GcServiceClient;
-use braid_wire::proto::history_service_client::HistoryServiceClient;
-use braid_wire::proto::import_service_client::ImportServiceClient;
-use braid_wire::proto::multipart_service_client::MultipartServiceClient;
-use braid_wire::proto::object_service_client::ObjectServiceClient;
 use braid_wire::proto::object_service_server::ObjectService;
-use braid_wire::proto::pull_request_service_client::PullRequestServiceClient;
-use braid_wire::proto::ref_service_client::RefServiceClient;
-use braid_wire::proto::repository_service_client::RepositoryServiceClient;
-use braid_wire::proto::search_service_client::SearchServiceClient;
-use braid_wire::proto::server_service_client::ServerServiceClient;
-use braid_wire::proto::settings_service_client::SettingsServiceClient;
 use http::{Extensions, Request, Response};
 use tonic::body::Body;
 use tonic::codegen::StdError;
@@ -30,7 +13,7 @@ use tower::Service;
 
 use crate::config::{ClientConfig, Timeouts};
 use crate::credentials::Credentials;
-use crate::direct::DirectReads;
+use crate::direct::DirectCalls;
 use crate::gather::Gather;
 use crate::nodes::Nodes;
 use crate::request_ids::RequestIds;
@@ -47,8 +30,10 @@ use crate::{channel, transfer};
 pub struct Client {
     shared: Arc<Shared>,
     extensions: Arc<Extensions>,
-    direct: Option<Arc<dyn DirectReads>>,
+    direct: Option<Arc<dyn DirectCalls>>,
     pub(crate) accepts_inline: bool,
+    pub(crate) omits_generations: bool,
+    pub(crate) pages_by_name: bool,
 }
 
 #[derive(Debug)]
@@ -122,7 +107,7 @@ impl Client {
         Self { extensions: Arc::new(extensions), ..self.clone() }
     }
 
-    /// Returns a client that sends its most frequent reads directly to `objects`. It must be the object
+    /// Returns a client that sends its most frequent calls directly to `objects`. It must be the object
     /// service that [`Client::over`] was given, or an equivalent one.
     #[must_use]
     pub fn reading_from(self, objects: Arc<impl ObjectService>) -> Self {
@@ -135,6 +120,19 @@ impl Client {
     #[must_use]
     pub fn accepting_inline(&self) -> Self {
         Self { accepts_inline: true, ..self.clone() }
+    }
+
+    /// The same client, in whose lists and diffs every object has generation 0. That makes long ones about twice as fast.
+    #[must_use]
+    pub fn without_generations(&self) -> Self {
+        Self { omits_generations: true, ..self.clone() }
+    }
+
+    /// The same client, for a caller that continues a list or a diff with `after`. The token of a full page then only says
+    /// that more follows, and the server keeps no snapshot for it. That of a shorter page still works.
+    #[must_use]
+    pub fn paging_by_name(&self) -> Self {
+        Self { pages_by_name: true, ..self.clone() }
     }
 
     fn of(
@@ -156,11 +154,22 @@ impl Client {
             request_ids: RequestIds::default(),
             sends_md5: AtomicBool::new(false),
         };
-        Ok(Self { shared: Arc::new(shared), extensions: Arc::default(), direct: None, accepts_inline: false })
+        Ok(Self {
+            shared: Arc::new(shared),
+            extensions: Arc::default(),
+            direct: None,
+            accepts_inline: false,
+            omits_generations: false,
+            pages_by_name: false,
+        })
     }
 
-    pub(crate) fn direct(&self) -> Option<&dyn DirectReads> {
+    pub(crate) fn direct(&self) -> Option<&(dyn DirectCalls + 'static)> {
         self.direct.as_deref()
+    }
+
+    pub(crate) fn transport(&self) -> &Transport {
+        &self.shared.transport
     }
 
     pub(crate) fn extensions(&self) -> &Extensions {
@@ -204,33 +213,4 @@ impl Client {
     pub(crate) fn http(&self) -> &reqwest::Client {
         &self.shared.http
     }
-}
-
-macro_rules! service_clients {
-    ($($method:ident: $client:ident,)*) => {
-        impl Client {$(
-            pub(crate) fn $method(&self) -> $client<Transport> {
-                $client::new(self.shared.transport.clone()).max_decoding_message_size(MAX_MESSAGE_BYTES)
-            }
-        )*}
-    };
-}
-
-service_clients! {
-    gc_service: GcServiceClient,
-    repository_service: RepositoryServiceClient,
-    ref_service: RefServiceClient,
-    object_service: ObjectServiceClient,
-    multipart_service: MultipartServiceClient,
-    import_service: ImportServiceClient,
-    pull_request_service: PullRequestServiceClient,
-    commit_service: CommitServiceClient,
-    history_service: HistoryServiceClient,
-    search_service: SearchServiceClient,
-    attribute_service: AttributeServiceClient,
-    feed_service: FeedServiceClient,
-    auth_service: AuthServiceClient,
-    settings_service: SettingsServiceClient,
-    cluster_service: ClusterServiceClient,
-    server_service: ServerServiceClient,
 }

@@ -1,6 +1,7 @@
 //! Calls about the processes of a cluster.
 
 use braid_types::Error;
+use braid_wire::rpc::cluster_service;
 use braid_wire::{
     AddCoordinator, ClusterCoordinators, ClusterWorkers, RemoveCoordinator, SetWorkerDraining,
     TransferLeadership, proto,
@@ -12,8 +13,7 @@ use crate::client::Client;
 impl Client {
     /// Lists all workers of the cluster.
     pub async fn list_workers(&self) -> Result<ClusterWorkers, Error> {
-        let call = |request| async { self.cluster_service().list_workers(request).await };
-        answer(self.read(proto::ListWorkersRequest {}, call).await?)
+        answer(self.read(proto::ListWorkersRequest {}, cluster_service::LIST_WORKERS).await?)
     }
 
     /// Takes a worker out of the ring (`is_draining`), or back into it. A drained worker still serves
@@ -23,8 +23,8 @@ impl Client {
     /// `invalid_argument` if there is no such worker, `precondition_failed` if the cluster has no coordinators.
     pub async fn set_worker_draining(&self, address: &str, is_draining: bool) -> Result<(), Error> {
         let request = SetWorkerDraining { address: address.to_owned(), is_draining };
-        let call = |request| async { self.cluster_service().set_worker_draining(request).await };
-        self.once(proto::SetWorkerDrainingRequest::from(request), call).await?;
+        self.once(proto::SetWorkerDrainingRequest::from(request), cluster_service::SET_WORKER_DRAINING)
+            .await?;
         Ok(())
     }
 
@@ -34,15 +34,13 @@ impl Client {
     /// `precondition_failed` if the cluster has none, like all calls about coordinators; `unavailable` if
     /// there is no leader.
     pub async fn list_coordinators(&self) -> Result<ClusterCoordinators, Error> {
-        let call = |request| async { self.cluster_service().list_coordinators(request).await };
-        answer(self.read(proto::ListCoordinatorsRequest {}, call).await?)
+        answer(self.read(proto::ListCoordinatorsRequest {}, cluster_service::LIST_COORDINATORS).await?)
     }
 
     /// Adds the coordinator running at this address to the group, even if it was removed before.
     pub async fn add_coordinator(&self, address: &str) -> Result<(), Error> {
         let request = AddCoordinator { address: address.to_owned() };
-        let call = |request| async { self.cluster_service().add_coordinator(request).await };
-        self.once(proto::AddCoordinatorRequest::from(request), call).await?;
+        self.once(proto::AddCoordinatorRequest::from(request), cluster_service::ADD_COORDINATOR).await?;
         Ok(())
     }
 
@@ -52,8 +50,8 @@ impl Client {
     /// `invalid_argument` if there is no such coordinator.
     pub async fn remove_coordinator(&self, address: &str) -> Result<(), Error> {
         let request = RemoveCoordinator { address: address.to_owned() };
-        let call = |request| async { self.cluster_service().remove_coordinator(request).await };
-        self.once(proto::RemoveCoordinatorRequest::from(request), call).await?;
+        self.once(proto::RemoveCoordinatorRequest::from(request), cluster_service::REMOVE_COORDINATOR)
+            .await?;
         Ok(())
     }
 
@@ -63,8 +61,8 @@ impl Client {
     /// `invalid_argument` if there is no such coordinator.
     pub async fn transfer_leadership(&self, address: &str) -> Result<(), Error> {
         let request = TransferLeadership { address: address.to_owned() };
-        let call = |request| async { self.cluster_service().transfer_leadership(request).await };
-        self.once(proto::TransferLeadershipRequest::from(request), call).await?;
+        self.once(proto::TransferLeadershipRequest::from(request), cluster_service::TRANSFER_LEADERSHIP)
+            .await?;
         Ok(())
     }
 }

@@ -1,6 +1,7 @@
 //! Calls about commits, history, differences and merges.
 
 use braid_types::{Error, RefExpression, RepositoryName};
+use braid_wire::rpc::commit_service;
 use braid_wire::{
     CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitSet, CommitTree, Diff, DiffBranch,
     DiffItem, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log, Merge, MergeConflict,
@@ -16,8 +17,7 @@ impl Client {
     /// # Errors
     /// `nothing_to_commit`.
     pub async fn commit(&self, request: CommitBranch) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().commit(request).await };
-        done(self.mutate_long(proto::CommitRequest::from(request), call).await?)
+        done(self.mutate_long(proto::CommitRequest::from(request), commit_service::COMMIT).await?)
     }
 
     /// Commits an existing tree from the repository's storage namespace, unchanged, onto a branch without
@@ -26,8 +26,7 @@ impl Client {
     /// # Errors
     /// `metarange_not_found`, `dirty_branch`, `protected_branch`.
     pub async fn commit_tree(&self, request: CommitTree) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().commit_tree(request).await };
-        done(self.mutate_long(proto::CommitTreeRequest::from(request), call).await?)
+        done(self.mutate_long(proto::CommitTreeRequest::from(request), commit_service::COMMIT_TREE).await?)
     }
 
     /// Returns a commit.
@@ -37,8 +36,7 @@ impl Client {
         reference: &RefExpression,
     ) -> Result<CommitInfo, Error> {
         let request = GetCommit { repository: repository.clone(), reference: reference.clone() };
-        let call = |request| async { self.commit_service().get_commit(request).await };
-        answer(self.read(proto::GetCommitRequest::from(request), call).await?)
+        answer(self.read(proto::GetCommitRequest::from(request), commit_service::GET_COMMIT).await?)
     }
 
     /// Returns whether the data of a commit and its ancestors is durable.
@@ -48,35 +46,27 @@ impl Client {
         reference: &RefExpression,
     ) -> Result<bool, Error> {
         let request = GetCommit { repository: repository.clone(), reference: reference.clone() };
-        let call = |request| async { self.commit_service().get_durability(request).await };
-        Ok(self.read(proto::GetCommitRequest::from(request), call).await?.durable)
+        Ok(self.read(proto::GetCommitRequest::from(request), commit_service::GET_DURABILITY).await?.durable)
     }
 
     /// Streams the history of a ref, newest first.
     pub fn log(&self, request: Log) -> Entries<CommitInfo> {
-        self.stream(proto::LogRequest::from(request), |client, request| async move {
-            client.commit_service().log(request).await
-        })
+        self.stream(&proto::LogRequest::from(request), commit_service::LOG)
     }
 
     /// Streams the differences between two refs, ordered by path.
     pub fn diff(&self, request: Diff) -> Entries<DiffItem> {
-        self.stream(proto::DiffRequest::from(request), |client, request| async move {
-            client.commit_service().diff(request).await
-        })
+        self.stream(&proto::DiffRequest::from(request), commit_service::DIFF)
     }
 
     /// Lists a page of the differences between two refs, ordered by path.
     pub async fn list_diff(&self, request: ListDiff) -> Result<Page<DiffItem>, Error> {
-        let call = |request| async { self.commit_service().list_diff(request).await };
-        answer(self.read_long(proto::ListDiffRequest::from(request), call).await?)
+        answer(self.read_long(proto::ListDiffRequest::from(request), commit_service::LIST_DIFF).await?)
     }
 
     /// Streams a branch's uncommitted changes, ordered by path.
     pub fn diff_branch(&self, request: DiffBranch) -> Entries<DiffItem> {
-        self.stream(proto::DiffBranchRequest::from(request), |client, request| async move {
-            client.commit_service().diff_branch(request).await
-        })
+        self.stream(&proto::DiffBranchRequest::from(request), commit_service::DIFF_BRANCH)
     }
 
     /// Merges a ref into a branch.
@@ -84,8 +74,7 @@ impl Client {
     /// # Errors
     /// `dirty_branch`, `nothing_to_merge`, `merge_conflict`, `same_branch`, `no_merge_base`.
     pub async fn merge(&self, request: Merge) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().merge(request).await };
-        done(self.mutate_long(proto::MergeRequest::from(request), call).await?)
+        done(self.mutate_long(proto::MergeRequest::from(request), commit_service::MERGE).await?)
     }
 
     /// Merges a ref into a branch, with choices for the conflicts of single paths.
@@ -93,22 +82,17 @@ impl Client {
     /// # Errors
     /// Those of [`merge`](Self::merge); `limit_exceeded`.
     pub async fn merge_with_choices(&self, request: MergeWithChoices) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().merge(request).await };
-        done(self.mutate_long(proto::MergeRequest::from(request), call).await?)
+        done(self.mutate_long(proto::MergeRequest::from(request), commit_service::MERGE).await?)
     }
 
     /// Streams all paths on which a merge would conflict.
     pub fn list_merge_conflicts(&self, request: ListMergeConflicts) -> Entries<MergeConflict> {
-        self.stream(proto::ListMergeConflictsRequest::from(request), |client, request| async move {
-            client.commit_service().list_merge_conflicts(request).await
-        })
+        self.stream(&proto::ListMergeConflictsRequest::from(request), commit_service::LIST_MERGE_CONFLICTS)
     }
 
     /// Streams all paths on which a merge, a cherry-pick or a revert would conflict.
     pub fn list_conflicts(&self, request: ListConflicts) -> Entries<MergeConflict> {
-        self.stream(proto::ListConflictsRequest::from(request), |client, request| async move {
-            client.commit_service().list_conflicts(request).await
-        })
+        self.stream(&proto::ListConflictsRequest::from(request), commit_service::LIST_CONFLICTS)
     }
 
     /// Creates a commit that undoes another one.
@@ -116,8 +100,7 @@ impl Client {
     /// # Errors
     /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`.
     pub async fn revert(&self, request: Revert) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().revert(request).await };
-        done(self.mutate_long(proto::RevertRequest::from(request), call).await?)
+        done(self.mutate_long(proto::RevertRequest::from(request), commit_service::REVERT).await?)
     }
 
     /// Creates a commit that undoes another one, with options for resolving conflicts.
@@ -125,8 +108,7 @@ impl Client {
     /// # Errors
     /// Those of [`revert`](Self::revert); `limit_exceeded`.
     pub async fn revert_with_options(&self, request: RevertWithOptions) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().revert(request).await };
-        done(self.mutate_long(proto::RevertRequest::from(request), call).await?)
+        done(self.mutate_long(proto::RevertRequest::from(request), commit_service::REVERT).await?)
     }
 
     /// Applies the changes of a commit to a branch, as a new commit.
@@ -134,8 +116,7 @@ impl Client {
     /// # Errors
     /// `parent_required`, `merge_conflict`, `dirty_branch`, `nothing_to_commit`.
     pub async fn cherry_pick(&self, request: CherryPick) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().cherry_pick(request).await };
-        done(self.mutate_long(proto::CherryPickRequest::from(request), call).await?)
+        done(self.mutate_long(proto::CherryPickRequest::from(request), commit_service::CHERRY_PICK).await?)
     }
 
     /// Applies the changes of a commit to a branch, with options for conflicts and for an empty result.
@@ -146,8 +127,7 @@ impl Client {
         &self,
         request: CherryPickWithOptions,
     ) -> Result<CommitInfo, Error> {
-        let call = |request| async { self.commit_service().cherry_pick(request).await };
-        done(self.mutate_long(proto::CherryPickRequest::from(request), call).await?)
+        done(self.mutate_long(proto::CherryPickRequest::from(request), commit_service::CHERRY_PICK).await?)
     }
 
     /// Applies commits, merges, hard resets and tags on any number of branches atomically. Returns, for each
@@ -157,8 +137,9 @@ impl Client {
     /// Those of the members; the message says which one failed. `limit_exceeded`.
     pub async fn commit_set(&self, request: CommitSet) -> Result<Vec<CommitInfo>, Error> {
         let asked = request.members.len();
-        let call = |request| async { self.commit_service().commit_set(request).await };
-        let commits = done(self.mutate_long(proto::CommitSetRequest::from(request), call).await?)?;
+        let commits = done(
+            self.mutate_long(proto::CommitSetRequest::from(request), commit_service::COMMIT_SET).await?,
+        )?;
         as_many(asked, commits).map_err(Error::that_may_have_happened)
     }
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use braid_types::{Consumer, DeadLetter, Error, WatchFrom, WebhookStatus};
+use braid_wire::rpc::feed_service;
 use braid_wire::{
     CreateWebhook, DeleteConsumer, DeleteWebhook, Event, GetWebhookSecret, ListConsumers, ListWebhooks,
     ReadDeadLetters, SetConsumer, Watch, WebhookSecret, proto,
@@ -15,60 +16,52 @@ use crate::call::{Entries, answer, done};
 impl Client {
     /// Streams events in their order, and a checkpoint every few seconds while there are none.
     pub fn watch(&self, request: Watch) -> Entries<Event> {
-        self.stream(proto::WatchRequest::from(request), |client, request| async move {
-            client.feed_service().watch(request).await
-        })
+        self.stream(&proto::WatchRequest::from(request), feed_service::WATCH)
     }
 
     /// Stores a consumer's position, creating the consumer if it is new.
     pub async fn set_consumer(&self, request: SetConsumer) -> Result<(), Error> {
-        let call = |request| async { self.feed_service().set_consumer(request).await };
-        self.mutate(proto::SetConsumerRequest::from(request), call).await.map(drop)
+        self.mutate(proto::SetConsumerRequest::from(request), feed_service::SET_CONSUMER).await.map(drop)
     }
 
     /// Deletes a consumer.
     pub async fn delete_consumer(&self, request: DeleteConsumer) -> Result<(), Error> {
-        let call = |request| async { self.feed_service().delete_consumer(request).await };
-        self.mutate(proto::DeleteConsumerRequest::from(request), call).await.map(drop)
+        self.mutate(proto::DeleteConsumerRequest::from(request), feed_service::DELETE_CONSUMER)
+            .await
+            .map(drop)
     }
 
     /// Lists consumers by name.
     pub fn list_consumers(&self, request: ListConsumers) -> Entries<Consumer> {
-        self.stream(proto::ListConsumersRequest::from(request), |client, request| async move {
-            client.feed_service().list_consumers(request).await
-        })
+        self.stream(&proto::ListConsumersRequest::from(request), feed_service::LIST_CONSUMERS)
     }
 
     /// Creates a webhook. The server must allow its host.
     pub async fn create_webhook(&self, request: CreateWebhook) -> Result<WebhookSecret, Error> {
-        let call = |request| async { self.feed_service().create_webhook(request).await };
-        done(self.mutate(proto::CreateWebhookRequest::from(request), call).await?)
+        done(self.mutate(proto::CreateWebhookRequest::from(request), feed_service::CREATE_WEBHOOK).await?)
     }
 
     /// Returns a webhook's secret, which changes with the master key.
     pub async fn get_webhook_secret(&self, request: GetWebhookSecret) -> Result<WebhookSecret, Error> {
-        let call = |request| async { self.feed_service().get_webhook_secret(request).await };
-        answer(self.read(proto::GetWebhookSecretRequest::from(request), call).await?)
+        answer(
+            self.read(proto::GetWebhookSecretRequest::from(request), feed_service::GET_WEBHOOK_SECRET)
+                .await?,
+        )
     }
 
     /// Deletes a webhook and its dead letters.
     pub async fn delete_webhook(&self, request: DeleteWebhook) -> Result<(), Error> {
-        let call = |request| async { self.feed_service().delete_webhook(request).await };
-        self.mutate(proto::DeleteWebhookRequest::from(request), call).await.map(drop)
+        self.mutate(proto::DeleteWebhookRequest::from(request), feed_service::DELETE_WEBHOOK).await.map(drop)
     }
 
     /// Lists webhooks by name.
     pub fn list_webhooks(&self, request: ListWebhooks) -> Entries<WebhookStatus> {
-        self.stream(proto::ListWebhooksRequest::from(request), |client, request| async move {
-            client.feed_service().list_webhooks(request).await
-        })
+        self.stream(&proto::ListWebhooksRequest::from(request), feed_service::LIST_WEBHOOKS)
     }
 
     /// Streams a webhook's dead letters, oldest first.
     pub fn read_dead_letters(&self, request: ReadDeadLetters) -> Entries<DeadLetter> {
-        self.stream(proto::ReadDeadLettersRequest::from(request), |client, request| async move {
-            client.feed_service().read_dead_letters(request).await
-        })
+        self.stream(&proto::ReadDeadLettersRequest::from(request), feed_service::READ_DEAD_LETTERS)
     }
 
     /// Like [`watch`](Self::watch), but once started it survives node and connection failures of any length:

@@ -11,6 +11,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use braid_types::{Code, Error, limits};
+use braid_wire::rpc::object_service;
 use braid_wire::{Call, LinkAnswer, Object, encoded_link_bytes, proto};
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
@@ -94,8 +95,12 @@ impl Client {
 
     /// Stages an uploaded object in a call of its own.
     pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
-        let link = |request| async { self.object_service().link_upload(request).await };
-        done(self.attempt(call.clone(), Call::Write, self.timeouts().call, link).await?)
+        done(match self.direct() {
+            Some(objects) => {
+                self.attempt_direct(Call::Write, objects.link_upload(self.request(call.clone()))).await?
+            }
+            None => self.once(call.clone(), object_service::LINK_UPLOAD).await?,
+        })
     }
 
     /// Sends independent links in one call. Returns one result per link.
@@ -104,9 +109,8 @@ impl Client {
             return vec![self.link_alone(only).await];
         }
         let asked = calls.len();
-        let link = |request| async { self.object_service().link_each(request).await };
         let message = proto::LinkEachRequest { calls };
-        let answered = self.attempt(message, Call::Write, self.timeouts().call, link).await;
+        let answered = self.once(message, object_service::LINK_EACH).await;
         let answers = answered.and_then(done::<_, Vec<LinkAnswer>>);
         let answers =
             answers.and_then(|answers| as_many(asked, answers).map_err(Error::that_may_have_happened));

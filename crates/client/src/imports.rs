@@ -1,6 +1,7 @@
 //! Calls about imports of objects that are already in a bucket.
 
 use braid_types::{Error, ImportId, RepositoryName};
+use braid_wire::rpc::import_service;
 use braid_wire::{CancelImport, GetImport, Import, ListImports, Page, StartImportWithOptions, proto};
 
 use crate::call::{Entries, answer, done};
@@ -13,8 +14,10 @@ impl Client {
     /// # Errors
     /// `invalid_argument` if a source cannot be imported, `limit_exceeded`, `protected_branch`.
     pub async fn start_import(&self, request: impl Into<StartImportWithOptions>) -> Result<Import, Error> {
-        let call = |request| async { self.import_service().start_import(request).await };
-        done(self.mutate(proto::StartImportRequest::from(request.into()), call).await?)
+        done(
+            self.mutate(proto::StartImportRequest::from(request.into()), import_service::START_IMPORT)
+                .await?,
+        )
     }
 
     /// Returns the current state of an import.
@@ -23,14 +26,12 @@ impl Client {
     /// `import_not_found`.
     pub async fn get_import(&self, repository: &RepositoryName, id: ImportId) -> Result<Import, Error> {
         let request = GetImport { repository: repository.clone(), id };
-        let call = |request| async { self.import_service().get_import(request).await };
-        answer(self.read(proto::GetImportRequest::from(request), call).await?)
+        answer(self.read(proto::GetImportRequest::from(request), import_service::GET_IMPORT).await?)
     }
 
     /// Lists a page of a repository's imports.
     pub async fn list_imports(&self, request: ListImports) -> Result<Page<Import>, Error> {
-        let call = |request| async { self.import_service().list_imports(request).await };
-        answer(self.read(proto::ListImportsRequest::from(request), call).await?)
+        answer(self.read(proto::ListImportsRequest::from(request), import_service::LIST_IMPORTS).await?)
     }
 
     /// Streams all running and recently ended imports of a repository, ordered by id.
@@ -48,7 +49,6 @@ impl Client {
     /// `import_over` if it has finished or failed, `import_not_found`.
     pub async fn cancel_import(&self, repository: &RepositoryName, id: ImportId) -> Result<Import, Error> {
         let request = CancelImport { repository: repository.clone(), id };
-        let call = |request| async { self.import_service().cancel_import(request).await };
-        done(self.mutate(proto::CancelImportRequest::from(request), call).await?)
+        done(self.mutate(proto::CancelImportRequest::from(request), import_service::CANCEL_IMPORT).await?)
     }
 }

@@ -11,6 +11,7 @@ mod config;
 mod connecting;
 mod credentials;
 mod direct;
+mod encoded;
 mod feed;
 mod gather;
 mod gc;

@@ -1,6 +1,7 @@
 //! Calls about multipart uploads. Their data is transferred in `transfer`.
 
 use braid_types::{Error, RequestId};
+use braid_wire::rpc::multipart_service;
 use braid_wire::{
     AbortMultipartUpload, CompleteMultipartUpload, CreateMultipartUpload, GetMultipartUpload,
     ListMultipartUploads, ListParts, MultipartUpload, MultipartUploads, Object, PartTarget, PartUpload,
@@ -17,8 +18,13 @@ impl Client {
         &self,
         request: CreateMultipartUpload,
     ) -> Result<MultipartUpload, Error> {
-        let call = |request| async { self.multipart_service().create_multipart_upload(request).await };
-        answer(self.read(proto::CreateMultipartUploadRequest::from(request), call).await?)
+        answer(
+            self.read(
+                proto::CreateMultipartUploadRequest::from(request),
+                multipart_service::CREATE_MULTIPART_UPLOAD,
+            )
+            .await?,
+        )
     }
 
     /// Returns a multipart upload in progress.
@@ -27,8 +33,13 @@ impl Client {
     /// `upload_not_found`.
     pub async fn get_multipart_upload(&self, upload: UploadAddress) -> Result<MultipartUpload, Error> {
         let request = GetMultipartUpload { upload };
-        let call = |request| async { self.multipart_service().get_multipart_upload(request).await };
-        answer(self.read(proto::GetMultipartUploadRequest::from(request), call).await?)
+        answer(
+            self.read(
+                proto::GetMultipartUploadRequest::from(request),
+                multipart_service::GET_MULTIPART_UPLOAD,
+            )
+            .await?,
+        )
     }
 
     /// Lists the multipart uploads in progress on a branch, ordered by path and then by id.
@@ -36,8 +47,13 @@ impl Client {
         &self,
         request: ListMultipartUploads,
     ) -> Result<MultipartUploads, Error> {
-        let call = |request| async { self.multipart_service().list_multipart_uploads(request).await };
-        answer(self.read(proto::ListMultipartUploadsRequest::from(request), call).await?)
+        answer(
+            self.read(
+                proto::ListMultipartUploadsRequest::from(request),
+                multipart_service::LIST_MULTIPART_UPLOADS,
+            )
+            .await?,
+        )
     }
 
     /// Presigns upload URLs for up to 1,000 parts, in the order of `parts`.
@@ -51,8 +67,13 @@ impl Client {
     ) -> Result<Vec<PartUpload>, Error> {
         let asked = parts.len();
         let request = PresignParts { upload, parts };
-        let call = |request| async { self.multipart_service().presign_parts(request).await };
-        as_many(asked, answer(self.read(proto::PresignPartsRequest::from(request), call).await?)?)
+        as_many(
+            asked,
+            answer(
+                self.read(proto::PresignPartsRequest::from(request), multipart_service::PRESIGN_PARTS)
+                    .await?,
+            )?,
+        )
     }
 
     /// Lists the uploaded parts, ordered by number.
@@ -60,8 +81,7 @@ impl Client {
     /// # Errors
     /// `upload_not_found`.
     pub async fn list_parts(&self, request: ListParts) -> Result<Parts, Error> {
-        let call = |request| async { self.multipart_service().list_parts(request).await };
-        answer(self.read(proto::ListPartsRequest::from(request), call).await?)
+        answer(self.read(proto::ListPartsRequest::from(request), multipart_service::LIST_PARTS).await?)
     }
 
     /// Completes a multipart upload and stages the object.
@@ -69,8 +89,13 @@ impl Client {
     /// # Errors
     /// `upload_not_found`, `invalid_parts`, `precondition_failed`.
     pub async fn complete_multipart_upload(&self, request: CompleteMultipartUpload) -> Result<Object, Error> {
-        let call = |request| async { self.multipart_service().complete_multipart_upload(request).await };
-        done(self.mutate_long(proto::CompleteMultipartUploadRequest::from(request), call).await?)
+        done(
+            self.mutate_long(
+                proto::CompleteMultipartUploadRequest::from(request),
+                multipart_service::COMPLETE_MULTIPART_UPLOAD,
+            )
+            .await?,
+        )
     }
 
     /// Completes a multipart upload under the caller's request id. A repeated request with the same id takes
@@ -83,9 +108,8 @@ impl Client {
         id: &RequestId,
         request: CompleteMultipartUpload,
     ) -> Result<Object, Error> {
-        let call = |request| async { self.multipart_service().complete_multipart_upload(request).await };
         let request = proto::CompleteMultipartUploadRequest::from(request);
-        done(self.mutate_long_as(id, request, call).await?)
+        done(self.mutate_long_as(id, request, multipart_service::COMPLETE_MULTIPART_UPLOAD).await?)
     }
 
     /// Aborts an upload and removes its parts.
@@ -94,7 +118,11 @@ impl Client {
     /// `upload_not_found`.
     pub async fn abort_multipart_upload(&self, upload: UploadAddress) -> Result<(), Error> {
         let request = AbortMultipartUpload { upload };
-        let call = |request| async { self.multipart_service().abort_multipart_upload(request).await };
-        self.read(proto::AbortMultipartUploadRequest::from(request), call).await.map(|_| ())
+        self.read(
+            proto::AbortMultipartUploadRequest::from(request),
+            multipart_service::ABORT_MULTIPART_UPLOAD,
+        )
+        .await
+        .map(|_| ())
     }
 }

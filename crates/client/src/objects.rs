@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_wire::rpc::object_service;
 use braid_wire::{
     Apply, ApplyResult, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, DeletePrefix,
     Download, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem, ListObjects,
@@ -12,6 +13,7 @@ use braid_wire::{
 
 use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
+use crate::direct::DirectCalls;
 
 impl Client {
     /// Returns the object at a path.
@@ -26,51 +28,43 @@ impl Client {
     ) -> Result<Object, Error> {
         let (repository, reference) = (repository.clone(), reference.clone());
         let request = StatObject { repository, reference, path: path.clone() };
-        let call = |request| async {
-            match self.direct() {
-                Some(objects) => objects.stat_object(request).await,
-                None => self.object_service().stat_object(request).await,
-            }
-        };
-        answer(self.read(proto::StatObjectRequest::from(request), call).await?)
+        let call = self.read_object(
+            proto::StatObjectRequest::from(request),
+            object_service::STAT_OBJECT,
+            DirectCalls::stat_object,
+        );
+        answer(call.await?)
     }
 
     /// Lists a page of objects, ordered by path.
     pub async fn list_objects(&self, request: ListObjects) -> Result<Page<ListItem>, Error> {
-        let call = |request| async {
-            match self.direct() {
-                Some(objects) => objects.list_objects(request).await,
-                None => self.object_service().list_objects(request).await,
-            }
-        };
-        answer(self.read(proto::ListObjectsRequest::from(request), call).await?)
+        let call = self.read_object(
+            proto::ListObjectsRequest::from(request),
+            object_service::LIST_OBJECTS,
+            DirectCalls::list_objects,
+        );
+        answer(call.await?)
     }
 
     /// Streams all objects from one snapshot, ordered by path.
     pub fn stream_objects(&self, request: StreamObjects) -> Entries<ListItem> {
-        self.stream(proto::StreamObjectsRequest::from(request), |client, request| async move {
-            client.object_service().stream_objects(request).await
-        })
+        self.stream(&proto::StreamObjectsRequest::from(request), object_service::STREAM_OBJECTS)
     }
 
     /// Returns the storage usage under a prefix.
     pub async fn get_usage(&self, request: GetUsage) -> Result<Usage, Error> {
-        let call = |request| async { self.object_service().get_usage(request).await };
-        answer(self.read_long(proto::GetUsageRequest::from(request), call).await?)
+        answer(self.read_long(proto::GetUsageRequest::from(request), object_service::GET_USAGE).await?)
     }
 
     /// Loads the committed entries under a prefix into the cache of the server's workers.
     pub async fn warm(&self, request: Warm) -> Result<Warmed, Error> {
-        let call = |request| async { self.object_service().warm(request).await };
-        answer(self.read_long(proto::WarmRequest::from(request), call).await?)
+        answer(self.read_long(proto::WarmRequest::from(request), object_service::WARM).await?)
     }
 
     /// Streams the usage under each common prefix, ordered by path, and then under the whole prefix; all from
     /// one snapshot.
     pub fn stream_usage(&self, request: StreamUsage) -> Entries<PrefixUsage> {
-        self.stream(proto::StreamUsageRequest::from(request), |client, request| async move {
-            client.object_service().stream_usage(request).await
-        })
+        self.stream(&proto::StreamUsageRequest::from(request), object_service::STREAM_USAGE)
     }
 
     /// Creates an upload address for one object. [`Client::upload`] performs the whole upload.
@@ -103,8 +97,12 @@ impl Client {
     ) -> Result<Upload, Error> {
         let (repository, branch) = (repository.clone(), branch.clone());
         let request = CreateUpload { repository, branch, target, without_headers };
-        let call = |request| async { self.object_service().create_upload(request).await };
-        answer(self.read(proto::CreateUploadRequest::from(request), call).await?)
+        let call = self.read_object(
+            proto::CreateUploadRequest::from(request),
+            object_service::CREATE_UPLOAD,
+            DirectCalls::create_upload,
+        );
+        answer(call.await?)
     }
 
     /// Creates upload addresses for up to 1,000 objects, in the order of `targets`.
@@ -116,8 +114,9 @@ impl Client {
     ) -> Result<Vec<Upload>, Error> {
         let asked = targets.len();
         let request = CreateUploads { repository: repository.clone(), branch: branch.clone(), targets };
-        let call = |request| async { self.object_service().create_uploads(request).await };
-        let uploads = answer(self.read(proto::CreateUploadsRequest::from(request), call).await?)?;
+        let uploads = answer(
+            self.read(proto::CreateUploadsRequest::from(request), object_service::CREATE_UPLOADS).await?,
+        )?;
         as_many(asked, uploads)
     }
 
@@ -159,8 +158,8 @@ impl Client {
     ) -> Result<Vec<Object>, Error> {
         let asked = links.len();
         let request = LinkUploads { repository: repository.clone(), branch: branch.clone(), links };
-        let call = |request| async { self.object_service().link_uploads(request).await };
-        let objects = done(self.mutate(proto::LinkUploadsRequest::from(request), call).await?)?;
+        let objects =
+            done(self.mutate(proto::LinkUploadsRequest::from(request), object_service::LINK_UPLOADS).await?)?;
         as_many(asked, objects).map_err(Error::that_may_have_happened)
     }
 
@@ -169,8 +168,7 @@ impl Client {
     /// # Errors
     /// `invalid_argument` if it cannot be linked, `upload_mismatch`, `precondition_failed`.
     pub async fn link_object(&self, request: LinkObject) -> Result<Object, Error> {
-        let call = |request| async { self.object_service().link_object(request).await };
-        done(self.mutate(proto::LinkObjectRequest::from(request), call).await?)
+        done(self.mutate(proto::LinkObjectRequest::from(request), object_service::LINK_OBJECT).await?)
     }
 
     /// Returns the download URL of an object. [`Client::download`] performs the whole download.
@@ -185,20 +183,17 @@ impl Client {
     ) -> Result<Download, Error> {
         let (repository, reference) = (repository.clone(), reference.clone());
         let request = GetDownloadUrl { repository, reference, path: path.clone() };
-        let call = |request| async {
-            match self.direct() {
-                Some(objects) => objects.get_download_url(request).await,
-                None => self.object_service().get_download_url(request).await,
-            }
-        };
-        answer(self.read(proto::GetDownloadUrlRequest::from(request), call).await?)
+        let call = self.read_object(
+            proto::GetDownloadUrlRequest::from(request),
+            object_service::GET_DOWNLOAD_URL,
+            DirectCalls::get_download_url,
+        );
+        answer(call.await?)
     }
 
     /// Streams the download URLs of all objects under a prefix from one snapshot, ordered by path.
     pub fn stream_downloads(&self, request: StreamDownloads) -> Entries<Download> {
-        self.stream(proto::StreamDownloadsRequest::from(request), |client, request| async move {
-            client.object_service().stream_downloads(request).await
-        })
+        self.stream(&proto::StreamDownloadsRequest::from(request), object_service::STREAM_DOWNLOADS)
     }
 
     /// Copies an object without copying its data.
@@ -206,8 +201,7 @@ impl Client {
     /// # Errors
     /// `object_not_found`, `precondition_failed`.
     pub async fn copy_object(&self, request: CopyObject) -> Result<Object, Error> {
-        let call = |request| async { self.object_service().copy_object(request).await };
-        done(self.mutate(proto::CopyObjectRequest::from(request), call).await?)
+        done(self.mutate(proto::CopyObjectRequest::from(request), object_service::COPY_OBJECT).await?)
     }
 
     /// Replaces the user metadata of an object.
@@ -223,8 +217,10 @@ impl Client {
     ) -> Result<Object, Error> {
         let (repository, branch, path) = (repository.clone(), branch.clone(), path.clone());
         let request = SetObjectMetadata { repository, branch, path, metadata };
-        let call = |request| async { self.object_service().set_object_metadata(request).await };
-        done(self.mutate(proto::SetObjectMetadataRequest::from(request), call).await?)
+        done(
+            self.mutate(proto::SetObjectMetadataRequest::from(request), object_service::SET_OBJECT_METADATA)
+                .await?,
+        )
     }
 
     /// Deletes an object. Returns whether it existed.
@@ -237,8 +233,10 @@ impl Client {
         let (repository, branch) = (repository.clone(), branch.clone());
         let request =
             DeleteObject { repository, branch, path: path.clone(), if_etag: None, if_generation: None };
-        let call = |request| async { self.object_service().delete_object(request).await };
-        Ok(self.mutate(proto::DeleteObjectRequest::from(request), call).await?.existed)
+        Ok(self
+            .mutate(proto::DeleteObjectRequest::from(request), object_service::DELETE_OBJECT)
+            .await?
+            .existed)
     }
 
     /// Deletes an object if it has this checksum.
@@ -255,8 +253,9 @@ impl Client {
         let (repository, branch) = (repository.clone(), branch.clone());
         let (path, if_etag) = (path.clone(), Some(etag.to_owned()));
         let request = DeleteObject { repository, branch, path, if_etag, if_generation: None };
-        let call = |request| async { self.object_service().delete_object(request).await };
-        self.mutate(proto::DeleteObjectRequest::from(request), call).await.map(|_| ())
+        self.mutate(proto::DeleteObjectRequest::from(request), object_service::DELETE_OBJECT)
+            .await
+            .map(|_| ())
     }
 
     /// Deletes exactly this version of an object.
@@ -274,8 +273,9 @@ impl Client {
         let (repository, branch, path) = (repository.clone(), branch.clone(), path.clone());
         let if_generation = Some(generation);
         let request = DeleteObject { repository, branch, path, if_etag: None, if_generation };
-        let call = |request| async { self.object_service().delete_object(request).await };
-        self.mutate(proto::DeleteObjectRequest::from(request), call).await.map(|_| ())
+        self.mutate(proto::DeleteObjectRequest::from(request), object_service::DELETE_OBJECT)
+            .await
+            .map(|_| ())
     }
 
     /// Atomically stages uploads, deletes and copies on several branches, if all preconditions hold. Returns
@@ -285,8 +285,7 @@ impl Client {
     /// `precondition_failed`, `invalid_intent`, `upload_mismatch`, `object_not_found`, `limit_exceeded`.
     pub async fn apply(&self, request: Apply) -> Result<Vec<ApplyResult>, Error> {
         let asked = request.operations.len();
-        let call = |request| async { self.object_service().apply(request).await };
-        let results = done(self.mutate(proto::ApplyRequest::from(request), call).await?)?;
+        let results = done(self.mutate(proto::ApplyRequest::from(request), object_service::APPLY).await?)?;
         as_many(asked, results).map_err(Error::that_may_have_happened)
     }
 
@@ -295,8 +294,10 @@ impl Client {
     /// # Errors
     /// `busy`.
     pub async fn delete_prefix(&self, request: DeletePrefix) -> Result<bool, Error> {
-        let call = |request| async { self.object_service().delete_prefix(request).await };
-        Ok(self.mutate(proto::DeletePrefixRequest::from(request), call).await?.existed)
+        Ok(self
+            .mutate(proto::DeletePrefixRequest::from(request), object_service::DELETE_PREFIX)
+            .await?
+            .existed)
     }
 
     /// Moves one object.
@@ -304,8 +305,7 @@ impl Client {
     /// # Errors
     /// `object_not_found`, `destination_exists`, `into_itself`.
     pub async fn move_object(&self, request: MoveObject) -> Result<(), Error> {
-        let call = |request| async { self.object_service().move_object(request).await };
-        self.mutate(proto::MoveObjectRequest::from(request), call).await.map(|_| ())
+        self.mutate(proto::MoveObjectRequest::from(request), object_service::MOVE_OBJECT).await.map(|_| ())
     }
 
     /// Atomically renames a directory.
@@ -313,8 +313,9 @@ impl Client {
     /// # Errors
     /// `object_not_found`, `destination_exists`, `into_itself`, `invalid_path`, `busy`.
     pub async fn move_directory(&self, request: MoveDirectory) -> Result<(), Error> {
-        let call = |request| async { self.object_service().move_directory(request).await };
-        self.mutate(proto::MoveDirectoryRequest::from(request), call).await.map(|_| ())
+        self.mutate(proto::MoveDirectoryRequest::from(request), object_service::MOVE_DIRECTORY)
+            .await
+            .map(|_| ())
     }
 
     /// Atomically deletes up to 10,000 objects. Returns for each whether it existed.
@@ -329,8 +330,9 @@ impl Client {
     ) -> Result<Vec<bool>, Error> {
         let asked = paths.len();
         let request = DeleteObjects { repository: repository.clone(), branch: branch.clone(), paths };
-        let call = |request| async { self.object_service().delete_objects(request).await };
-        let existed = done(self.mutate(proto::DeleteObjectsRequest::from(request), call).await?)?;
+        let existed = done(
+            self.mutate(proto::DeleteObjectsRequest::from(request), object_service::DELETE_OBJECTS).await?,
+        )?;
         as_many(asked, existed).map_err(Error::that_may_have_happened)
     }
 }

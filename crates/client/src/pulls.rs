@@ -1,6 +1,7 @@
 //! Calls about pull requests.
 
 use braid_types::{Error, PullId, RepositoryName};
+use braid_wire::rpc::pull_request_service;
 use braid_wire::{
     CreatePullRequest, GetPullRequest, ListPullRequests, MergePullRequest, MergePullRequestWithChoices, Page,
     PullRequest, PullRequestFilter, UpdatePullRequest, proto,
@@ -15,8 +16,13 @@ impl Client {
     /// # Errors
     /// `branch_not_found`, `same_branch`, `limit_exceeded`.
     pub async fn create_pull_request(&self, request: CreatePullRequest) -> Result<PullRequest, Error> {
-        let call = |request| async { self.pull_request_service().create_pull_request(request).await };
-        done(self.mutate(proto::CreatePullRequestRequest::from(request), call).await?)
+        done(
+            self.mutate(
+                proto::CreatePullRequestRequest::from(request),
+                pull_request_service::CREATE_PULL_REQUEST,
+            )
+            .await?,
+        )
     }
 
     /// Returns a pull request.
@@ -29,14 +35,21 @@ impl Client {
         id: PullId,
     ) -> Result<PullRequest, Error> {
         let request = GetPullRequest { repository: repository.clone(), id };
-        let call = |request| async { self.pull_request_service().get_pull_request(request).await };
-        answer(self.read(proto::GetPullRequestRequest::from(request), call).await?)
+        answer(
+            self.read(proto::GetPullRequestRequest::from(request), pull_request_service::GET_PULL_REQUEST)
+                .await?,
+        )
     }
 
     /// Lists a page of a repository's pull requests, without their descriptions.
     pub async fn list_pull_requests(&self, request: ListPullRequests) -> Result<Page<PullRequest>, Error> {
-        let call = |request| async { self.pull_request_service().list_pull_requests(request).await };
-        answer(self.read(proto::ListPullRequestsRequest::from(request), call).await?)
+        answer(
+            self.read(
+                proto::ListPullRequestsRequest::from(request),
+                pull_request_service::LIST_PULL_REQUESTS,
+            )
+            .await?,
+        )
     }
 
     /// Streams all pull requests of a repository with the given status, newest first, without their
@@ -65,8 +78,13 @@ impl Client {
     /// # Errors
     /// `pull_request_not_open` if it was merged, `pull_request_not_found`, `limit_exceeded`.
     pub async fn update_pull_request(&self, request: UpdatePullRequest) -> Result<PullRequest, Error> {
-        let call = |request| async { self.pull_request_service().update_pull_request(request).await };
-        done(self.mutate(proto::UpdatePullRequestRequest::from(request), call).await?)
+        done(
+            self.mutate(
+                proto::UpdatePullRequestRequest::from(request),
+                pull_request_service::UPDATE_PULL_REQUEST,
+            )
+            .await?,
+        )
     }
 
     /// Merges an open pull request. The response includes the merge commit.
@@ -74,8 +92,13 @@ impl Client {
     /// # Errors
     /// Those of [`Client::merge`], and `pull_request_not_open`, `pull_request_not_found`, `branch_not_found`.
     pub async fn merge_pull_request(&self, request: MergePullRequest) -> Result<PullRequest, Error> {
-        let call = |request| async { self.pull_request_service().merge_pull_request(request).await };
-        done(self.mutate_long(proto::MergePullRequestRequest::from(request), call).await?)
+        done(
+            self.mutate_long(
+                proto::MergePullRequestRequest::from(request),
+                pull_request_service::MERGE_PULL_REQUEST,
+            )
+            .await?,
+        )
     }
 
     /// Merges an open pull request, with choices for the conflicts of single paths.
@@ -86,7 +109,12 @@ impl Client {
         &self,
         request: MergePullRequestWithChoices,
     ) -> Result<PullRequest, Error> {
-        let call = |request| async { self.pull_request_service().merge_pull_request(request).await };
-        done(self.mutate_long(proto::MergePullRequestRequest::from(request), call).await?)
+        done(
+            self.mutate_long(
+                proto::MergePullRequestRequest::from(request),
+                pull_request_service::MERGE_PULL_REQUEST,
+            )
+            .await?,
+        )
     }
 }

@@ -1,6 +1,7 @@
 //! Calls about branches, tags and ref expressions.
 
 use braid_types::{BranchName, Error, RefExpression, RepositoryName, TagName};
+use braid_wire::rpc::ref_service;
 use braid_wire::{
     Branch, CreateBranch, CreateTag, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag,
     HardResetBranch, ListBranches, ListTags, MergeBase, Page, ResetBranch, ResetScope, ResolveRef,
@@ -16,8 +17,7 @@ impl Client {
     /// # Errors
     /// `branch_exists`, `ref_name_taken`, `ref_not_found`.
     pub async fn create_branch(&self, request: CreateBranch) -> Result<Branch, Error> {
-        let call = |request| async { self.ref_service().create_branch(request).await };
-        done(self.mutate(proto::CreateBranchRequest::from(request), call).await?)
+        done(self.mutate(proto::CreateBranchRequest::from(request), ref_service::CREATE_BRANCH).await?)
     }
 
     /// Returns a branch.
@@ -30,14 +30,12 @@ impl Client {
         branch: &BranchName,
     ) -> Result<Branch, Error> {
         let request = GetBranch { repository: repository.clone(), branch: branch.clone() };
-        let call = |request| async { self.ref_service().get_branch(request).await };
-        answer(self.read(proto::GetBranchRequest::from(request), call).await?)
+        answer(self.read(proto::GetBranchRequest::from(request), ref_service::GET_BRANCH).await?)
     }
 
     /// Lists a page of branches, ordered by name.
     pub async fn list_branches(&self, request: ListBranches) -> Result<Page<Branch>, Error> {
-        let call = |request| async { self.ref_service().list_branches(request).await };
-        answer(self.read(proto::ListBranchesRequest::from(request), call).await?)
+        answer(self.read(proto::ListBranchesRequest::from(request), ref_service::LIST_BRANCHES).await?)
     }
 
     /// Streams all branches whose names begin with `prefix`, ordered by name.
@@ -63,8 +61,7 @@ impl Client {
     /// `default_branch`.
     pub async fn delete_branch(&self, repository: &RepositoryName, branch: &BranchName) -> Result<(), Error> {
         let request = DeleteBranch { repository: repository.clone(), branch: branch.clone() };
-        let call = |request| async { self.ref_service().delete_branch(request).await };
-        self.mutate(proto::DeleteBranchRequest::from(request), call).await?;
+        self.mutate(proto::DeleteBranchRequest::from(request), ref_service::DELETE_BRANCH).await?;
         Ok(())
     }
 
@@ -76,8 +73,7 @@ impl Client {
         scope: ResetScope,
     ) -> Result<Branch, Error> {
         let request = ResetBranch { repository: repository.clone(), branch: branch.clone(), scope };
-        let call = |request| async { self.ref_service().reset_branch(request).await };
-        done(self.mutate(proto::ResetBranchRequest::from(request), call).await?)
+        done(self.mutate(proto::ResetBranchRequest::from(request), ref_service::RESET_BRANCH).await?)
     }
 
     /// Moves a branch's head to another commit.
@@ -92,8 +88,10 @@ impl Client {
     ) -> Result<Branch, Error> {
         let (repository, branch) = (repository.clone(), branch.clone());
         let request = HardResetBranch { repository, branch, reference: reference.clone() };
-        let call = |request| async { self.ref_service().hard_reset_branch(request).await };
-        done(self.mutate_long(proto::HardResetBranchRequest::from(request), call).await?)
+        done(
+            self.mutate_long(proto::HardResetBranchRequest::from(request), ref_service::HARD_RESET_BRANCH)
+                .await?,
+        )
     }
 
     /// Creates a tag at a commit.
@@ -101,8 +99,7 @@ impl Client {
     /// # Errors
     /// `tag_exists`, `ref_name_taken`, `ref_not_found`.
     pub async fn create_tag(&self, request: CreateTag) -> Result<Tag, Error> {
-        let call = |request| async { self.ref_service().create_tag(request).await };
-        done(self.mutate(proto::CreateTagRequest::from(request), call).await?)
+        done(self.mutate(proto::CreateTagRequest::from(request), ref_service::CREATE_TAG).await?)
     }
 
     /// Returns a tag.
@@ -111,14 +108,12 @@ impl Client {
     /// `tag_not_found`.
     pub async fn get_tag(&self, repository: &RepositoryName, tag: &TagName) -> Result<Tag, Error> {
         let request = GetTag { repository: repository.clone(), tag: tag.clone() };
-        let call = |request| async { self.ref_service().get_tag(request).await };
-        answer(self.read(proto::GetTagRequest::from(request), call).await?)
+        answer(self.read(proto::GetTagRequest::from(request), ref_service::GET_TAG).await?)
     }
 
     /// Lists a page of tags, ordered by name.
     pub async fn list_tags(&self, request: ListTags) -> Result<Page<Tag>, Error> {
-        let call = |request| async { self.ref_service().list_tags(request).await };
-        answer(self.read(proto::ListTagsRequest::from(request), call).await?)
+        answer(self.read(proto::ListTagsRequest::from(request), ref_service::LIST_TAGS).await?)
     }
 
     /// Streams all tags whose names begin with `prefix`, ordered by name.
@@ -137,8 +132,7 @@ impl Client {
     /// `tag_not_found`.
     pub async fn delete_tag(&self, repository: &RepositoryName, tag: &TagName) -> Result<(), Error> {
         let request = DeleteTag { repository: repository.clone(), tag: tag.clone() };
-        let call = |request| async { self.ref_service().delete_tag(request).await };
-        self.mutate(proto::DeleteTagRequest::from(request), call).await?;
+        self.mutate(proto::DeleteTagRequest::from(request), ref_service::DELETE_TAG).await?;
         Ok(())
     }
 
@@ -152,8 +146,7 @@ impl Client {
         reference: &RefExpression,
     ) -> Result<ResolvedRef, Error> {
         let request = ResolveRef { repository: repository.clone(), reference: reference.clone() };
-        let call = |request| async { self.ref_service().resolve_ref(request).await };
-        answer(self.read(proto::ResolveRefRequest::from(request), call).await?)
+        answer(self.read(proto::ResolveRefRequest::from(request), ref_service::RESOLVE_REF).await?)
     }
 
     /// Returns a best common ancestor of two commits.
@@ -168,7 +161,6 @@ impl Client {
     ) -> Result<MergeBase, Error> {
         let (left, right) = (left.clone(), right.clone());
         let request = FindMergeBase { repository: repository.clone(), left, right };
-        let call = |request| async { self.ref_service().find_merge_base(request).await };
-        answer(self.read(proto::FindMergeBaseRequest::from(request), call).await?)
+        answer(self.read(proto::FindMergeBaseRequest::from(request), ref_service::FIND_MERGE_BASE).await?)
     }
 }

@@ -1,6 +1,7 @@
 //! Calls about repositories.
 
 use braid_types::{Error, RepositoryName};
+use braid_wire::rpc::repository_service;
 use braid_wire::{
     CreateRepository, DeleteRepository, DeleteRepositoryData, DumpEvent, DumpRefs, Fsck, FsckEvent,
     GetRepository, ListRepositories, MeasureRepositoryData, Page, Repository, RepositoryDataProgress,
@@ -16,8 +17,10 @@ impl Client {
     /// # Errors
     /// `repository_exists`, `namespace_in_use`.
     pub async fn create_repository(&self, request: CreateRepository) -> Result<Repository, Error> {
-        let call = |request| async { self.repository_service().create_repository(request).await };
-        done(self.mutate(proto::CreateRepositoryRequest::from(request), call).await?)
+        done(
+            self.mutate(proto::CreateRepositoryRequest::from(request), repository_service::CREATE_REPOSITORY)
+                .await?,
+        )
     }
 
     /// Returns a repository.
@@ -26,14 +29,17 @@ impl Client {
     /// `repository_not_found`, like all calls that name a repository.
     pub async fn get_repository(&self, repository: &RepositoryName) -> Result<Repository, Error> {
         let request = GetRepository { repository: repository.clone() };
-        let call = |request| async { self.repository_service().get_repository(request).await };
-        answer(self.read(proto::GetRepositoryRequest::from(request), call).await?)
+        answer(
+            self.read(proto::GetRepositoryRequest::from(request), repository_service::GET_REPOSITORY).await?,
+        )
     }
 
     /// Lists a page of repositories, ordered by name.
     pub async fn list_repositories(&self, request: ListRepositories) -> Result<Page<Repository>, Error> {
-        let call = |request| async { self.repository_service().list_repositories(request).await };
-        answer(self.read(proto::ListRepositoriesRequest::from(request), call).await?)
+        answer(
+            self.read(proto::ListRepositoriesRequest::from(request), repository_service::LIST_REPOSITORIES)
+                .await?,
+        )
     }
 
     /// Streams all repositories whose names begin with `prefix`, ordered by name.
@@ -49,8 +55,8 @@ impl Client {
     /// Deletes a repository with its branches, tags and history.
     pub async fn delete_repository(&self, repository: &RepositoryName) -> Result<(), Error> {
         let request = DeleteRepository { repository: repository.clone() };
-        let call = |request| async { self.repository_service().delete_repository(request).await };
-        self.mutate(proto::DeleteRepositoryRequest::from(request), call).await?;
+        self.mutate(proto::DeleteRepositoryRequest::from(request), repository_service::DELETE_REPOSITORY)
+            .await?;
         Ok(())
     }
 
@@ -58,9 +64,10 @@ impl Client {
     /// totals.
     pub fn measure_repository_data(&self, repository: &RepositoryName) -> Entries<RepositoryDataProgress> {
         let request = MeasureRepositoryData { repository: repository.clone() };
-        self.stream(proto::MeasureRepositoryDataRequest::from(request), |client, request| async move {
-            client.repository_service().measure_repository_data(request).await
-        })
+        self.stream(
+            &proto::MeasureRepositoryDataRequest::from(request),
+            repository_service::MEASURE_REPOSITORY_DATA,
+        )
     }
 
     /// Permanently deletes a repository's objects in its storage namespace. Streams progress; the last item
@@ -72,25 +79,22 @@ impl Client {
     /// `precondition_failed` if another repository uses any of the data; nothing is deleted then.
     pub fn delete_repository_data(&self, repository: &RepositoryName) -> Entries<RepositoryDataProgress> {
         let request = DeleteRepositoryData { repository: repository.clone() };
-        self.mutate_with_progress(proto::DeleteRepositoryDataRequest::from(request), |client, request| async move {
-            client.repository_service().delete_repository_data(request).await
-        })
+        self.mutate_with_progress(
+            proto::DeleteRepositoryDataRequest::from(request),
+            repository_service::DELETE_REPOSITORY_DATA,
+        )
     }
 
     /// Checks the stored data of a repository. Streams faults and progress; the last item has the totals.
     pub fn fsck(&self, request: Fsck) -> Entries<FsckEvent> {
-        self.stream(proto::FsckRequest::from(request), |client, request| async move {
-            client.repository_service().fsck(request).await
-        })
+        self.stream(&proto::FsckRequest::from(request), repository_service::FSCK)
     }
 
     /// Dumps a repository's references next to its trees, in lakeFS's format. Streams progress; the last item
     /// is the result.
     pub fn dump_refs(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
         let request = DumpRefs { repository: repository.clone() };
-        self.stream(proto::DumpRefsRequest::from(request), |client, request| async move {
-            client.repository_service().dump_refs(request).await
-        })
+        self.stream(&proto::DumpRefsRequest::from(request), repository_service::DUMP_REFS)
     }
 
     /// Restores references from a dump. Streams progress; the last item is the result. Dropping the stream
@@ -99,8 +103,6 @@ impl Client {
     /// # Errors
     /// `repository_not_empty`, `dump_not_found`, `invalid_dump`, and `corrupt` for a damaged one.
     pub fn restore_refs(&self, request: RestoreRefs) -> Entries<RestoreEvent> {
-        self.mutate_with_progress(proto::RestoreRefsRequest::from(request), |client, request| async move {
-            client.repository_service().restore_refs(request).await
-        })
+        self.mutate_with_progress(proto::RestoreRefsRequest::from(request), repository_service::RESTORE_REFS)
     }
 }

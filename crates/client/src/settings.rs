@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_types::{BranchName, Error, RepositoryName, RepositoryOptions};
+use braid_wire::rpc::settings_service;
 use braid_wire::{
     BranchProtection, DeleteRetention, GetBranchProtection, GetOptions, GetRepositoryMetadata, GetRetention,
     Repository, RepositoryMetadata, Retention, SetBranchProtection, SetDefaultBranch, SetReadOnly,
@@ -20,8 +21,7 @@ impl Client {
         read_only: bool,
     ) -> Result<Repository, Error> {
         let request = SetReadOnly { repository: repository.clone(), read_only };
-        let call = |request| async { self.settings_service().set_read_only(request).await };
-        done(self.mutate(proto::SetReadOnlyRequest::from(request), call).await?)
+        done(self.mutate(proto::SetReadOnlyRequest::from(request), settings_service::SET_READ_ONLY).await?)
     }
 
     /// Makes another branch the default one, which cannot be deleted.
@@ -34,8 +34,10 @@ impl Client {
         branch: &BranchName,
     ) -> Result<Repository, Error> {
         let request = SetDefaultBranch { repository: repository.clone(), branch: branch.clone() };
-        let call = |request| async { self.settings_service().set_default_branch(request).await };
-        done(self.mutate(proto::SetDefaultBranchRequest::from(request), call).await?)
+        done(
+            self.mutate(proto::SetDefaultBranchRequest::from(request), settings_service::SET_DEFAULT_BRANCH)
+                .await?,
+        )
     }
 
     /// Returns a repository's metadata.
@@ -44,8 +46,12 @@ impl Client {
         repository: &RepositoryName,
     ) -> Result<BTreeMap<String, String>, Error> {
         let request = GetRepositoryMetadata { repository: repository.clone() };
-        let call = |request| async { self.settings_service().get_repository_metadata(request).await };
-        let found = self.read(proto::GetRepositoryMetadataRequest::from(request), call).await?;
+        let found = self
+            .read(
+                proto::GetRepositoryMetadataRequest::from(request),
+                settings_service::GET_REPOSITORY_METADATA,
+            )
+            .await?;
         answer(found).map(|RepositoryMetadata { metadata }| metadata)
     }
 
@@ -57,8 +63,12 @@ impl Client {
         &self,
         request: UpdateRepositoryMetadata,
     ) -> Result<BTreeMap<String, String>, Error> {
-        let call = |request| async { self.settings_service().update_repository_metadata(request).await };
-        let made = self.mutate(proto::UpdateRepositoryMetadataRequest::from(request), call).await?;
+        let made = self
+            .mutate(
+                proto::UpdateRepositoryMetadataRequest::from(request),
+                settings_service::UPDATE_REPOSITORY_METADATA,
+            )
+            .await?;
         done(made).map(|RepositoryMetadata { metadata }| metadata)
     }
 
@@ -68,8 +78,13 @@ impl Client {
         repository: &RepositoryName,
     ) -> Result<BranchProtection, Error> {
         let request = GetBranchProtection { repository: repository.clone() };
-        let call = |request| async { self.settings_service().get_branch_protection(request).await };
-        answer(self.read(proto::GetBranchProtectionRequest::from(request), call).await?)
+        answer(
+            self.read(
+                proto::GetBranchProtectionRequest::from(request),
+                settings_service::GET_BRANCH_PROTECTION,
+            )
+            .await?,
+        )
     }
 
     /// Replaces the rules that protect branches.
@@ -80,8 +95,13 @@ impl Client {
         &self,
         request: SetBranchProtection,
     ) -> Result<BranchProtection, Error> {
-        let call = |request| async { self.settings_service().set_branch_protection(request).await };
-        done(self.mutate(proto::SetBranchProtectionRequest::from(request), call).await?)
+        done(
+            self.mutate(
+                proto::SetBranchProtectionRequest::from(request),
+                settings_service::SET_BRANCH_PROTECTION,
+            )
+            .await?,
+        )
     }
 
     /// Returns the retention rules for commits that no branch needs.
@@ -90,8 +110,7 @@ impl Client {
     /// `setting_not_found` if that was never set.
     pub async fn get_retention(&self, repository: &RepositoryName) -> Result<Retention, Error> {
         let request = GetRetention { repository: repository.clone() };
-        let call = |request| async { self.settings_service().get_retention(request).await };
-        answer(self.read(proto::GetRetentionRequest::from(request), call).await?)
+        answer(self.read(proto::GetRetentionRequest::from(request), settings_service::GET_RETENTION).await?)
     }
 
     /// Sets the retention rules for commits.
@@ -104,27 +123,23 @@ impl Client {
         retention: Retention,
     ) -> Result<Retention, Error> {
         let request = SetRetention { repository: repository.clone(), retention };
-        let call = |request| async { self.settings_service().set_retention(request).await };
-        done(self.mutate(proto::SetRetentionRequest::from(request), call).await?)
+        done(self.mutate(proto::SetRetentionRequest::from(request), settings_service::SET_RETENTION).await?)
     }
 
     /// Deletes the retention rules for commits.
     pub async fn delete_retention(&self, repository: &RepositoryName) -> Result<(), Error> {
         let request = DeleteRetention { repository: repository.clone() };
-        let call = |request| async { self.settings_service().delete_retention(request).await };
-        self.mutate(proto::DeleteRetentionRequest::from(request), call).await?;
+        self.mutate(proto::DeleteRetentionRequest::from(request), settings_service::DELETE_RETENTION).await?;
         Ok(())
     }
 
     /// Returns a repository's options.
     pub async fn get_options(&self, request: GetOptions) -> Result<RepositoryOptions, Error> {
-        let call = |request| async { self.settings_service().get_options(request).await };
-        answer(self.read(proto::GetOptionsRequest::from(request), call).await?)
+        answer(self.read(proto::GetOptionsRequest::from(request), settings_service::GET_OPTIONS).await?)
     }
 
     /// Sets the options that are given, and returns all.
     pub async fn update_options(&self, request: UpdateOptions) -> Result<RepositoryOptions, Error> {
-        let call = |request| async { self.settings_service().update_options(request).await };
-        done(self.mutate(proto::UpdateOptionsRequest::from(request), call).await?)
+        done(self.mutate(proto::UpdateOptionsRequest::from(request), settings_service::UPDATE_OPTIONS).await?)
     }
 }

@@ -1,6 +1,7 @@
 //! Size and checksum of many objects at once.
 
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_wire::rpc::object_service;
 use braid_wire::{ObjectSummary, StatObjects, proto};
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -20,8 +21,10 @@ impl Client {
     ) -> Result<Vec<Option<ObjectSummary>>, Error> {
         let (repository, reference) = (repository.clone(), reference.clone());
         let request = StatObjects { repository, reference, paths };
-        let call = |request| async { self.object_service().stat_objects(request).await };
-        let found = match self.read(proto::StatObjectsRequest::from(request.clone()), call).await {
+        let found = match self
+            .read(proto::StatObjectsRequest::from(request.clone()), object_service::STAT_OBJECTS)
+            .await
+        {
             Ok(found) => answer::<_, Vec<ObjectSummary>>(found)?,
             Err(error) if error.code() == Code::Unimplemented => return self.stat_each(&request).await,
             Err(error) => return Err(error),

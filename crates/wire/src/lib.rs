@@ -29,6 +29,7 @@ mod pull;
 mod reference;
 mod refs_dump;
 mod repository;
+pub mod rpc;
 mod search;
 mod server;
 mod settings;

@@ -25,12 +25,16 @@ impl Object {
     /// Creates the object for an `entry` from a repository's tree or staging area. A relative address is
     /// resolved against the repository's storage `namespace`.
     pub fn resolved(path: ObjectPath, entry: Entry, namespace: &str) -> Self {
-        let generation = entry.generation();
+        Self { generation: entry.generation(), ..Self::without_generation(path, entry, namespace) }
+    }
+
+    /// As [`resolved`](Self::resolved), with generation 0.
+    pub fn without_generation(path: ObjectPath, entry: Entry, namespace: &str) -> Self {
         let address = match entry.address_type.is_whole(&entry.address) {
             true => entry.address,
             false => [namespace.trim_end_matches('/'), "/", &entry.address].concat(),
         };
-        Self { path, entry: Entry { address, address_type: AddressType::Full, ..entry }, generation }
+        Self { path, entry: Entry { address, address_type: AddressType::Full, ..entry }, generation: 0 }
     }
 }
 

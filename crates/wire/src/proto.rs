@@ -29,3 +29,9 @@ pub const MAX_HEADER_BYTES: u32 = 64 << 10;
 
 /// The header of a caller that reads and writes [inline objects](braid_types::inline) itself, and needs no URLs for them.
 pub const ACCEPT_INLINE: &str = "braid-accept-inline";
+
+/// The header of a caller that needs no generations in lists and diffs. Each costs a hash.
+pub const OMIT_GENERATIONS: &str = "braid-omit-generations";
+
+/// The header of a caller that continues after a full page of a list or a diff by name, not by the page token.
+pub const PAGE_BY_NAME: &str = "braid-page-by-name";
