@@ -140,9 +140,13 @@ impl Keys {
         Ok(Principal { user: key.user.clone(), key_id: id.to_owned() })
     }
 
-    /// Returns the owner of the key with this id, if it exists.
-    pub(crate) async fn owner(&self, id: &str) -> Result<Option<String>, AuthError> {
-        Ok(self.opened(id).await?.map(|key| key.user.clone()))
+    /// Checks that a caller who was authenticated earlier still has the key.
+    ///
+    /// # Errors
+    /// [`AuthError::Unauthenticated`] if the key is gone, or is another user's.
+    pub async fn confirm(&self, principal: &Principal) -> Result<(), AuthError> {
+        let key = self.opened(&principal.key_id).await?;
+        key.filter(|key| key.user == principal.user).map(drop).ok_or(AuthError::Unauthenticated)
     }
 
     /// Returns the key that a caller claims to have signed with, to verify the signature.

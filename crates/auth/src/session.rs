@@ -89,11 +89,9 @@ impl Sessions {
         if self.clock.now().seconds >= claims.exp {
             return Err(AuthError::Unauthenticated);
         }
-        let owner = self.keys.owner(&claims.key).await?.ok_or(AuthError::Unauthenticated)?;
-        match owner == claims.sub {
-            true => Ok(Principal { user: claims.sub, key_id: claims.key }),
-            false => Err(AuthError::Unauthenticated),
-        }
+        let principal = Principal { user: claims.sub, key_id: claims.key };
+        self.keys.confirm(&principal).await?;
+        Ok(principal)
     }
 }
 

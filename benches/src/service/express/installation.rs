@@ -18,6 +18,8 @@ use tokio::net::TcpListener;
 
 use super::storage::{Storage, stores};
 
+const USER: &str = "benchmark";
+
 /// Number of reads that warm up the store client, and the number in flight.
 const WARMING_READS: usize = 2000;
 const CONNECTIONS: usize = 16;
@@ -31,6 +33,7 @@ pub(in crate::service) struct Installation {
     /// The storage's settings during measurement.
     measured: Settings,
     parts: Parts,
+    caller: Principal,
     /// The cache options of nodes.
     node: CacheOptions,
     /// A separate store client for setup, because a client learns its store's latency.
@@ -51,6 +54,7 @@ impl Installation {
             Arc::new(Embedded::open(&file, EmbeddedSettings::default(), Arc::clone(&clock), &*random)?);
         let master = MasterKey::generate(&*random);
         let keys = Keys::open(Arc::clone(&kv), &master, Arc::clone(&clock), Arc::clone(&random)).await?;
+        let caller = Principal { user: USER.to_owned(), key_id: keys.create(USER).await?.id };
         let workers = match storage.has_worker {
             true => Some(start_worker(stores(&s3), WORKER_BYTES).await?),
             false => None,
@@ -73,6 +77,7 @@ impl Installation {
             measured: storage.settings(),
             unmeasured,
             parts,
+            caller,
             node: CacheOptions::default(),
             namespace,
             _folder: folder,
@@ -92,12 +97,12 @@ impl Installation {
 
     /// Returns a client of a node with empty caches but open connections.
     pub(in crate::service) fn new_node(&self) -> anyhow::Result<Client> {
-        client(self.parts.clone(), self.node)
+        client(self.parts.clone(), self.node, &self.caller)
     }
 
     /// Returns a client of a node used for setup.
     pub(in crate::service) fn unmeasured_node(&self) -> anyhow::Result<Client> {
-        client(Parts { stores: Arc::clone(&self.unmeasured), ..self.parts.clone() }, self.node)
+        client(Parts { stores: Arc::clone(&self.unmeasured), ..self.parts.clone() }, self.node, &self.caller)
     }
 
     /// Lets the store client open connections and learn the store's latency.
@@ -143,13 +148,12 @@ impl Installation {
 }
 
 /// Returns a client of a new node.
-fn client(parts: Parts, memory: CacheOptions) -> anyhow::Result<Client> {
+fn client(parts: Parts, memory: CacheOptions, caller: &Principal) -> anyhow::Result<Client> {
     let parts = Parts { range_memory: Arc::new(RangeMemory::new(memory)), ..parts };
     let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));
     let node = Metadata::new(parts, braid_metadata::Settings::default())?;
     let client = Client::over(node.in_process(), &ClientConfig::new(""), random, clock)?;
-    let (user, key_id) = ("benchmark".to_owned(), "benchmark".to_owned());
-    Ok(client.with_extension(Principal { user, key_id }))
+    Ok(client.with_extension(caller.clone()))
 }
 
 /// Starts an in-process worker that is reached like any other.

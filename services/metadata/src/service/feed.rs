@@ -11,8 +11,8 @@ use futures::{StreamExt, stream};
 use tonic::Request;
 
 use super::Core;
-use crate::call_handler::{Answer, span};
-use crate::events::events;
+use crate::call_handler::{Answer, principal, span};
+use crate::events::{events, while_authenticated};
 use crate::stream::Answers;
 use crate::webhooks::dead_letters;
 
@@ -25,10 +25,12 @@ impl FeedService for Core {
 
     async fn watch(&self, request: Request<proto::WatchRequest>) -> Answer<Self::WatchStream> {
         let span = span!("grpc.feed.watch", request.get_ref().repository);
+        let (keys, caller) = (Arc::clone(&self.keys), principal(&request).clone());
         let handle = |asked: wire::Watch| async move {
             let wire::Watch { repository, filter, from, consumer, until_now } = asked;
             let request = WatchRequest { filter: filter.unwrap_or_default(), from, consumer, until_now };
-            events(&self.catalog, self.catalog.repository(&repository).await?, request).await
+            let events = events(&self.catalog, self.catalog.repository(&repository).await?, request).await?;
+            Ok(while_authenticated(events, keys, caller))
         };
         self.calls.stream(span, request, handle).await
     }

@@ -1,6 +1,7 @@
 use braid_auth::Principal;
-use braid_client::{Client, ClientConfig, ListAccessKeys, ListUsers};
-use braid_types::Code;
+use braid_client::{Client, ClientConfig, ListAccessKeys, ListUsers, Watch};
+use braid_types::{Code, WatchFrom};
+use futures::TryStreamExt;
 
 use super::support::*;
 use crate::Settings;
@@ -54,4 +55,19 @@ async fn nobody_can_say_so_over_a_connection() {
     let eve = Principal { user: "ada".into(), key_id: node.key.id.clone() };
     let client = node.connect(&node.config()).with_extension(eve);
     assert_eq!(code(client.who_am_i().await), Code::Unauthenticated);
+}
+
+#[tokio::test]
+async fn a_watch_ends_when_its_access_key_is_deleted() {
+    let (node, client) = Node::with_lake().await;
+    client.create_user("grace").await.unwrap();
+    let made = client.create_access_key("grace").await.unwrap();
+    let watch =
+        Watch { repository: lake(), filter: None, from: WatchFrom::Latest, consumer: None, until_now: false };
+    let mut events = node.client_as(&made.key.id, &made.secret).watch(watch);
+    events.try_next().await.unwrap();
+
+    client.delete_access_key("grace", &made.key.id).await.unwrap();
+    node.write(&client, &main_branch(), "secret", "data").await;
+    assert_eq!(code(events.try_next().await), Code::Unauthenticated);
 }

@@ -22,12 +22,11 @@ use crate::view::Reads;
 
 /// Number of queued rows whose entries are looked up concurrently.
 const LOOKUPS: usize = 16;
-/// Intervals for polling the queues, which is how changes from other nodes are found. They double from the
-/// first up to the busy one, and up to the idle one once nothing has changed for a while.
-const FIRST_PAUSE: Duration = Duration::from_millis(1);
-const BUSY_PAUSE: Duration = Duration::from_millis(4);
-const IDLE_PAUSE: Duration = Duration::from_millis(100);
-const IDLE_AFTER: Duration = Duration::from_secs(5);
+/// Bounds of the pause between two polls of the queues, which find the changes of other nodes.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(1);
+const LONGEST_PAUSE: Duration = Duration::from_millis(100);
+/// Within these bounds, a pause is this many times shorter than the time since the last change.
+const POLLS_PER_SILENCE: u32 = 200;
 
 /// The result of one sequencer transaction.
 pub(super) struct Sequenced {
@@ -137,7 +136,7 @@ impl Context {
 
     /// Keeps sequencing until a tail has no readers left.
     pub(super) async fn follow(self, repository: RepositoryRecord, tail: Arc<Tail>) {
-        let (mut pause, mut quiet, mut end) = (FIRST_PAUSE, Duration::ZERO, 0);
+        let (mut silence, mut end) = (Duration::ZERO, 0);
         while !self.tails.retire(&repository.id, &tail) {
             let done = self.sequence(&repository).await;
             let is_drained = done.as_ref().is_ok_and(|done| done.stopped_at.is_none());
@@ -146,16 +145,11 @@ impl Context {
                 .is_ok_and(|done| done.newest.end == std::mem::replace(&mut end, done.newest.end))
             {
                 drop(tail.newest.send_replace(done.map(|done| Arc::new(done.newest))));
-                (pause, quiet) = (FIRST_PAUSE, Duration::ZERO);
+                silence = Duration::ZERO;
             }
-            (pause, quiet) = match is_drained
-                && tokio::time::timeout(pause, tail.written.notified()).await.is_err()
-            {
-                true => {
-                    ((2 * pause).min(if quiet < IDLE_AFTER { BUSY_PAUSE } else { IDLE_PAUSE }), quiet + pause)
-                }
-                false => (FIRST_PAUSE, Duration::ZERO),
-            };
+            let pause = (silence / POLLS_PER_SILENCE).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+            let is_silent = is_drained && tokio::time::timeout(pause, tail.written.notified()).await.is_err();
+            silence = if is_silent { silence + pause } else { Duration::ZERO };
         }
     }
 }
