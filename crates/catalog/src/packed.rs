@@ -2,7 +2,7 @@
 //! without them.
 
 use braid_files::is_damage;
-use braid_packs::{Manifest, Packs};
+use braid_packs::{Manifest, Packs, PathSpan};
 use braid_types::{CommitId, Result};
 
 use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
@@ -20,14 +20,19 @@ pub(crate) async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord)
 }
 
 impl Context {
-    /// Returns the packs of a repository, if it has any that can be read.
-    pub(crate) async fn open_packs(&self, reads: &dyn Reads, repository: &RepositoryRecord) -> Option<Packs> {
+    /// Returns the packs of a repository, if it has any that can be read. The caller will ask for the changes of `spans`.
+    pub(crate) async fn open_packs(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        spans: &[PathSpan],
+    ) -> Option<Packs> {
         let manifest = load_packs(reads, repository).await.ok()?.manifest;
         if manifest.commits() == 0 {
             return None;
         }
         let store = self.files(repository, Folder::Packs).ok()?;
-        let opened = Box::pin(self.packs.open(store, manifest.clone())).await;
+        let opened = Box::pin(self.packs.open_for(store, manifest.clone(), spans)).await;
         self.unless_damaged(repository, &manifest, opened).await
     }
 
@@ -114,7 +119,7 @@ impl Context {
         left: CommitId,
         right: CommitId,
     ) -> Result<Option<CommitId>> {
-        let Some(packs) = self.open_packs(reads, repository).await else { return Ok(None) };
+        let Some(packs) = self.open_packs(reads, repository, &[]).await else { return Ok(None) };
         let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
         // A base among the unpacked commits is found without reading all of them.
         if let Some(base) = merge_base_while(&commits, left, right, |id| graph.position(id).is_none()).await?

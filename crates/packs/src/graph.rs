@@ -34,25 +34,49 @@ fn short(id: &CommitId) -> u32 {
     u32::from_be_bytes(*id.as_bytes().first_chunk().expect("an id has 32 bytes"))
 }
 
-impl Graph {
-    /// Decodes the row groups of all graph packs.
-    pub(crate) fn read(groups: Vec<Group>) -> Result<Self> {
-        let commits = groups.iter().map(Group::rows).sum();
-        let (mut ranks, mut starts, mut parents) = (Vec::with_capacity(commits), vec![0], Vec::new());
-        let mut by_id = Vec::with_capacity(commits);
-        for mut group in groups {
-            let columns = GraphColumns::read(&mut group)?;
-            for (row, id) in columns.ids.iter().enumerate() {
-                let id =
-                    CommitId::from_slice(id.data()).ok_or_else(|| group.damaged("an id is malformed"))?;
-                by_id.push((short(&id), ranks.len() as Position));
-                ranks.push((columns.generations[row] as u32, columns.times[row], Reverse(id)));
-                parents.extend(columns.parent_positions.row(row).iter().map(|parent| *parent as Position));
-                starts.push(parents.len() as u32);
-            }
+/// The commits of one row group.
+pub(crate) struct GraphPart {
+    ranks: Vec<Rank>,
+    /// The end of each commit's parents in `parents`.
+    ends: Vec<u32>,
+    parents: Vec<Position>,
+    /// As in a graph, with positions counted from the part's first commit.
+    by_id: Vec<(u32, Position)>,
+}
+
+impl GraphPart {
+    pub(crate) fn read(mut group: Group) -> Result<Self> {
+        let (columns, rows) = (GraphColumns::read(&mut group)?, group.rows());
+        let (mut ranks, mut ends, mut parents) =
+            (Vec::with_capacity(rows), Vec::with_capacity(rows), Vec::new());
+        let mut by_id = Vec::with_capacity(rows);
+        for (row, id) in columns.ids.iter().enumerate() {
+            let id = CommitId::from_slice(id.data()).ok_or_else(|| group.damaged("an id is malformed"))?;
+            by_id.push((short(&id), row as Position));
+            ranks.push((columns.generations[row] as u32, columns.times[row], Reverse(id)));
+            parents.extend(columns.parent_positions.row(row).iter().map(|parent| *parent as Position));
+            ends.push(parents.len() as u32);
         }
         by_id.sort_unstable_by_key(|(short, _)| *short);
-        Ok(Self { ranks, starts, parents, by_id })
+        Ok(Self { ranks, ends, parents, by_id })
+    }
+}
+
+impl Graph {
+    /// Joins the row groups of all graph packs, which are in order.
+    pub(crate) fn of(parts: Vec<GraphPart>) -> Self {
+        let commits = parts.iter().map(|part| part.ranks.len()).sum();
+        let (mut ranks, mut starts, mut parents) = (Vec::with_capacity(commits), vec![0], Vec::new());
+        let mut by_id = Vec::with_capacity(commits);
+        for part in parts {
+            by_id.extend(part.by_id.iter().map(|(short, row)| (*short, ranks.len() as Position + row)));
+            starts.extend(part.ends.iter().map(|end| parents.len() as u32 + end));
+            ranks.extend(part.ranks);
+            parents.extend(part.parents);
+        }
+        // A stable sort merges the sorted runs.
+        by_id.sort_by_key(|(short, _)| *short);
+        Self { ranks, starts, parents, by_id }
     }
 
     /// Returns the approximate size in memory, in bytes.

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use braid_files::{FileStore, Footer};
-use braid_types::{Error, Result};
+use braid_types::{Code, Error, Result};
 use bytes::Bytes;
+use futures::future::{join, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
 use moka::future::Cache;
 use moka::policy::EvictionPolicy;
 
 use crate::commit_row::GRAPH_COLUMNS;
+use crate::graph::GraphPart;
 use crate::manifest::{PackFile, files};
 use crate::path_row::{PathRow, TOUCH_COLUMNS};
 use crate::run::Row;
@@ -87,16 +89,69 @@ pub struct Packs {
 impl PackCache {
     /// Opens the packs of a manifest, and reads their graph.
     pub async fn open(&self, store: Arc<dyn FileStore>, manifest: Manifest) -> Result<Packs> {
+        self.open_for(store, manifest, &[]).await
+    }
+
+    /// The same for a caller that will ask for the [changes](Packs::touches) of `spans`. If the graph must be read, the first of
+    /// them are read meanwhile.
+    pub async fn open_for(
+        &self,
+        store: Arc<dyn FileStore>,
+        manifest: Manifest,
+        spans: &[PathSpan],
+    ) -> Result<Packs> {
         let newest = files(&manifest.graph).last().map(|file| file.name.clone()).unwrap_or_default();
-        let graph = self.graphs.try_get_with(newest, Box::pin(self.read_graph(&*store, &manifest))).await;
+        let read = async {
+            let prefetches = spans.iter().take(READS).map(|span| self.prefetch(&*store, &manifest, span));
+            join(join_all(prefetches), self.read_graph(&store, &manifest)).await.1
+        };
+        let graph = self.graphs.try_get_with(newest, Box::pin(read)).await;
         Ok(Packs { graph: graph.map_err(Arc::unwrap_or_clone)?, store, manifest, cache: self.clone() })
     }
 
-    async fn read_graph(&self, store: &dyn FileStore, manifest: &Manifest) -> Result<Arc<Graph>> {
-        let groups = self.groups(store, files(&manifest.graph).collect()).await?;
-        let reads: Vec<_> =
-            groups.into_iter().map(|(footer, number)| footer.group(store, number, GRAPH_COLUMNS)).collect();
-        Graph::read(stream::iter(reads).buffered(READS).try_collect().await?).map(Arc::new)
+    /// Reads and decodes each row group in a task of its own.
+    async fn read_graph(&self, store: &Arc<dyn FileStore>, manifest: &Manifest) -> Result<Arc<Graph>> {
+        let groups = self.groups(&**store, files(&manifest.graph).collect()).await?;
+        let read = |(footer, number): GroupRef| {
+            let store = Arc::clone(store);
+            let part = async move { GraphPart::read(footer.group(&*store, number, GRAPH_COLUMNS).await?) };
+            let stopped =
+                |error| Error::new(Code::Internal, "packs", format!("cannot read the graph packs: {error}"));
+            async move { tokio::spawn(part).await.map_err(stopped)? }
+        };
+        let reads: Vec<_> = groups.into_iter().map(read).collect();
+        Ok(Arc::new(Graph::of(stream::iter(reads).buffered(READS).try_collect().await?)))
+    }
+
+    /// Caches the first changes of a span. A failure is met again by the read that needs them.
+    async fn prefetch(&self, store: &dyn FileStore, manifest: &Manifest, span: &PathSpan) {
+        let groups = self.path_groups(store, manifest, span).await.unwrap_or_default();
+        join_all(groups.into_iter().take(READS).map(|group| self.touches_in(store, group))).await;
+    }
+
+    /// Returns the row groups that may have changes in `span`.
+    async fn path_groups(
+        &self,
+        store: &dyn FileStore,
+        manifest: &Manifest,
+        span: &PathSpan,
+    ) -> Result<Vec<GroupRef>> {
+        let files =
+            files(&manifest.paths).filter(|file| span.overlaps(&file.first_path, &file.last_path)).collect();
+        let mut groups = self.groups(store, files).await?;
+        groups.retain(|(footer, number)| {
+            footer.bounds(*number).is_none_or(|(first, last)| span.overlaps(first, last))
+        });
+        Ok(groups)
+    }
+
+    async fn touches_in(&self, store: &dyn FileStore, (footer, number): GroupRef) -> Result<Arc<[Touch]>> {
+        let key = (Arc::clone(&footer.name), number);
+        let read = async {
+            let mut group = footer.group(store, number, TOUCH_COLUMNS).await?;
+            Ok::<_, Error>(Touch::read(&mut group)?.into())
+        };
+        self.touches.try_get_with(key, read).await.map_err(Arc::unwrap_or_clone)
     }
 
     /// Returns the row groups of these files, in order.
@@ -141,8 +196,12 @@ impl Packs {
 
     /// Visits the changes of all packed commits to the paths of `span`, in no particular order.
     pub async fn touches(&self, span: &PathSpan, mut visit: impl FnMut(&Touch) + Send) -> Result<()> {
-        let reads: Vec<_> =
-            self.groups(span).await?.into_iter().map(|group| self.touches_in(group)).collect();
+        let reads: Vec<_> = self
+            .groups(span)
+            .await?
+            .into_iter()
+            .map(|group| self.cache.touches_in(&*self.store, group))
+            .collect();
         let mut groups = stream::iter(reads).buffer_unordered(READS);
         while let Some(touches) = groups.try_next().await? {
             let first = touches.partition_point(|touch| *touch.path() < *span.start);
@@ -172,22 +231,6 @@ impl Packs {
     }
 
     async fn groups(&self, span: &PathSpan) -> Result<Vec<GroupRef>> {
-        let files = files(&self.manifest.paths)
-            .filter(|file| span.overlaps(&file.first_path, &file.last_path))
-            .collect();
-        let mut groups = self.cache.groups(&*self.store, files).await?;
-        groups.retain(|(footer, number)| {
-            footer.bounds(*number).is_none_or(|(first, last)| span.overlaps(first, last))
-        });
-        Ok(groups)
-    }
-
-    async fn touches_in(&self, (footer, number): GroupRef) -> Result<Arc<[Touch]>> {
-        let key = (Arc::clone(&footer.name), number);
-        let read = async {
-            let mut group = footer.group(&*self.store, number, TOUCH_COLUMNS).await?;
-            Ok::<_, Error>(Touch::read(&mut group)?.into())
-        };
-        self.cache.touches.try_get_with(key, read).await.map_err(Arc::unwrap_or_clone)
+        self.cache.path_groups(&*self.store, &self.manifest, span).await
     }
 }

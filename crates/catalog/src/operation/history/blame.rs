@@ -90,9 +90,10 @@ impl Context {
     ) -> Result<()> {
         let snapshot = self.snapshot().await?;
         let commits = RepositoryCommits::new(self, &snapshot, repository.id);
-        if let Some(packs) = self.open_packs(&snapshot, repository).await {
+        let span = batch.span();
+        if let Some(packs) = self.open_packs(&snapshot, repository, std::slice::from_ref(&span)).await {
             let ancestry = Ancestry::of(&commits, packs.graph(), start, false).await?;
-            let (reached, span) = (packs.graph().reachable(&ancestry.frontier, false), batch.span());
+            let reached = packs.graph().reachable(&ancestry.frontier, false);
             let visit = |touch: &Touch| {
                 if reached[touch.position as usize] && !touch.is_merged {
                     batch.note(touch.path(), touch.version, packs.graph().rank(touch.position));

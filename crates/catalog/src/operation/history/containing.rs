@@ -42,7 +42,7 @@ impl Context {
         content: &Fingerprint,
     ) -> Result<Vec<Rank>> {
         let (mut found, mut graph) = (HashMap::new(), None);
-        if let Some(packs) = self.open_packs(&self.snapshot().await?, repository).await
+        if let Some(packs) = self.open_packs(&self.snapshot().await?, repository, &[]).await
             && let Some(copies) =
                 self.unless_damaged(repository, packs.manifest(), packs.copies(content).await).await
         {

@@ -65,7 +65,7 @@ impl Context {
         if spans.is_empty() {
             return Ok(None);
         }
-        let Some(packs) = self.open_packs(reads, repository).await else { return Ok(None) };
+        let Some(packs) = self.open_packs(reads, repository, &spans).await else { return Ok(None) };
         if spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MOST_CHANGES {
             return Ok(None);
         }
