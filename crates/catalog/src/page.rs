@@ -15,6 +15,9 @@ pub struct PageRequest {
     pub token: String,
     /// Maximum number of items; 0 for the default. Capped at [`limits::PAGE_ITEMS`].
     pub size: usize,
+    /// The caller needs the next token only to know that more follows. The embedded store then keeps no state for it, which
+    /// would stop it from reusing its pages.
+    pub unpinned: bool,
 }
 
 impl PageRequest {
@@ -59,19 +62,20 @@ pub(crate) struct PageStart {
     /// The last key of the previous page.
     pub(crate) after: Option<Vec<u8>>,
     scope: [u8; 8],
+    unpinned: bool,
 }
 
 impl PageStart {
     /// Opens the snapshot that a page is read from. `scope` identifies the list, so that a token of another
     /// list is not accepted.
     pub(crate) async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
-        let scope = hash_scope(scope);
+        let (scope, unpinned) = (hash_scope(scope), request.unpinned);
         if request.token.is_empty() {
-            return Ok(Self { snapshot: context.snapshot().await?, after: None, scope });
+            return Ok(Self { snapshot: context.snapshot().await?, after: None, scope, unpinned });
         }
         let (timestamp, after) = parse(&request.token, scope)?;
         let snapshot = context.parts.kv.snapshot_at(timestamp).await?;
-        Ok(Self { snapshot, after: Some(after), scope })
+        Ok(Self { snapshot, after: Some(after), scope, unpinned })
     }
 
     /// Returns the part of `all` that the page is read from. A first page starts after the key `name`, if a
@@ -86,7 +90,9 @@ impl PageStart {
 
     /// Returns the token of the page that starts after `key`. Keeps this page's snapshot readable.
     pub(crate) fn token_after(&self, key: &[u8]) -> String {
-        self.snapshot.pin();
+        if !self.unpinned {
+            self.snapshot.pin();
+        }
         let timestamp = u64::from(self.snapshot.timestamp());
         hex::encode([&timestamp.to_be_bytes()[..], &self.scope, key].concat())
     }

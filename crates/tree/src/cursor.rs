@@ -25,6 +25,10 @@ pub trait Cursor: Send {
     /// Returns the next record, or `None` at the end and from then on until a seek.
     async fn next(&mut self) -> Result<Option<Record>, TreeError>;
 
+    /// Does what [`next`](Self::next) does if that takes no read, and saves its allocation. `Pending` means that `next` must be
+    /// called; nothing is woken.
+    fn next_ready(&mut self) -> Poll<Result<Option<Record>, TreeError>>;
+
     /// Announces which records the caller will consume, so that reads can be sized to fit. This is only a
     /// hint, and it replaces the previous one.
     fn expect(&mut self, wanted: Wanted) {
@@ -60,6 +64,8 @@ pub struct TreeCursor {
     ahead: ReadAhead,
     /// The read in flight.
     fetch: Option<Fetch>,
+    /// Whether `fetch` is to be polled before the next step: once for each block.
+    is_poll_due: bool,
     /// The corruption error that the cursor hit.
     failed: Option<TreeError>,
 }
@@ -100,6 +106,7 @@ impl TreeCursor {
             open: None,
             ahead: ReadAhead::default(),
             fetch: None,
+            is_poll_due: false,
             failed: None,
         }
     }
@@ -346,11 +353,25 @@ impl Cursor for TreeCursor {
                 None => return Ok(None),
                 Some(Step::Fetch) => self.fetch().await?,
                 Some(Step::Record { record, is_new_block }) => {
-                    if is_new_block {
+                    if std::mem::take(&mut self.is_poll_due) || is_new_block {
                         self.poll_fetch().await;
                     }
                     return Ok(Some(record));
                 }
+            }
+        }
+    }
+
+    fn next_ready(&mut self) -> Poll<Result<Option<Record>, TreeError>> {
+        if self.is_poll_due {
+            return Poll::Pending;
+        }
+        match self.step()? {
+            None => Poll::Ready(Ok(None)),
+            Some(Step::Fetch) => Poll::Pending,
+            Some(Step::Record { record, is_new_block }) => {
+                self.is_poll_due = is_new_block && self.fetch.is_some();
+                Poll::Ready(Ok(Some(record)))
             }
         }
     }

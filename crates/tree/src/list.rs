@@ -1,5 +1,7 @@
 //! Pages of a listing, with common prefixes.
 
+use std::task::Poll;
+
 use bytes::Bytes;
 
 use crate::{Cursor, Record, TreeError, Wanted, key_after, prefix_end};
@@ -62,7 +64,12 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
     let first = if query.delimiter().is_none() { most } else { 1 };
     cursor.expect(Wanted { end: prefix_end(&query.prefix), first, most: Some(most) });
     cursor.seek(&start).await?;
-    while let Some(record) = cursor.next().await? {
+    loop {
+        let next = match cursor.next_ready()? {
+            Poll::Ready(next) => next,
+            Poll::Pending => cursor.next().await?,
+        };
+        let Some(record) = next else { break };
         if !record.key.starts_with(&query.prefix) {
             break;
         }

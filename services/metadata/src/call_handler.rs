@@ -7,13 +7,13 @@ use braid_auth::Principal;
 use braid_catalog::RequestContext;
 use braid_types::{Code, Error, Random, RequestId};
 use braid_wire::{Call, status_from_error};
-use futures::Stream;
+use futures::{Stream, TryFutureExt};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 use tracing::{Instrument, Span};
 
 use crate::deadline::Deadline;
-use crate::stream::{Answers, Weigh, answers};
+use crate::stream::{Answers, Weigh, answers, batches};
 
 /// The result of a unary call.
 pub(crate) type Answer<T> = Result<Response<T>, Status>;
@@ -163,9 +163,26 @@ impl CallHandler {
         I: Weigh + Send + 'static,
         B: From<Vec<I>> + Send + 'static,
     {
+        self.stream_batches(span, request, |asked| open(asked).map_ok(batches)).await
+    }
+
+    /// Like [`stream`](Self::stream), for items that come in batches which each fit a message.
+    pub(crate) async fn stream_batches<W, T, S, I, B, F>(
+        &self,
+        span: Span,
+        request: Request<W>,
+        open: impl FnOnce(T) -> F,
+    ) -> Result<Response<Answers<B>>, Status>
+    where
+        T: TryFrom<W, Error = Error>,
+        F: Future<Output = Result<S, Error>>,
+        S: Stream<Item = Result<Vec<I>, Error>> + Send + 'static,
+        I: Send + 'static,
+        B: From<Vec<I>> + Send + 'static,
+    {
         let deadline = Deadline::of(request.metadata());
-        let items = self.handle(Call::Read, deadline, span.clone(), request, open).await?;
-        Ok(Response::new(answers(items, Call::Read, deadline, self.shutdown.draining.clone(), span)))
+        let batches = self.handle(Call::Read, deadline, span.clone(), request, open).await?;
+        Ok(Response::new(answers(batches, Call::Read, deadline, self.shutdown.draining.clone(), span)))
     }
 
     /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
@@ -186,7 +203,13 @@ impl CallHandler {
     {
         let deadline = Deadline::of(request.metadata());
         let items = self.handle_named(deadline, span.clone(), request, open).await?;
-        Ok(Response::new(answers(items, Call::Write, deadline, self.shutdown.draining.clone(), span)))
+        Ok(Response::new(answers(
+            batches(items),
+            Call::Write,
+            deadline,
+            self.shutdown.draining.clone(),
+            span,
+        )))
     }
 
     /// Parses a request and runs its handler.

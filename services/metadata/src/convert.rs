@@ -3,16 +3,15 @@
 use std::collections::BTreeMap;
 
 use braid_catalog::{
-    BranchInfo, Changed, Choices, CommitRequest, CommitText, DataProgress, DiffQuery, DifferenceKind,
-    FaultPlace, FileId, FsckEvent, FsckFault, Listing, MergeRequest, MergeSide, Names, PageRequest,
-    PickRequest, RepositoryRecord, RepositoryState, RequestContext, RetentionRules, SetAction, SetMember,
-    Side, Strategy, TagInfo, Usage,
+    BranchInfo, Choices, CommitRequest, CommitText, DataProgress, DiffQuery, DifferenceKind, FaultPlace,
+    FileId, FsckEvent, FsckFault, MergeRequest, MergeSide, Names, PageRequest, PickRequest, RepositoryRecord,
+    RepositoryState, RequestContext, RetentionRules, SetAction, SetMember, Side, Strategy, TagInfo, Usage,
 };
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
 pub(crate) fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
-    PageRequest { token: token.unwrap_or_default(), size: wire::page_items(size) }
+    PageRequest { token: token.unwrap_or_default(), size: wire::page_items(size), unpinned: false }
 }
 
 /// Returns the name filter of a listing.
@@ -99,13 +98,6 @@ pub(crate) fn object_summary(object: Option<braid_catalog::Object>) -> wire::Obj
     wire::ObjectSummary { generation, size: object.entry.size, checksum: object.entry.checksum }
 }
 
-pub(crate) fn listing(listing: Listing) -> Result<wire::ListItem, Error> {
-    match listing {
-        Listing::Object(found) => Ok(wire::ListItem::Object(object(found))),
-        Listing::CommonPrefix(prefix) => PathPrefix::new(prefix).map(wire::ListItem::CommonPrefix),
-    }
-}
-
 /// Builds the query of a diff.
 pub(crate) fn diff_query(
     prefix: PathPrefix,
@@ -114,13 +106,6 @@ pub(crate) fn diff_query(
 ) -> DiffQuery {
     let after = after.map(|after| after.to_string()).unwrap_or_default();
     DiffQuery { prefix, delimiter: delimiter.unwrap_or_default(), after }
-}
-
-pub(crate) fn diff_item(changed: Changed) -> wire::DiffItem {
-    match changed {
-        Changed::Path(side) => wire::DiffItem::Entry(diff_entry(side)),
-        Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
-    }
 }
 
 /// Converts an fsck event of a repository with this storage namespace.
@@ -150,7 +135,10 @@ pub(crate) fn usage(usage: Usage) -> wire::Usage {
     wire::Usage { objects: usage.entries, bytes: usage.data_bytes }
 }
 
-fn diff_entry(side: Side) -> wire::DiffEntry {
+pub(crate) fn diff_entry(
+    side: Side,
+    object: impl Fn(braid_catalog::Object) -> wire::Object,
+) -> wire::DiffEntry {
     wire::DiffEntry {
         path: side.path,
         kind: match side.kind {
@@ -158,7 +146,7 @@ fn diff_entry(side: Side) -> wire::DiffEntry {
             DifferenceKind::Removed => wire::DiffKind::Removed,
             DifferenceKind::Changed => wire::DiffKind::Changed,
         },
-        left: side.left.map(object),
+        left: side.left.map(&object),
         right: side.right.map(object),
         conflict: side.conflict,
     }

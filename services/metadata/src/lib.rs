@@ -21,6 +21,7 @@ mod imports;
 mod in_process;
 mod inline_copies;
 mod intent;
+mod list_options;
 mod metadata;
 mod multipart;
 mod namespaces;

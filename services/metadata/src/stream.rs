@@ -205,6 +205,8 @@ where
             return Ok(page);
         }
         request.size = (page.items.len() / 2).max(1);
+        // The rest of the page that was asked for must come from the same state.
+        request.unpinned = false;
     }
 }
 
@@ -223,18 +225,18 @@ where
 
 /// Converts `items` into a stream of messages.
 pub(crate) fn answers<I, B>(
-    items: impl Stream<Item = Result<I, Error>> + Send + 'static,
+    batches: impl Stream<Item = Result<Vec<I>, Error>> + Send + 'static,
     kind: Call,
     deadline: Deadline,
     draining: CancellationToken,
     span: Span,
 ) -> Answers<B>
 where
-    I: Weigh + Send + 'static,
+    I: Send + 'static,
     B: From<Vec<I>> + Send + 'static,
 {
     Box::pin(async_stream::stream! {
-        let mut batches = pin!(batches(items));
+        let mut batches = pin!(batches);
         loop {
             let next = next_batch(&mut batches, kind, deadline, &draining).instrument(span.clone()).await;
             match next {
@@ -267,7 +269,7 @@ async fn next_batch<I>(
 }
 
 /// Groups items into non-empty batches. Items that precede an error are still delivered.
-fn batches<I: Weigh + Send>(
+pub(crate) fn batches<I: Weigh + Send>(
     items: impl Stream<Item = Result<I, Error>> + Send,
 ) -> impl Stream<Item = Result<Vec<I>, Error>> + Send {
     async_stream::stream! {
@@ -285,6 +287,24 @@ fn batches<I: Weigh + Send>(
                 return;
             }
         }
+    }
+}
+
+/// Splits items into batches that each fit a message.
+pub(crate) fn split<I: Weigh>(mut items: Vec<I>) -> Vec<Vec<I>> {
+    let mut batches = Vec::new();
+    loop {
+        let mut weight = 0;
+        let is_full = |item: &I| {
+            weight += item.weight();
+            weight >= MESSAGE_BYTES
+        };
+        let length = items.iter().position(is_full).map_or(items.len(), |last| last + 1).min(MESSAGE_ITEMS);
+        if length == 0 {
+            return batches;
+        }
+        let rest = items.split_off(length);
+        batches.push(std::mem::replace(&mut items, rest));
     }
 }
 
@@ -338,6 +358,16 @@ mod tests {
         assert_eq!(sizes(Vec::new()).await, []);
     }
 
+    #[test]
+    fn a_page_is_split_by_the_same_bounds() {
+        let sizes = |count, weight| {
+            split((0..count).map(|_| Item(weight)).collect()).iter().map(Vec::len).collect::<Vec<_>>()
+        };
+        assert_eq!(sizes(1001, 1), [500, 500, 1]);
+        assert_eq!(sizes(5, MESSAGE_BYTES / 2), [2, 2, 1]);
+        assert!(sizes(0, 1).is_empty());
+    }
+
     #[tokio::test]
     async fn what_came_before_a_failure_is_given() {
         let failure = || Err(Error::new(Code::Corrupt, "s", "m"));
@@ -364,7 +394,8 @@ mod tests {
         let draining = CancellationToken::new();
         let items = stream::iter([Ok(Item(1))]).chain(stream::pending());
         let deadline = Deadline::of(&tonic::metadata::MetadataMap::new());
-        let mut answers: Answers<Item> = answers(items, Call::Read, deadline, draining.clone(), Span::none());
+        let mut answers: Answers<Item> =
+            answers(batches(items), Call::Read, deadline, draining.clone(), Span::none());
         assert_eq!(answers.next().await.unwrap().unwrap(), Item(1));
         draining.cancel();
         assert_eq!(answers.next().await.unwrap().unwrap_err().code(), tonic::Code::Unavailable);
@@ -376,8 +407,13 @@ mod tests {
         let mut metadata = tonic::metadata::MetadataMap::new();
         metadata.insert("grpc-timeout", "3S".parse().unwrap());
         let items = stream::pending::<Result<Item, Error>>();
-        let mut answers: Answers<Item> =
-            answers(items, Call::Read, Deadline::of(&metadata), CancellationToken::new(), Span::none());
+        let mut answers: Answers<Item> = answers(
+            batches(items),
+            Call::Read,
+            Deadline::of(&metadata),
+            CancellationToken::new(),
+            Span::none(),
+        );
         assert_eq!(answers.next().await.unwrap().unwrap_err().code(), tonic::Code::DeadlineExceeded);
     }
 }

@@ -61,7 +61,7 @@ impl Client {
     /// Fetches one page from the first node that responds.
     async fn page(&mut self, branch: &str, of: Of, token: String) -> Result<Page<Listing>> {
         let (repository, reference) = (branch_at(branch).repository, reference(branch, of));
-        let request = PageRequest { token, size: SIZE };
+        let request = PageRequest { token, size: SIZE, unpinned: false };
         let mut failed = Error::new(Code::Unavailable, branch, "no node can be reached");
         for _ in 0..ATTEMPTS {
             if let Some(node) = self.node().await {

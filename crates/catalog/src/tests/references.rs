@@ -31,12 +31,12 @@ async fn repositories_are_listed_in_pages_of_one_state_and_deleted() {
     let names = |page: &Page<RepositoryRecord>| {
         page.items.iter().map(|item| item.name.to_string()).collect::<Vec<_>>()
     };
-    let request = PageRequest { token: String::new(), size: 2 };
+    let request = PageRequest { token: String::new(), size: 2, unpinned: false };
     let first = lake.catalog.list_repositories("", &request).await.unwrap();
     assert_eq!(names(&first), ["aaa", "bbb"]);
     lake.catalog.delete_repository(&RepositoryName::new("ccc").unwrap(), &lake.by()).await.unwrap();
 
-    let request = PageRequest { token: first.next_token.clone(), size: 2 };
+    let request = PageRequest { token: first.next_token.clone(), size: 2, unpinned: false };
     let second = lake.catalog.list_repositories("", &request).await.unwrap();
     assert_eq!(names(&second), ["ccc", "lake"], "the second page shows the state of the first");
     assert_eq!(second.next_token, "");
@@ -53,11 +53,11 @@ async fn a_page_token_of_a_state_no_longer_held_is_named() {
     for name in ["a", "b", "c"] {
         lake.branch(name, "main").await;
     }
-    let request = PageRequest { token: String::new(), size: 1 };
+    let request = PageRequest { token: String::new(), size: 1, unpinned: false };
     let first = lake.catalog.list_branches(&repo(), "", &request).await.unwrap();
     lake.branch("d", "main").await;
     lake.world.clock.advance(std::time::Duration::from_secs(3600));
-    let request = PageRequest { token: first.next_token, size: 1 };
+    let request = PageRequest { token: first.next_token, size: 1, unpinned: false };
     let error = lake.catalog.list_branches(&repo(), "", &request).await.unwrap_err();
     assert_eq!(error.code(), Code::SnapshotExpired);
 }
@@ -110,7 +110,7 @@ async fn objects_tell_the_namespace_of_the_state_that_they_are_read_from() {
     lake.stage("main", &[put("a", "1"), put("b", "2")]).await.unwrap();
     let list = ListRequest::default();
     let page = async |token: String| {
-        let request = PageRequest { token, size: 1 };
+        let request = PageRequest { token, size: 1, unpinned: false };
         let page = lake.catalog.list_objects(&repo(), &expr("main"), &list, &request).await.unwrap();
         let Some(Listing::Object(object)) = page.items.into_iter().next() else { panic!("no object") };
         (object.path.to_string(), object.namespace.to_string(), page.next_token)

@@ -200,7 +200,8 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
 async fn in_pages(catalog: &Catalog, request: &DiffRequest, size: usize) -> Vec<String> {
     let (mut found, mut token) = (Vec::new(), String::new());
     loop {
-        let page = catalog.list_diff(&repo(), request, &PageRequest { token, size }).await.unwrap();
+        let page =
+            catalog.list_diff(&repo(), request, &PageRequest { token, size, unpinned: false }).await.unwrap();
         assert!(page.items.len() <= size && (page.next_token.is_empty() || page.items.len() == size));
         found.extend(page.items.iter().map(line));
         if page.next_token.is_empty() {
@@ -235,7 +236,7 @@ async fn pages_of_a_diff_show_one_state_and_tokens_belong_to_it() {
     let query = DiffQuery { delimiter: "/".into(), ..DiffQuery::default() };
     let request = DiffRequest { left: expr("main@"), right: expr("main$"), mode: DiffMode::TwoDot, query };
     let page = async |request: &DiffRequest, token: &str| {
-        let page = PageRequest { token: token.to_owned(), size: 1 };
+        let page = PageRequest { token: token.to_owned(), size: 1, unpinned: false };
         lake.catalog.list_diff(&repo(), request, &page).await
     };
     let first = page(&request, "").await.unwrap();

@@ -13,7 +13,8 @@ impl Lake {
     /// The paths of all pages.
     pub(super) async fn find(&self, at: &str, query: &str, order: SearchOrder) -> Vec<String> {
         let request = SearchRequest { prefix: prefix(""), query: query.parse().unwrap(), order };
-        let (mut page, mut paths) = (PageRequest { token: String::new(), size: 3 }, Vec::new());
+        let (mut page, mut paths) =
+            (PageRequest { token: String::new(), size: 3, unpinned: false }, Vec::new());
         loop {
             let (found, total) = self.catalog.search(&repo(), &expr(at), &request, &page).await.unwrap();
             paths.extend(found.items.into_iter().map(|object| String::from(object.path)));
@@ -58,7 +59,12 @@ async fn pages_show_one_state_and_belong_to_one_query() {
         let request =
             SearchRequest { prefix: prefix("d/"), query: query.parse().unwrap(), order: SearchOrder::Newest };
         lake.catalog
-            .search(&repo(), &expr("main"), &request, &PageRequest { token: token.into(), size: 1 })
+            .search(
+                &repo(),
+                &expr("main"),
+                &request,
+                &PageRequest { token: token.into(), size: 1, unpinned: false },
+            )
             .await
     };
     let token = search("d", "").await.unwrap().0.next_token;

@@ -147,7 +147,7 @@ async fn hidden_branches_are_listed_only_to_those_who_ask() {
         lake.catalog.make_branch(&repo(), &name, &source, true, &by).await.unwrap();
     }
     let list = async |names: Names<'static>, token: &str| {
-        let request = PageRequest { token: token.into(), size: 2 };
+        let request = PageRequest { token: token.into(), size: 2, unpinned: false };
         let page = lake.catalog.list_branches(&repo(), names, &request).await.unwrap();
         let names: Vec<_> = page.items.iter().map(|branch| branch.name.to_string()).collect();
         (names.join(" "), page.next_token)

@@ -100,7 +100,7 @@ async fn pages_of_a_listing_show_one_state() {
     }
     let list = ListRequest { delimiter: "/".into(), ..ListRequest::default() };
     let page = async |token: &str| {
-        let request = PageRequest { token: token.into(), size: 2 };
+        let request = PageRequest { token: token.into(), size: 2, unpinned: false };
         let page = lake.catalog.list_objects(&repo(), &expr("main"), &list, &request).await.unwrap();
         let names: Vec<String> = page.items.iter().map(name).collect();
         (names, page.next_token)

@@ -1,6 +1,7 @@
 //! An ordered cursor over a whole stack. It opens each interval lazily.
 
 use std::sync::Arc;
+use std::task::Poll;
 
 use async_trait::async_trait;
 use braid_kv::Snapshot;
@@ -96,6 +97,11 @@ impl Cursor for Composed {
             entered.expect(&wanted);
         }
         self.wanted = wanted;
+    }
+
+    fn next_ready(&mut self) -> Poll<Result<Option<Record>, TreeError>> {
+        let ready = self.entered.as_mut().map(Overlay::next_of_tree).transpose()?.flatten();
+        ready.map_or(Poll::Pending, |record| Poll::Ready(Ok(Some(record))))
     }
 
     async fn next(&mut self) -> Result<Option<Record>, TreeError> {

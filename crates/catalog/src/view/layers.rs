@@ -115,6 +115,14 @@ impl Layers {
         }
     }
 
+    /// Returns whether all remaining entries come after `path`, as far as that is known without a read.
+    pub(crate) fn are_known_after(&self, path: &[u8]) -> bool {
+        self.cursors.iter().all(|cursor| match cursor.buffered.front() {
+            Some((next, _)) => path < &next[..],
+            None => cursor.next_page.is_none(),
+        })
+    }
+
     /// Returns the path that [`Layers::next`] will return.
     pub(crate) async fn peek(&mut self) -> Result<Option<Bytes>> {
         let mut least: Option<Bytes> = None;

@@ -1,5 +1,7 @@
 //! An ordered cursor over one interval of a stack: staged layers on top of a tree.
 
+use std::task::Poll;
+
 use braid_tree::{Cursor, Record, TreeCursor, TreeError, TreeId, Wanted};
 use bytes::Bytes;
 
@@ -20,6 +22,8 @@ pub(crate) struct Overlay {
     tree: Option<TreePiece>,
     /// The tree's next record, read ahead to be compared with the layers'.
     ahead: Option<Record>,
+    /// Whether the tree has no further record, until the next seek or hint.
+    is_tree_done: bool,
 }
 
 impl TreePiece {
@@ -46,19 +50,19 @@ impl TreePiece {
     }
 
     pub(crate) async fn next(&mut self) -> Result<Option<Record>, TreeError> {
-        let Some(record) = self.cursor.next().await? else {
-            return Ok(None);
-        };
-        if self.shift.until().is_some_and(|until| record.key >= *until) {
-            return Ok(None);
-        }
-        Ok(Some(Record { key: self.shift.up(record.key), value: record.value }))
+        Ok(self.cursor.next().await?.and_then(|record| self.shifted(record)))
+    }
+
+    /// Returns a record under the path that readers see; `None` if it is beyond the interval.
+    fn shifted(&self, record: Record) -> Option<Record> {
+        let is_inside = self.shift.until().is_none_or(|until| record.key < *until);
+        is_inside.then(|| Record { key: self.shift.up(record.key), value: record.value })
     }
 }
 
 impl Overlay {
     pub(crate) fn new(layers: Layers, tree: Option<TreePiece>) -> Self {
-        Self { layers, tree, ahead: None }
+        Self { layers, tree, ahead: None, is_tree_done: false }
     }
 
     pub(crate) fn into_tree(self) -> Option<TreePiece> {
@@ -67,7 +71,7 @@ impl Overlay {
 
     pub(crate) async fn seek(&mut self, key: &[u8]) -> Result<(), TreeError> {
         self.layers.seek(key);
-        self.ahead = None;
+        (self.ahead, self.is_tree_done) = (None, false);
         match &mut self.tree {
             Some(tree) => tree.seek(key).await,
             None => Ok(()),
@@ -75,6 +79,7 @@ impl Overlay {
     }
 
     pub(crate) fn expect(&mut self, wanted: &Wanted) {
+        self.is_tree_done = false;
         if let Some(tree) = &mut self.tree {
             tree.expect(wanted);
         }
@@ -99,9 +104,21 @@ impl Overlay {
         }
     }
 
+    /// Returns the next record if it is the tree's, and that is known without a read.
+    pub(crate) fn next_of_tree(&mut self) -> Result<Option<Record>, TreeError> {
+        if let (None, Some(tree), false) = (&self.ahead, &mut self.tree, self.is_tree_done)
+            && let Poll::Ready(next) = tree.cursor.next_ready()?
+        {
+            self.ahead = next.and_then(|record| tree.shifted(record));
+            self.is_tree_done = self.ahead.is_none();
+        }
+        Ok(self.ahead.take_if(|record| self.layers.are_known_after(&record.key)))
+    }
+
     async fn tree_peek(&mut self) -> Result<Option<Bytes>, TreeError> {
-        if let (None, Some(tree)) = (&self.ahead, &mut self.tree) {
+        if let (None, Some(tree), false) = (&self.ahead, &mut self.tree, self.is_tree_done) {
             self.ahead = tree.next().await?;
+            self.is_tree_done = self.ahead.is_none();
         }
         Ok(self.ahead.as_ref().map(|record| record.key.clone()))
     }

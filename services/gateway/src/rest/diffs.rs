@@ -100,9 +100,9 @@ async fn page(
         page_size: None,
         page_token: None,
     };
+    let client = &caller.client.without_generations().paging_by_name();
     let page = |size, page_token| {
         let request = ListDiff { page_size: Some(size), page_token, ..request.clone() };
-        let client = &caller.client;
         async move { client.list_diff(request).await }
     };
     let (found, more) = gather(amount, page).await?;

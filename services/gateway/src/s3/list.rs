@@ -134,7 +134,7 @@ async fn paths(
         page_size: u32::try_from(query.limit).ok(),
         page_token: None,
     };
-    let page = match client.list_objects(request).await {
+    let page = match client.without_generations().paging_by_name().list_objects(request).await {
         Ok(page) => page,
         // In S3, a prefix that matches nothing is an empty listing.
         Err(error) if is_no_ref(error.code()) => return Ok(Lines::default()),

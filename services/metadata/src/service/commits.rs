@@ -6,12 +6,13 @@ use braid_catalog::{
 use braid_types::{CommitId, Error, RefExpression, RepositoryName};
 use braid_wire::proto::commit_service_server::CommitService;
 use braid_wire::{self as wire, proto};
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryStreamExt};
 use tonic::{Request, Response, Status, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, span};
 use crate::convert;
+use crate::list_options::ListOptions;
 use crate::stream::{Answers, items_of, size_limited_page};
 
 #[async_trait]
@@ -88,6 +89,7 @@ impl CommitService for Core {
 
     async fn diff(&self, request: Request<proto::DiffRequest>) -> Result<Response<Self::DiffStream>, Status> {
         let span = span!("grpc.commit.diff", request.get_ref().repository);
+        let options = ListOptions::of(&request);
         let open = |asked: wire::Diff| async move {
             let diff = DiffRequest {
                 left: asked.left,
@@ -95,14 +97,15 @@ impl CommitService for Core {
                 mode: asked.mode,
                 query: convert::diff_query(asked.prefix, asked.delimiter, asked.after),
             };
-            Ok(items(self.catalog.diff(&asked.repository, &diff).await?))
+            Ok(items(self.catalog.diff(&asked.repository, &diff).await?, options))
         };
         self.calls.stream(span, request, open).await
     }
 
     async fn list_diff(&self, request: Request<proto::ListDiffRequest>) -> Answer<proto::ListDiffResponse> {
         let span = span!("grpc.commit.list_diff", request.get_ref().repository);
-        self.calls.read(span, request, |asked| self.page_of_diff(asked)).await
+        let options = ListOptions::of(&request);
+        self.calls.read(span, request, |asked| self.page_of_diff(asked, options)).await
     }
 
     async fn diff_branch(
@@ -110,9 +113,10 @@ impl CommitService for Core {
         request: Request<proto::DiffBranchRequest>,
     ) -> Result<Response<Self::DiffBranchStream>, Status> {
         let span = span!("grpc.commit.diff_branch", request.get_ref().repository);
+        let options = ListOptions::of(&request);
         let open = |asked: wire::DiffBranch| async move {
             let query = convert::diff_query(asked.prefix, asked.delimiter, asked.after);
-            Ok(items(self.catalog.diff_branch(&asked.repository, &asked.branch, &query).await?))
+            Ok(items(self.catalog.diff_branch(&asked.repository, &asked.branch, &query).await?, options))
         };
         self.calls.stream(span, request, open).await
     }
@@ -214,18 +218,22 @@ impl CommitService for Core {
 }
 
 impl Core {
-    async fn page_of_diff(&self, asked: wire::ListDiff) -> Result<wire::Page<wire::DiffItem>, Error> {
+    async fn page_of_diff(
+        &self,
+        asked: wire::ListDiff,
+        options: ListOptions,
+    ) -> Result<wire::Page<wire::DiffItem>, Error> {
         let diff = DiffRequest {
             left: asked.left,
             right: asked.right,
             mode: asked.mode,
             query: convert::diff_query(asked.prefix, asked.delimiter, asked.after),
         };
-        let request = convert::page_request(asked.page_size, asked.page_token);
+        let request = options.page_request(asked.page_size, asked.page_token);
         let (catalog, repository, diff) = (&self.catalog, &asked.repository, &diff);
         let read = |request| async move {
             let page = catalog.list_diff(repository, diff, &request).await?;
-            convert::page(page, |changed| Ok(convert::diff_item(changed)))
+            convert::page(page, |changed| Ok(options.diff_item(changed)))
         };
         size_limited_page(request, read).await
     }
@@ -267,8 +275,12 @@ fn conflicts(found: MergeConflicts) -> impl Stream<Item = Result<wire::MergeConf
     })
 }
 
-fn items(differences: Differences) -> impl Stream<Item = Result<wire::DiffItem, Error>> + Send {
+fn items(
+    differences: Differences,
+    options: ListOptions,
+) -> impl Stream<Item = Result<wire::DiffItem, Error>> + Send {
     items_of(differences, async |mut differences| {
-        Ok(differences.next().await?.map(|changed| (convert::diff_item(changed), differences)))
+        Ok(differences.next().await?.map(|changed| (changed, differences)))
     })
+    .map_ok(move |changed| options.diff_item(changed))
 }

@@ -7,13 +7,14 @@ use braid_catalog::{
 use braid_types::{BranchName, Error, PathPrefix, RepositoryName, limits};
 use braid_wire::proto::object_service_server::ObjectService;
 use braid_wire::{self as wire, proto};
-use futures::{Stream, TryStreamExt, stream};
+use futures::{Stream, StreamExt, TryStreamExt, stream};
 use tonic::{Request, Response, Status, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, report, span};
 use crate::convert;
-use crate::stream::{Answers, items_of, size_limited_page};
+use crate::list_options::ListOptions;
+use crate::stream::{Answers, items_of, size_limited_page, split};
 use crate::uploads::{Route, check_count, write_condition};
 
 #[async_trait]
@@ -49,7 +50,8 @@ impl ObjectService for Core {
         request: Request<proto::ListObjectsRequest>,
     ) -> Answer<proto::ListObjectsResponse> {
         let span = span!("grpc.object.list_objects", request.get_ref().repository);
-        self.calls.read(span, request, |asked| self.page_of_objects(asked)).await
+        let options = ListOptions::of(&request);
+        self.calls.read(span, request, |asked| self.page_of_objects(asked, options)).await
     }
 
     async fn stream_objects(
@@ -57,12 +59,18 @@ impl ObjectService for Core {
         request: Request<proto::StreamObjectsRequest>,
     ) -> Result<Response<Self::StreamObjectsStream>, Status> {
         let span = span!("grpc.object.stream_objects", request.get_ref().repository);
+        let options = ListOptions::of(&request);
         let open = |asked: wire::StreamObjects| async move {
             let list = list_request(asked.prefix, asked.delimiter, asked.after);
-            let listed = self.listed(&asked.repository, &asked.reference, &list).await?;
-            Ok(listed.and_then(|listing| std::future::ready(convert::listing(listing))))
+            let pages = self.listed_pages(&asked.repository, &asked.reference, &list).await?;
+            let batches = pages.map(move |page| {
+                let items =
+                    page?.into_iter().map(|listing| options.list_item(listing)).collect::<Result<_, _>>()?;
+                Ok::<_, Error>(stream::iter(split(items)).map(Ok))
+            });
+            Ok(batches.try_flatten())
         };
-        self.calls.stream(span, request, open).await
+        self.calls.stream_batches(span, request, open).await
     }
 
     async fn get_usage(&self, request: Request<proto::GetUsageRequest>) -> Answer<proto::Usage> {
@@ -275,14 +283,18 @@ impl ObjectService for Core {
 
 impl Core {
     /// Returns a page of a listing, shorter than requested if it would be too large.
-    async fn page_of_objects(&self, asked: wire::ListObjects) -> Result<wire::Page<wire::ListItem>, Error> {
+    async fn page_of_objects(
+        &self,
+        asked: wire::ListObjects,
+        options: ListOptions,
+    ) -> Result<wire::Page<wire::ListItem>, Error> {
         let list = list_request(asked.prefix, asked.delimiter, asked.after);
-        let request = convert::page_request(asked.page_size, asked.page_token);
+        let request = options.page_request(asked.page_size, asked.page_token);
         let (catalog, repository, reference, list) =
             (&self.catalog, &asked.repository, &asked.reference, &list);
         let read = |request| async move {
             let page = catalog.list_objects(repository, reference, list, &request).await?;
-            convert::page(page, convert::listing)
+            convert::page(page, |listing| options.list_item(listing))
         };
         size_limited_page(request, read).await
     }

@@ -12,6 +12,7 @@ mod imports;
 mod inline;
 mod lifecycle;
 mod link_each;
+mod list_options;
 mod main_path;
 mod multipart;
 mod namespaces;

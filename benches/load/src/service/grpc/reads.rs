@@ -44,7 +44,7 @@ impl Grpc {
             delimiter: None,
             after: None,
         };
-        let mut items = self.client.stream_objects(request);
+        let mut items = self.client.without_generations().stream_objects(request);
         let (mut count, mut first, mut last) = (0, None, None);
         while let Some(item) = items.try_next().await? {
             count += 1;
@@ -68,7 +68,7 @@ impl Grpc {
             delimiter: None,
             after: None,
         };
-        let items: Vec<DiffItem> = self.client.diff(request).try_collect().await?;
+        let items: Vec<DiffItem> = self.client.without_generations().diff(request).try_collect().await?;
         Ok(Answer::items(items.len()))
     }
 

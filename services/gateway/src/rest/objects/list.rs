@@ -34,9 +34,9 @@ pub(crate) async fn list(
     let presign = query.flag("presign")?;
     let request =
         ListObjects { repository, reference, prefix, delimiter, after, page_size: None, page_token: None };
+    let client = &caller.client.without_generations().paging_by_name();
     let page = |size, page_token| {
         let request = ListObjects { page_size: Some(size), page_token, ..request.clone() };
-        let client = &caller.client;
         async move { client.list_objects(request).await }
     };
     let (items, more) = gather(amount, page).await?;

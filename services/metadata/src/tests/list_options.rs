@@ -1,0 +1,79 @@
+//! Lists and diffs without generations, and without a snapshot for their next page.
+
+use braid_client::{Client, DiffMode, ListDiff, ListItem, ListObjects, StreamObjects};
+use braid_types::Code;
+use futures::TryStreamExt;
+
+use super::support::*;
+
+fn list(page_size: u32, page_token: Option<String>) -> ListObjects {
+    let (repository, reference, page_size) = (lake(), reference("main"), Some(page_size));
+    ListObjects {
+        repository,
+        reference,
+        prefix: prefix(""),
+        delimiter: None,
+        after: None,
+        page_size,
+        page_token,
+    }
+}
+
+/// Returns the generation of the only object in a page, a stream and a diff.
+async fn generations(client: &Client) -> [u64; 3] {
+    let of = |item: &ListItem| match item {
+        ListItem::Object(object) => object.generation,
+        ListItem::CommonPrefix(_) => panic!("there is no delimiter"),
+    };
+    let ListObjects { repository, reference: at, prefix, .. } = list(1, None);
+    let stream =
+        StreamObjects { repository, reference: at, prefix: prefix.clone(), delimiter: None, after: None };
+    let diff = ListDiff {
+        repository: lake(),
+        left: reference("main@"),
+        right: reference("main$"),
+        mode: DiffMode::TwoDot,
+        prefix,
+        delimiter: None,
+        after: None,
+        page_size: None,
+        page_token: None,
+    };
+    [
+        of(&client.list_objects(list(1, None)).await.unwrap().items[0]),
+        of(&client.stream_objects(stream).try_next().await.unwrap().unwrap()),
+        changed_path(client.list_diff(diff).await.unwrap().items.remove(0)).right.unwrap().generation,
+    ]
+}
+
+#[tokio::test]
+async fn generations_are_omitted_only_on_request() {
+    let (node, client) = Node::with_lake().await;
+    node.write(&client, &main_branch(), "a", "data").await;
+    let brief = client.without_generations();
+    let generation = brief.stat_object(&lake(), &reference("main"), &path("a")).await.unwrap().generation;
+    assert_ne!(generation, 0);
+    assert_eq!(generations(&client).await, [generation; 3]);
+    assert_eq!(generations(&brief).await, [0; 3]);
+}
+
+#[tokio::test]
+async fn paging_by_name_keeps_a_snapshot_only_for_the_rest_of_a_shortened_page() {
+    const HEAVY: u32 = 600;
+    let (node, client) = Node::with_lake().await;
+    for number in 0..HEAVY {
+        let name = number.to_string();
+        node.write(&client, &main_branch(), &name, "data").await;
+        let metadata = [("note".to_owned(), "x".repeat(60_000))].into();
+        client.set_object_metadata(&lake(), &main_branch(), &path(&name), metadata).await.unwrap();
+    }
+    let by_name = client.paging_by_name();
+    let full = by_name.list_objects(list(1, None)).await.unwrap();
+    node.write(&client, &main_branch(), "later", "data").await;
+    assert_eq!(code(by_name.list_objects(list(1, full.next_page_token)).await), Code::SnapshotExpired);
+
+    let shortened = by_name.list_objects(list(HEAVY, None)).await.unwrap();
+    assert!(shortened.items.len() < HEAVY as usize);
+    node.write(&client, &main_branch(), "latest", "data").await;
+    assert_eq!(by_name.list_objects(list(1, shortened.next_page_token)).await.unwrap().items.len(), 1);
+}
