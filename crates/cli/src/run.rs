@@ -3,6 +3,7 @@
 use std::future::Future;
 
 use braid_client::{Client, ClientConfig};
+use futures::future::LocalBoxFuture;
 use indicatif::ProgressBar;
 
 use crate::command::Command;
@@ -19,7 +20,13 @@ use crate::similar::suggestion;
 
 /// Runs `command` and returns its exit code. Failures are printed on `io`'s standard error. Leaves no partial
 /// local state behind, even after an interrupt. Must be called within a Tokio runtime with time and I/O.
-pub async fn run(command: Command, options: GlobalOptions, io: Io) -> Exit {
+///
+/// The future is boxed, so that it is not compiled again in the crate that awaits it.
+pub fn run(command: Command, options: GlobalOptions, io: Io) -> LocalBoxFuture<'static, Exit> {
+    Box::pin(run_command(command, options, io))
+}
+
+async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
     let Io { stdin, stdout, stderr, terminals, environment, words, interrupted, clock, random, root } = io;
     let mut console = Console {
         format: options.output,

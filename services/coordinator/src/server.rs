@@ -9,6 +9,7 @@ use braid_types::{Clock, Random};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::proto::consensus_service_server::ConsensusServiceServer;
 use braid_wire::proto::coordinator_service_server::CoordinatorServiceServer;
+use futures::future::BoxFuture;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
@@ -47,13 +48,13 @@ impl Coordinator {
     ///
     /// # Errors
     /// If an option or the folder cannot be used.
-    pub async fn start(
+    pub fn start(
         options: CoordinatorOptions,
         clock: Arc<dyn Clock>,
         random: Arc<dyn Random>,
-    ) -> Result<Self, StartError> {
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
         let key = options.key.clone();
-        Ok(Self { core: Core::start(options, clock, random).await?, key })
+        Box::pin(async move { Ok(Self { core: Core::start(options, clock, random).await?, key }) })
     }
 
     /// Serves until `shutdown` completes.
@@ -63,8 +64,21 @@ impl Coordinator {
     pub async fn serve(
         self,
         listener: TcpListener,
-        shutdown: impl Future<Output = ()>,
+        shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), ServeError> {
+        self.serve_boxed(listener, Box::pin(shutdown)).await
+    }
+
+    /// Neither generic nor `async`, so that Raft and the server are compiled in this crate alone.
+    fn serve_boxed(
+        self,
+        listener: TcpListener,
+        shutdown: BoxFuture<'_, ()>,
+    ) -> BoxFuture<'_, Result<(), ServeError>> {
+        Box::pin(self.serve_until(listener, shutdown))
+    }
+
+    async fn serve_until(self, listener: TcpListener, shutdown: BoxFuture<'_, ()>) -> Result<(), ServeError> {
         let Self { core, key } = self;
         let stop = CancellationToken::new();
         let _on_any_end = stop.clone().drop_guard();

@@ -94,7 +94,7 @@ impl Line<'_> {
             random: Arc::new(SeededRandom::new(1)),
             root: Cli::command(),
         };
-        let exit = Box::pin(run(cli.command, cli.options, io)).await;
+        let exit = run(cli.command, cli.options, io).await;
         Ran { exit, stdout: stdout.text(), stderr: stderr.text() }
     }
 }
