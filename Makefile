@@ -24,7 +24,7 @@ help:
 	@echo "make test-chart     the Helm chart without a cluster; nothing without Helm"
 	@echo "make test-kubernetes  the image and the chart on a cluster: that of KUBECONFIG, or one made for it"
 	@echo "make bench          benchmarks; one 'figure NAME VALUE UNIT' a line"
-	@echo "make bench-gateway  benchmarks of the REST and S3 APIs beside gRPC and beside an HTTP handler that does nothing"
+	@echo "make bench-gateway  reads of data through the S3 API, beside an HTTP handler that does nothing"
 	@echo "make bench-race     Braid beside lakeFS, by REST, gRPC and S3, over one object store; needs Go; OBJECTS=5000 ROUNDS=1 makes a short run"
 	@echo "make bench-scale    clusters of 1, 2 and 4 nodes and workers on this machine; OBJECTS=5000 ROUNDS=1 makes a short run"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"

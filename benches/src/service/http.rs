@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use bytes::Bytes;
 use futures::future::try_join_all;
-use http::header::{AUTHORIZATION, HOST};
+use http::header::HOST;
 use http::{HeaderValue, Request, StatusCode};
 use http_body_util::{BodyExt, Empty};
 use hyper::client::conn::http1::{SendRequest, handshake};
@@ -23,13 +23,6 @@ pub(super) struct Callers {
     host: HeaderValue,
 }
 
-/// A GET request: a path with its query, and optional credentials.
-#[derive(Debug, Clone)]
-pub(super) struct Get {
-    pub(super) path: String,
-    pub(super) authorization: Option<HeaderValue>,
-}
-
 impl Callers {
     /// Connects `count` callers.
     pub(super) async fn connect(server: SocketAddr, count: usize) -> anyhow::Result<Self> {
@@ -37,10 +30,11 @@ impl Callers {
         Ok(Self { connections, host: HeaderValue::try_from(server.to_string())? })
     }
 
-    /// Sends each request once and reads the responses, which must be successful. Returns the time until the
+    /// Gets each target, a path with its query, once and reads the responses, which must be successful. Returns the time until the
     /// last was read.
-    pub(super) async fn each(&self, gets: Vec<Get>) -> anyhow::Result<Duration> {
-        let requests = gets.into_iter().map(|get| self.request(get)).collect::<Result<_, _>>()?;
+    pub(super) async fn each(&self, targets: &[String]) -> anyhow::Result<Duration> {
+        let request = |target: &String| Request::get(target).header(HOST, &self.host).body(Empty::new());
+        let requests = targets.iter().map(request).collect::<Result<_, _>>()?;
         let send = |connection: Arc<Mutex<SendRequest<_>>>, request: Request<_>| async move {
             let mut connection = connection.lock().await;
             connection.ready().await?;
@@ -52,15 +46,6 @@ impl Callers {
             Ok(())
         };
         spread(&self.connections, requests, send).await
-    }
-
-    fn request(&self, get: Get) -> anyhow::Result<Request<Empty<Bytes>>> {
-        let mut request = Request::get(get.path).body(Empty::new())?;
-        request.headers_mut().insert(HOST, self.host.clone());
-        if let Some(authorization) = get.authorization {
-            request.headers_mut().insert(AUTHORIZATION, authorization);
-        }
-        Ok(request)
     }
 }
 
