@@ -80,7 +80,7 @@ pub(crate) struct Run {
     #[arg(required = true, value_delimiter = ',')]
     pub(crate) workloads: Vec<Workload>,
     #[command(flatten)]
-    pub(crate) ground: TargetOptions,
+    pub(crate) target_options: TargetOptions,
     /// Number of clients, each with one call in flight [default: 1 to 32, depending on the workload]
     #[arg(long, value_parser = clients)]
     pub(crate) clients: Option<usize>,

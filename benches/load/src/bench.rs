@@ -6,7 +6,7 @@ use anyhow::{Context, ensure};
 
 use crate::arguments::{Run, TargetOptions};
 use crate::call::{Call, Expected, Request};
-use crate::crew::{ClientPool, TurnResult};
+use crate::client_pool::{ClientPool, TurnResult};
 use crate::filling::fill;
 use crate::floor::syncs_per_s;
 use crate::key::{Key, Variables, key_of};
@@ -38,40 +38,41 @@ pub(crate) struct Bench<'a> {
 }
 
 /// Returns the name of the repository.
-pub(crate) fn repository(ground: &TargetOptions) -> String {
-    ground.repository.clone().unwrap_or_else(|| format!("bench-{}", ground.objects))
+pub(crate) fn repository(target_options: &TargetOptions) -> String {
+    target_options.repository.clone().unwrap_or_else(|| format!("bench-{}", target_options.objects))
 }
 
 /// Fills the repositories of all targets that have no lake.
-pub(crate) async fn load(ground: &TargetOptions, variable: Variables<'_>) -> anyhow::Result<()> {
-    let lake = Lake { objects: ground.objects };
-    for target in &ground.targets {
-        let key = key_of(target, &ground.keys, variable)?;
-        let mut crew = ClientPool::new(target, &key, &repository(ground), PREPARING)?;
-        let namespace = ground.namespaces.iter().find(|(name, _)| *name == target.name);
+pub(crate) async fn load(target_options: &TargetOptions, variable: Variables<'_>) -> anyhow::Result<()> {
+    let lake = Lake { objects: target_options.objects };
+    for target in &target_options.targets {
+        let key = key_of(target, &target_options.keys, variable)?;
+        let mut client_pool = ClientPool::new(target, &key, &repository(target_options), PREPARING)?;
+        let namespace = target_options.namespaces.iter().find(|(name, _)| *name == target.name);
         let namespace = namespace.map(|(_, namespace)| namespace.as_str());
-        fill(&mut crew, &target.name, lake, namespace).await.with_context(|| target.name.clone())?;
+        fill(&mut client_pool, &target.name, lake, namespace).await.with_context(|| target.name.clone())?;
     }
     Ok(())
 }
 
 /// Rejects ambiguous targets and workloads that cannot run.
 pub(crate) fn check(arguments: &Run) -> anyhow::Result<()> {
-    let names: Vec<&str> = arguments.ground.targets.iter().map(|target| target.name.as_str()).collect();
+    let names: Vec<&str> =
+        arguments.target_options.targets.iter().map(|target| target.name.as_str()).collect();
     for (place, name) in names.iter().enumerate() {
         ensure!(
             !names[..place].contains(name),
             "two targets are named '{name}': give each a name, as in a=URL"
         );
     }
-    let keys = arguments.ground.keys.iter().map(|flag| flag.target.as_str());
+    let keys = arguments.target_options.keys.iter().map(|flag| flag.target.as_str());
     let processes = arguments.processes.iter().map(|flag| flag.target.as_str());
-    let namespaces = arguments.ground.namespaces.iter().map(|(name, _)| name.as_str());
+    let namespaces = arguments.target_options.namespaces.iter().map(|(name, _)| name.as_str());
     for name in keys.chain(processes).chain(namespaces) {
         ensure!(names.contains(&name), "there is no target '{name}', only {}", names.join(" and "));
     }
     for workload in &arguments.workloads {
-        for target in &arguments.ground.targets {
+        for target in &arguments.target_options.targets {
             ensure!(
                 workload.suits(target.api),
                 "'{}' cannot be measured on {}: not supported by the S3 API",
@@ -93,19 +94,19 @@ impl<'a> Bench<'a> {
         let side = |target: &Target| {
             let processes = arguments.processes.iter().filter(|flag| flag.target == target.name);
             let processes = processes.map(|flag| flag.id).collect();
-            let key = key_of(target, &arguments.ground.keys, variable)?;
+            let key = key_of(target, &arguments.target_options.keys, variable)?;
             anyhow::Ok(Side { target: target.clone(), key, processes })
         };
-        let sides = arguments.ground.targets.iter().map(side).collect::<Result<_, _>>()?;
-        Ok(Self { arguments, repository: repository(&arguments.ground), sides, run })
+        let sides = arguments.target_options.targets.iter().map(side).collect::<Result<_, _>>()?;
+        Ok(Self { arguments, repository: repository(&arguments.target_options), sides, run })
     }
 
     /// Measures one workload on all targets.
     pub(crate) async fn measure(&self, workload: Workload) -> anyhow::Result<Measured> {
         let clients = self.arguments.clients.unwrap_or(workload.clients());
-        let mut crews = Vec::with_capacity(self.sides.len());
+        let mut client_pools = Vec::with_capacity(self.sides.len());
         for side in &self.sides {
-            crews.push(ClientPool::new(&side.target, &side.key, &self.repository, clients)?);
+            client_pools.push(ClientPool::new(&side.target, &side.key, &self.repository, clients)?);
         }
         let (name, rate) = (workload.name(), self.arguments.rate);
         let series = |side: &Side| Series {
@@ -117,10 +118,10 @@ impl<'a> Bench<'a> {
         let mut measured = Measured { workload: name, clients, rate, syncs_per_s: Vec::new(), targets };
         let rounds = if workload.once() { 1..=1 } else { 0..=self.arguments.rounds };
         for round in rounds {
-            let sides = self.sides.iter().zip(&mut crews).zip(&mut measured.targets);
-            for (number, ((side, crew), series)) in sides.enumerate() {
-                let scene = self.scene(number, round, clients);
-                let turn = self.turn(workload, &scene, side, crew).await;
+            let sides = self.sides.iter().zip(&mut client_pools).zip(&mut measured.targets);
+            for (number, ((side, client_pool), series)) in sides.enumerate() {
+                let params = self.params(number, round, clients);
+                let turn = self.turn(workload, &params, side, client_pool).await;
                 let turn = turn.with_context(|| format!("{} on {}", measured.workload, side.target.name))?;
                 if round > 0 {
                     series.rounds.push(turn);
@@ -130,15 +131,15 @@ impl<'a> Bench<'a> {
                 measured.syncs_per_s.push(self.syncs().await?);
             }
         }
-        self.clear(&mut crews).await?;
+        self.clear(&mut client_pools).await?;
         Ok(measured)
     }
 
     /// Two targets may be the same server, so each gets its own branches.
-    fn scene(&self, target: usize, round: u32, clients: usize) -> TurnParams {
+    fn params(&self, target: usize, round: u32, clients: usize) -> TurnParams {
         let arguments = self.arguments;
         TurnParams {
-            lake: Lake { objects: arguments.ground.objects },
+            lake: Lake { objects: arguments.target_options.objects },
             run: format!("{}-{target}", self.run),
             round,
             clients,
@@ -152,11 +153,11 @@ impl<'a> Bench<'a> {
     async fn turn(
         &self,
         workload: Workload,
-        scene: &TurnParams,
+        params: &TurnParams,
         side: &Side,
-        crew: &mut ClientPool,
+        client_pool: &mut ClientPool,
     ) -> anyhow::Result<Round> {
-        let plan = workload.plan(scene);
+        let plan = workload.plan(params);
         if !plan.before.is_empty() {
             let mut preparing = ClientPool::new(&side.target, &side.key, &self.repository, PREPARING)?;
             for step in plan.before {
@@ -166,29 +167,29 @@ impl<'a> Bench<'a> {
         let empty_per_s = match side.target.api {
             Api::S3 => None,
             _ if workload.once() => None,
-            _ => empty(scene, crew).await?,
+            _ => empty(params, client_pool).await?,
         };
-        let longest = if scene.round == 0 { self.arguments.warm_up } else { self.arguments.seconds };
+        let longest = if params.round == 0 { self.arguments.warm_up } else { self.arguments.seconds };
         let own = [std::process::id()];
         let before = (computed(&side.processes)?, computed(&own)?);
-        let shift = crew.measure(plan.streams, self.arguments.rate, longest).await?;
+        let measured_turn = client_pool.measure(plan.streams, self.arguments.rate, longest).await?;
         let after = (computed(&side.processes)?, computed(&own)?);
         let known = !side.processes.is_empty();
         let memory = side.processes.iter().map(|id| resident_bytes(*id)).sum::<anyhow::Result<u64>>()?;
         if let Some(written) = plan.written {
-            check_written(crew, written, &shift).await?;
+            check_written(client_pool, written, &measured_turn).await?;
         }
         ensure!(
-            shift.tally.count() > 0,
+            measured_turn.tally.count() > 0,
             "no call succeeded: {}",
-            shift.tally.errors.keys().next().map_or("none was made", String::as_str)
+            measured_turn.tally.errors.keys().next().map_or("none was made", String::as_str)
         );
         Ok(Round {
             empty_per_s,
             server_seconds: known.then(|| after.0.saturating_sub(before.0).as_secs_f64()),
             client_seconds: after.1.saturating_sub(before.1).as_secs_f64(),
             server_bytes: known.then_some(memory),
-            ..round(&shift)
+            ..round(&measured_turn)
         })
     }
 
@@ -199,40 +200,40 @@ impl<'a> Bench<'a> {
     }
 
     /// Deletes the branches of this run.
-    async fn clear(&self, crews: &mut [ClientPool]) -> anyhow::Result<()> {
-        for crew in crews {
-            crew.first().ask(&Request::DeleteBranches { prefix: format!("{}-", self.run) }).await?;
+    async fn clear(&self, client_pools: &mut [ClientPool]) -> anyhow::Result<()> {
+        for client_pool in client_pools {
+            client_pool.first().ask(&Request::DeleteBranches { prefix: format!("{}-", self.run) }).await?;
         }
         Ok(())
     }
 }
 
 /// Returns the results of a turn.
-fn round(shift: &TurnResult) -> Round {
-    let kinds: Vec<_> = shift.tally.kinds().collect();
+fn round(measured_turn: &TurnResult) -> Round {
+    let kinds: Vec<_> = measured_turn.tally.kinds().collect();
     let kind = |times| Kind { calls: hdrhistogram::Histogram::len(times), latency: Latency::of(times) };
     let kinds = match kinds.len() {
         1 => std::collections::BTreeMap::new(),
         _ => kinds.into_iter().map(|(name, times)| (name.to_owned(), kind(times))).collect(),
     };
     Round {
-        seconds: shift.time.as_secs_f64(),
-        calls: shift.tally.count(),
-        items: shift.tally.items,
-        failed: shift.tally.failed,
-        errors: shift.tally.errors.clone(),
-        latency: Latency::of(&shift.tally.all()),
+        seconds: measured_turn.time.as_secs_f64(),
+        calls: measured_turn.tally.count(),
+        items: measured_turn.tally.items,
+        failed: measured_turn.tally.failed,
+        errors: measured_turn.tally.errors.clone(),
+        latency: Latency::of(&measured_turn.tally.all()),
         kinds,
         ..Round::default()
     }
 }
 
 /// Measures no-op calls per second, if the API has such a call.
-async fn empty(scene: &TurnParams, crew: &mut ClientPool) -> anyhow::Result<Option<f64>> {
+async fn empty(params: &TurnParams, client_pool: &mut ClientPool) -> anyhow::Result<Option<f64>> {
     let call = || Call::new("empty", Request::Empty, Expected::Success);
-    let streams = (0..scene.clients).map(|_| Box::new(std::iter::repeat_with(call)) as _).collect();
-    let shift = crew.measure(streams, None, EMPTY).await?;
-    Ok(Some(shift.tally.count() as f64 / shift.time.as_secs_f64()).filter(|rate| *rate > 0.0))
+    let streams = (0..params.clients).map(|_| Box::new(std::iter::repeat_with(call)) as _).collect();
+    let measured_turn = client_pool.measure(streams, None, EMPTY).await?;
+    Ok(Some(measured_turn.tally.count() as f64 / measured_turn.time.as_secs_f64()).filter(|rate| *rate > 0.0))
 }
 
 fn computed(processes: &[u32]) -> anyhow::Result<Duration> {
@@ -240,10 +241,14 @@ fn computed(processes: &[u32]) -> anyhow::Result<Duration> {
 }
 
 /// Checks that every successful write is present. A failed write may also have been applied.
-async fn check_written(crew: &mut ClientPool, written: Written, shift: &TurnResult) -> anyhow::Result<()> {
-    let succeeded = shift.tally.count();
-    let expected = Expected::Items(succeeded..=succeeded + shift.tally.failed);
+async fn check_written(
+    client_pool: &mut ClientPool,
+    written: Written,
+    measured_turn: &TurnResult,
+) -> anyhow::Result<()> {
+    let succeeded = measured_turn.tally.count();
+    let expected = Expected::Items(succeeded..=succeeded + measured_turn.tally.failed);
     let request = Request::ListAll { at: written.branch, prefix: written.prefix };
-    crew.first().call(&Call::new("check", request, expected)).await.context("after the writes")?;
+    client_pool.first().call(&Call::new("check", request, expected)).await.context("after the writes")?;
     Ok(())
 }

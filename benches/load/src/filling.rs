@@ -3,8 +3,8 @@
 use anyhow::{Context, ensure};
 
 use crate::call::{Call, Expected, List, Request};
+use crate::client_pool::ClientPool;
 use crate::count::grouped;
-use crate::crew::ClientPool;
 use crate::lake::{self, Lake, ROOT, SEED_BYTES, SEEDS};
 
 const MAIN: &str = "main";
@@ -17,28 +17,28 @@ const BATCH: usize = 1000;
 
 /// Fills the repository, or resumes an incomplete fill. Reports progress on standard error.
 pub(crate) async fn fill(
-    crew: &mut ClientPool,
+    client_pool: &mut ClientPool,
     name: &str,
     lake: Lake,
     namespace: Option<&str>,
 ) -> anyhow::Result<()> {
-    crew.first().create_repository(namespace).await.context("cannot create the repository")?;
-    if is_there(crew, SEEDS[1]).await? && is_there(crew, &lake::path(lake.objects - 1)).await? {
-        return check_end(crew, lake).await;
+    client_pool.first().create_repository(namespace).await.context("cannot create the repository")?;
+    if is_there(client_pool, SEEDS[1]).await? && is_there(client_pool, &lake::path(lake.objects - 1)).await? {
+        return check_end(client_pool, lake).await;
     }
-    seed(crew).await?;
+    seed(client_pool).await?;
     for first in (0..lake.objects).step_by(PART as usize) {
         let end = (first + PART).min(lake.objects);
-        if !is_there(crew, &lake::path(end - 1)).await? {
-            fill_part(crew, first..end).await?;
+        if !is_there(client_pool, &lake::path(end - 1)).await? {
+            fill_part(client_pool, first..end).await?;
         }
         eprintln!("{name}: {} of {} objects", grouped(end), grouped(lake.objects));
     }
-    check_end(crew, lake).await
+    check_end(client_pool, lake).await
 }
 
 /// Returns whether this path is committed.
-async fn is_there(crew: &mut ClientPool, path: &str) -> anyhow::Result<bool> {
+async fn is_there(client_pool: &mut ClientPool, path: &str) -> anyhow::Result<bool> {
     let request = Request::List(List {
         at: COMMITTED.to_owned(),
         prefix: path.to_owned(),
@@ -46,35 +46,36 @@ async fn is_there(crew: &mut ClientPool, path: &str) -> anyhow::Result<bool> {
         amount: 1,
         directories: false,
     });
-    Ok(crew.first().ask(&request).await?.items > 0)
+    Ok(client_pool.first().ask(&request).await?.items > 0)
 }
 
 /// Uploads the seed objects, whose content all other objects share.
-async fn seed(crew: &mut ClientPool) -> anyhow::Result<()> {
-    if is_there(crew, SEEDS[1]).await? {
+async fn seed(client_pool: &mut ClientPool) -> anyhow::Result<()> {
+    if is_there(client_pool, SEEDS[1]).await? {
         return Ok(());
     }
     for (number, path) in SEEDS.into_iter().enumerate() {
         let (branch, path, bytes) = (MAIN.to_owned(), path.to_owned(), SEED_BYTES as usize);
         let expected = Expected::Object { path: path.clone(), bytes: SEED_BYTES };
         let put = Request::Put { branch, path, bytes, fill: b'0' + number as u8 };
-        crew.first().call(&Call::new("put", put, expected)).await?;
+        client_pool.first().call(&Call::new("put", put, expected)).await?;
     }
-    commit(crew).await
+    commit(client_pool).await
 }
 
-async fn fill_part(crew: &mut ClientPool, numbers: std::ops::Range<u64>) -> anyhow::Result<()> {
+async fn fill_part(client_pool: &mut ClientPool, numbers: std::ops::Range<u64>) -> anyhow::Result<()> {
     let paths: Vec<String> = numbers.map(lake::path).collect();
     let copy = |paths: &[String]| {
         let (branch, source) = (MAIN.to_owned(), SEEDS[0].to_owned());
         Call::preparing(Request::Copy { branch, source, paths: paths.to_vec() })
     };
-    crew.each(paths.chunks(BATCH).map(copy).collect()).await?;
-    commit(crew).await
+    client_pool.each(paths.chunks(BATCH).map(copy).collect()).await?;
+    commit(client_pool).await
 }
 
-async fn commit(crew: &mut ClientPool) -> anyhow::Result<()> {
-    crew.first()
+async fn commit(client_pool: &mut ClientPool) -> anyhow::Result<()> {
+    client_pool
+        .first()
         .ask(&Request::Commit { branch: MAIN.to_owned() })
         .await
         .context("the lake cannot be committed")?;
@@ -82,11 +83,11 @@ async fn commit(crew: &mut ClientPool) -> anyhow::Result<()> {
 }
 
 /// Checks the lake's size, since the expected responses depend on it.
-async fn check_end(crew: &mut ClientPool, lake: Lake) -> anyhow::Result<()> {
+async fn check_end(client_pool: &mut ClientPool, lake: Lake) -> anyhow::Result<()> {
     let after = lake::path(lake.objects - 1);
     let list =
         List { at: COMMITTED.to_owned(), prefix: ROOT.to_owned(), after, amount: 1, directories: false };
-    let more = crew.first().ask(&Request::List(list)).await?.items;
+    let more = client_pool.first().ask(&Request::List(list)).await?.items;
     ensure!(
         more == 0,
         "the repository already has more than {} objects: use another one",

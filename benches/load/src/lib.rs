@@ -1,14 +1,14 @@
 //! A load generator that compares servers of versioned data.
 //!
 //! A *target* is a server, a *workload* defines the requests, and a *round* gives each target one turn.
-//! `workload` generates requests without any I/O; a `crew` of clients sends them through `service`.
+//! `workload` generates requests without any I/O; a `client_pool` of clients sends them through `service`.
 
 mod arguments;
 mod bench;
 mod call;
+mod client_pool;
 mod comparison;
 mod count;
-mod crew;
 mod filling;
 mod floor;
 mod key;
@@ -53,7 +53,7 @@ pub async fn run<Argument: Into<OsString> + Clone>(
 ) -> anyhow::Result<()> {
     match Arguments::try_parse_from(arguments)?.command {
         Command::Run(run) => Box::pin(measure(&run, variable, out)).await,
-        Command::Load(ground) => Box::pin(bench::load(&ground, variable)).await,
+        Command::Load(target_options) => Box::pin(bench::load(&target_options, variable)).await,
         Command::Compare { before, after } => {
             let compared = comparison::compare(&comparison::read(&before)?, &comparison::read(&after)?)?;
             Ok(out.write_all(compared.as_bytes())?)
@@ -72,7 +72,7 @@ async fn measure(arguments: &Run, variable: Variables<'_>, out: &mut dyn Write) 
     bench::check(arguments)?;
     let started_at = SystemClock.now();
     let bench = Bench::new(arguments, variable, format!("bench-{:x}", started_at.seconds))?;
-    bench::load(&arguments.ground, variable).await?;
+    bench::load(&arguments.target_options, variable).await?;
     let mut workloads = Vec::with_capacity(arguments.workloads.len());
     for workload in &arguments.workloads {
         let measured = bench.measure(*workload).await?;
@@ -87,7 +87,7 @@ async fn measure(arguments: &Run, variable: Variables<'_>, out: &mut dyn Write) 
         format: FORMAT,
         started_at: started_at.to_string(),
         cores: std::thread::available_parallelism()?.get(),
-        objects: arguments.ground.objects,
+        objects: arguments.target_options.objects,
         workloads,
     };
     if let Some(file) = &arguments.json {

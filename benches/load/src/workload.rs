@@ -3,15 +3,15 @@
 
 mod heads;
 mod mix;
+mod params;
 mod reading;
-mod scene;
 mod writing;
 
 use clap::ValueEnum;
 
 use crate::call::Call;
 use crate::target::Api;
-pub(crate) use scene::TurnParams;
+pub(crate) use params::TurnParams;
 
 /// The available workloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -111,27 +111,27 @@ impl Workload {
     }
 
     /// Returns the plan for a turn.
-    pub(crate) fn plan(self, scene: &TurnParams) -> Plan {
+    pub(crate) fn plan(self, params: &TurnParams) -> Plan {
         match self {
-            Self::Stat => reading::committed(scene),
-            Self::StatStaged => reading::staged(scene),
-            Self::StatMixed => reading::mixed(scene),
-            Self::Cold => reading::cold(scene),
-            Self::List => reading::pages(scene),
-            Self::ListFull => reading::all(scene),
-            Self::ListDirectories => reading::directories(scene),
-            Self::Put => writing::put(scene, false),
-            Self::PutPresigned => writing::put(scene, true),
-            Self::Branch => writing::branches(scene),
-            Self::Rename => writing::renames(scene),
-            Self::Import => writing::imports(scene),
-            Self::Commit => heads::commits(scene),
-            Self::Merge => heads::merges(scene),
-            Self::MergeTrain => heads::train(scene),
-            Self::Diff => heads::diffs(scene),
-            Self::Log => heads::log(scene),
-            Self::Spotify => mix::spotify(scene),
-            Self::Lakefs => mix::lakefs(scene),
+            Self::Stat => reading::committed(params),
+            Self::StatStaged => reading::staged(params),
+            Self::StatMixed => reading::mixed(params),
+            Self::Cold => reading::cold(params),
+            Self::List => reading::pages(params),
+            Self::ListFull => reading::all(params),
+            Self::ListDirectories => reading::directories(params),
+            Self::Put => writing::put(params, false),
+            Self::PutPresigned => writing::put(params, true),
+            Self::Branch => writing::branches(params),
+            Self::Rename => writing::renames(params),
+            Self::Import => writing::imports(params),
+            Self::Commit => heads::commits(params),
+            Self::Merge => heads::merges(params),
+            Self::MergeTrain => heads::train(params),
+            Self::Diff => heads::diffs(params),
+            Self::Log => heads::log(params),
+            Self::Spotify => mix::spotify(params),
+            Self::Lakefs => mix::lakefs(params),
         }
     }
 }
@@ -152,10 +152,10 @@ impl Plan {
 }
 
 /// Distributes these calls round-robin among the clients.
-fn dealt(scene: &TurnParams, calls: Vec<Call>) -> Vec<Stream> {
-    let mut hands: Vec<Vec<Call>> = (0..scene.clients).map(|_| Vec::new()).collect();
+fn dealt(params: &TurnParams, calls: Vec<Call>) -> Vec<Stream> {
+    let mut hands: Vec<Vec<Call>> = (0..params.clients).map(|_| Vec::new()).collect();
     for (number, call) in calls.into_iter().enumerate() {
-        hands[number % scene.clients].push(call);
+        hands[number % params.clients].push(call);
     }
     hands.into_iter().map(|hand| Box::new(hand.into_iter()) as Stream).collect()
 }

@@ -122,7 +122,7 @@ impl Client {
         Self { accepts_inline: true, ..self.clone() }
     }
 
-    /// The same client, in whose lists and diffs every object has generation 0. That makes long ones about twice as fast.
+    /// The same client, in whose lists and diffs every object has generation 0. That saves the server a hash of each.
     #[must_use]
     pub fn without_generations(&self) -> Self {
         Self { omits_generations: true, ..self.clone() }

@@ -108,7 +108,7 @@ impl Node {
             Self::Term(wanted, test) => {
                 let mut is_found = false;
                 visit_entry(entry, &mut |field, kind, value| {
-                    is_found |= field == wanted && test.passes(kind, value)
+                    is_found |= field == wanted && test.passes(kind, value);
                 });
                 is_found
             }

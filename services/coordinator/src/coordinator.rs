@@ -12,8 +12,8 @@ use tokio::time::timeout;
 use tonic::Status;
 
 use crate::coordinators::{Coordinators, refer_to};
+use crate::failure_detector::Beats;
 use crate::group::{Group, config};
-use crate::lookout::Beats;
 use crate::members::{Change, Command, Members};
 use crate::network::Network;
 use crate::storage::{Log, Machine};

@@ -7,7 +7,7 @@ use braid_wire::proto::{BeatRequest, LeaveRequest};
 use tokio::time::{interval, sleep, timeout};
 
 use crate::coordinators::{AskError, Coordinators};
-use crate::lookout::BEAT_INTERVAL;
+use crate::failure_detector::BEAT_INTERVAL;
 use crate::members::Worker;
 use crate::record::worker_to_wire;
 

@@ -20,7 +20,7 @@ use tonic::{Request, Status};
 
 use crate::consensus::Consensus;
 use crate::coordinator::{CoordinatorOptions, Core, StartError};
-use crate::lookout::FailureDetector;
+use crate::failure_detector::FailureDetector;
 use crate::service::Service;
 
 /// Interval at which the leader checks for lost workers.
@@ -141,17 +141,18 @@ impl Core {
     async fn lead(&self) {
         let mut ticks = interval(LOOK_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut lookout: Option<(u64, FailureDetector)> = None;
+        let mut failure_detector: Option<(u64, FailureDetector)> = None;
         loop {
             ticks.tick().await;
             let (now, term) = (Instant::now(), self.metrics().current_term);
             if self.check_leads().is_err() {
-                lookout = None;
+                failure_detector = None;
                 continue;
             }
             self.finish_change().await;
-            let current = lookout.take().filter(|(known, _)| *known == term);
-            let (_, looking) = lookout.insert(current.unwrap_or_else(|| (term, FailureDetector::new(now))));
+            let current = failure_detector.take().filter(|(known, _)| *known == term);
+            let (_, looking) =
+                failure_detector.insert(current.unwrap_or_else(|| (term, FailureDetector::new(now))));
             let lost = looking.lost(&self.members.borrow(), &self.beats, now);
             for change in lost {
                 tracing::warn!(?change, "a worker is lost");

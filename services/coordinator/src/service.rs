@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
 use crate::coordinator::Core;
-use crate::lookout::BEAT_INTERVAL;
+use crate::failure_detector::BEAT_INTERVAL;
 use crate::members::{Change, Members, Worker};
 use crate::record::{Malformed, process_from_wire, worker_from_wire, worker_to_wire};
 

@@ -46,7 +46,7 @@ async fn without_a_majority_the_last_ring_stays() {
         ground.kill(*place).await;
     }
     worker.kill();
-    sleep(crate::lookout::LOST_AFTER + Duration::from_secs(1)).await;
+    sleep(crate::failure_detector::LOST_AFTER + Duration::from_secs(1)).await;
     let mut node = ground.node();
     assert_eq!(node.sees(&["one:1"]).await, ring);
     assert!(!ground.leads(last), "workers that it hears may be lost to a new leader");
@@ -64,7 +64,7 @@ async fn a_worker_that_stops_leaves_at_once_and_one_that_is_killed_is_found_lost
     let stopped = Instant::now();
     one.leave().await;
     node.sees(&["two:1"]).await;
-    assert!(stopped.elapsed() < crate::lookout::LOST_AFTER, "{:?}", stopped.elapsed());
+    assert!(stopped.elapsed() < crate::failure_detector::LOST_AFTER, "{:?}", stopped.elapsed());
     two.kill();
     node.sees(&[]).await;
 }

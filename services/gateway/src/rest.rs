@@ -20,6 +20,7 @@ mod headers;
 mod imports;
 mod merges;
 mod names;
+mod not_implemented;
 mod objects;
 mod openapi;
 mod pulls;
@@ -34,7 +35,6 @@ mod statistics;
 mod tags;
 mod tasks;
 mod trees;
-mod unbuilt;
 mod users;
 mod view;
 
@@ -103,7 +103,7 @@ async fn health() -> StatusCode {
 /// Returns the routes that need authentication.
 fn closed() -> OpenApiRouter<App> {
     let described = CLOSED.iter().fold(OpenApiRouter::new(), |all, routes| all.merge(routes()));
-    described.merge(unbuilt::routes().into())
+    described.merge(not_implemented::routes().into())
 }
 
 /// The authenticated routes of each module.

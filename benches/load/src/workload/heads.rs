@@ -1,6 +1,6 @@
 //! Commit, merge, diff and log workloads.
 
-use super::scene::{MAIN, TurnParams, branch, commit, copies};
+use super::params::{MAIN, TurnParams, branch, commit, copies};
 use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
@@ -15,28 +15,28 @@ const TRAIN: usize = 50;
 const COMMITS: u32 = 100;
 
 /// Commits branches with staged changes.
-pub(super) fn commits(scene: &TurnParams) -> Plan {
-    let names = names(scene, "commit", HEADS);
+pub(super) fn commits(params: &TurnParams) -> Plan {
+    let names = names(params, "commit", HEADS);
     let commits = names.iter().map(|name| {
         let branch = name.clone();
         Call::new("commit", Request::Commit { branch }, Expected::Success)
     });
-    Plan::of(scene.each(commits.collect())).after(changed(scene, &names))
+    Plan::of(params.each(commits.collect())).after(changed(params, &names))
 }
 
 /// Merges one branch with committed changes into many unchanged branches of `main`.
-pub(super) fn merges(scene: &TurnParams) -> Plan {
-    let (sources, destinations) = ([scene.branch("merge")], names(scene, "into", MERGES));
-    let mut before = changed(scene, &sources);
+pub(super) fn merges(params: &TurnParams) -> Plan {
+    let (sources, destinations) = ([params.branch("merge")], names(params, "into", MERGES));
+    let mut before = changed(params, &sources);
     before[0].extend(destinations.iter().map(|name| branch(name, MAIN)));
     before.push(sources.iter().map(|name| commit(name)).collect());
     let merges = destinations.iter().map(|into| merge(&sources[0], into));
-    Plan::of(scene.each(merges.collect())).after(before)
+    Plan::of(params.each(merges.collect())).after(before)
 }
 
 /// Merges branches with one new object each into one branch.
-pub(super) fn train(scene: &TurnParams) -> Plan {
-    let (sources, into) = (names(scene, "train", TRAIN), scene.branch("into"));
+pub(super) fn train(params: &TurnParams) -> Plan {
+    let (sources, into) = (names(params, "train", TRAIN), params.branch("into"));
     let mut before = vec![vec![branch(&into, MAIN)], Vec::new(), Vec::new()];
     for (number, name) in sources.iter().enumerate() {
         before[0].push(branch(name, MAIN));
@@ -44,15 +44,15 @@ pub(super) fn train(scene: &TurnParams) -> Plan {
         before[2].push(commit(name));
     }
     let merges = sources.iter().map(|source| merge(source, &into));
-    Plan::of(scene.each(merges.collect())).after(before).writing(into, "merged/".to_owned())
+    Plan::of(params.each(merges.collect())).after(before).writing(into, "merged/".to_owned())
 }
 
-pub(super) fn diffs(scene: &TurnParams) -> Plan {
-    let name = scene.branch("diff");
-    let mut before = changed(scene, std::slice::from_ref(&name));
+pub(super) fn diffs(params: &TurnParams) -> Plan {
+    let name = params.branch("diff");
+    let mut before = changed(params, std::slice::from_ref(&name));
     before.push(vec![commit(&name)]);
-    let changes = scene.changes.min(scene.lake.objects);
-    let streams = scene.streams(|_| {
+    let changes = params.changes.min(params.lake.objects);
+    let streams = params.streams(|_| {
         let right = name.clone();
         std::iter::repeat_with(move || {
             let request = Request::Diff { left: MAIN.to_owned(), right: right.clone() };
@@ -62,14 +62,14 @@ pub(super) fn diffs(scene: &TurnParams) -> Plan {
     Plan::of(streams).after(before)
 }
 
-pub(super) fn log(scene: &TurnParams) -> Plan {
-    let name = scene.branch("log");
+pub(super) fn log(params: &TurnParams) -> Plan {
+    let name = params.branch("log");
     let path = [lake::path(0)];
     // One path alternates between the two seeds.
     let history = (0..COMMITS as usize)
         .flat_map(|number| [copies(&name, (number + 1) % 2, &path), vec![commit(&name)]]);
     let before = std::iter::once(vec![branch(&name, MAIN)]).chain(history);
-    let streams = scene.streams(|_| {
+    let streams = params.streams(|_| {
         let at = name.clone();
         std::iter::repeat_with(move || {
             let request = Request::Log { at: at.clone(), amount: COMMITS };
@@ -86,13 +86,13 @@ fn merge(source: &str, into: &str) -> Call {
 }
 
 /// Returns `each` branch names per client.
-fn names(scene: &TurnParams, kind: &str, each: usize) -> Vec<String> {
-    (0..scene.clients * each).map(|number| scene.branch(&format!("{kind}-{number}"))).collect()
+fn names(params: &TurnParams, kind: &str, each: usize) -> Vec<String> {
+    (0..params.clients * each).map(|number| params.branch(&format!("{kind}-{number}"))).collect()
 }
 
 /// Creates branches with uncommitted changes spread over the lake.
-fn changed(scene: &TurnParams, names: &[String]) -> Vec<Vec<Call>> {
-    let paths = scene.changed();
+fn changed(params: &TurnParams, names: &[String]) -> Vec<Vec<Call>> {
+    let paths = params.changed();
     let branches = names.iter().map(|name| branch(name, MAIN)).collect();
     vec![branches, names.iter().flat_map(|name| copies(name, 1, &paths)).collect()]
 }

@@ -2,8 +2,8 @@
 
 use rand::{Rng, RngExt};
 
+use super::params::{MAIN, TurnParams, branch};
 use super::reading::{PAGE, stat};
-use super::scene::{MAIN, TurnParams, branch};
 use super::writing::FILL;
 use super::{Call, Plan};
 use crate::call::{Expected, List, Request};
@@ -46,25 +46,25 @@ pub(super) const SPOTIFY: [(Operation, u32); 10] = [
 const LAKEFS: [(Operation, u32); 3] =
     [(Operation::StatFile, 90), (Operation::Upload, 9), (Operation::Branch, 1)];
 
-pub(super) fn spotify(scene: &TurnParams) -> Plan {
-    mix(scene, &SPOTIFY)
+pub(super) fn spotify(params: &TurnParams) -> Plan {
+    mix(params, &SPOTIFY)
 }
 
-pub(super) fn lakefs(scene: &TurnParams) -> Plan {
-    mix(scene, &LAKEFS)
+pub(super) fn lakefs(params: &TurnParams) -> Plan {
+    mix(params, &LAKEFS)
 }
 
-fn mix(scene: &TurnParams, shares: &'static [(Operation, u32)]) -> Plan {
-    let name = scene.branch("mix");
-    let zipf = Zipf::new(scene.lake.objects);
-    let streams = scene.streams(|client| {
-        let mut random = scene.random(client);
+fn mix(params: &TurnParams, shares: &'static [(Operation, u32)]) -> Plan {
+    let name = params.branch("mix");
+    let zipf = Zipf::new(params.lake.objects);
+    let streams = params.streams(|client| {
+        let mut random = params.random(client);
         let mut mixer = Mixer {
-            lake: scene.lake,
+            lake: params.lake,
             zipf,
             branch: name.clone(),
-            home: format!("work/{}/client-{client}", scene.round),
-            bytes: scene.bytes,
+            home: format!("work/{}/client-{client}", params.round),
+            bytes: params.bytes,
             made: 0,
             own: Vec::new(),
         };

@@ -2,7 +2,7 @@
 
 use rand::{Rng, RngExt};
 
-use super::scene::{MAIN, TurnParams, branch, copies};
+use super::params::{MAIN, TurnParams, branch, copies};
 use super::{Call, Plan};
 use crate::call::{Expected, List, Request};
 use crate::lake::{self, Lake, ROOT, SEED_BYTES};
@@ -22,30 +22,30 @@ fn any(lake: Lake, random: &mut impl Rng) -> String {
     lake::path(random.random_range(0..lake.objects))
 }
 
-pub(super) fn committed(scene: &TurnParams) -> Plan {
-    let lake = scene.lake;
-    Plan::of(scene.streams(|client| {
-        let mut random = scene.random(client);
+pub(super) fn committed(params: &TurnParams) -> Plan {
+    let lake = params.lake;
+    Plan::of(params.streams(|client| {
+        let mut random = params.random(client);
         std::iter::repeat_with(move || stat(MAIN, any(lake, &mut random)))
     }))
 }
 
-pub(super) fn staged(scene: &TurnParams) -> Plan {
-    reads_of_staged(scene, 1.0)
+pub(super) fn staged(params: &TurnParams) -> Plan {
+    reads_of_staged(params, 1.0)
 }
 
-pub(super) fn mixed(scene: &TurnParams) -> Plan {
-    reads_of_staged(scene, 0.5)
+pub(super) fn mixed(params: &TurnParams) -> Plan {
+    reads_of_staged(params, 0.5)
 }
 
 /// Reads from a branch; a fraction `share` of the reads go to staged objects.
-fn reads_of_staged(scene: &TurnParams, share: f64) -> Plan {
-    let (lake, name) = (scene.lake, scene.branch("staged"));
+fn reads_of_staged(params: &TurnParams, share: f64) -> Plan {
+    let (lake, name) = (params.lake, params.branch("staged"));
     let path = |number: u64| format!("staged/{}", lake::path(number));
     let paths: Vec<String> = (0..STAGED).map(path).collect();
     let before = vec![vec![branch(&name, MAIN)], copies(&name, 0, &paths)];
-    let streams = scene.streams(|client| {
-        let (mut random, name) = (scene.random(client), name.clone());
+    let streams = params.streams(|client| {
+        let (mut random, name) = (params.random(client), name.clone());
         std::iter::repeat_with(move || {
             let staged = random.random::<f64>() < share;
             let found = if staged { path(random.random_range(0..STAGED)) } else { any(lake, &mut random) };
@@ -56,17 +56,17 @@ fn reads_of_staged(scene: &TurnParams, share: f64) -> Plan {
 }
 
 /// Reads one file from each directory, in scattered order.
-pub(super) fn cold(scene: &TurnParams) -> Plan {
-    let directories = crate::zipf::Zipf::new(scene.lake.directories());
-    let first = |rank| scene.lake.files(directories.place(rank)).start;
-    let calls = (0..scene.lake.directories()).map(|rank| stat(MAIN, lake::path(first(rank))));
-    Plan::of(scene.each(calls.collect()))
+pub(super) fn cold(params: &TurnParams) -> Plan {
+    let directories = crate::zipf::Zipf::new(params.lake.directories());
+    let first = |rank| params.lake.files(directories.place(rank)).start;
+    let calls = (0..params.lake.directories()).map(|rank| stat(MAIN, lake::path(first(rank))));
+    Plan::of(params.each(calls.collect()))
 }
 
-pub(super) fn pages(scene: &TurnParams) -> Plan {
-    let lake = scene.lake;
-    Plan::of(scene.streams(|client| {
-        let mut random = scene.random(client);
+pub(super) fn pages(params: &TurnParams) -> Plan {
+    let lake = params.lake;
+    Plan::of(params.streams(|client| {
+        let mut random = params.random(client);
         std::iter::repeat_with(move || page(lake, random.random_range(0..lake.objects)))
     }))
 }
@@ -80,20 +80,20 @@ fn page(lake: Lake, first: u64) -> Call {
     Call::new("list", Request::List(list), Expected::Page { items, first, last })
 }
 
-pub(super) fn all(scene: &TurnParams) -> Plan {
-    let objects = scene.lake.objects;
+pub(super) fn all(params: &TurnParams) -> Plan {
+    let objects = params.lake.objects;
     let call = move || {
         let request = Request::ListAll { at: MAIN.to_owned(), prefix: ROOT.to_owned() };
         let (first, last) = (lake::path(0), lake::path(objects - 1));
         Call::new("list", request, Expected::Page { items: objects, first, last })
     };
-    Plan::of(scene.streams(|_| std::iter::repeat_with(call)))
+    Plan::of(params.streams(|_| std::iter::repeat_with(call)))
 }
 
-pub(super) fn directories(scene: &TurnParams) -> Plan {
-    let lake = scene.lake;
-    Plan::of(scene.streams(|client| {
-        let mut random = scene.random(client);
+pub(super) fn directories(params: &TurnParams) -> Plan {
+    let lake = params.lake;
+    Plan::of(params.streams(|client| {
+        let mut random = params.random(client);
         std::iter::repeat_with(move || {
             let (prefix, days) = lake.month(random.random_range(0..lake.directories()));
             let items = days.end - days.start;

@@ -10,7 +10,7 @@ use super::*;
 use crate::call::{Expected, Request};
 use crate::lake::{self, Lake};
 
-fn scene(round: u32) -> TurnParams {
+fn params(round: u32) -> TurnParams {
     TurnParams {
         lake: Lake { objects: 5050 },
         run: "bench-1".to_owned(),
@@ -24,7 +24,7 @@ fn scene(round: u32) -> TurnParams {
 }
 
 fn calls(workload: Workload, round: u32, count: usize) -> Vec<Call> {
-    workload.plan(&scene(round)).streams.into_iter().flat_map(|stream| stream.take(count)).collect()
+    workload.plan(&params(round)).streams.into_iter().flat_map(|stream| stream.take(count)).collect()
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn a_seed_gives_the_same_calls_again_and_each_round_and_client_others() {
 #[test]
 fn every_workload_has_a_stream_for_each_client_and_a_description() {
     for workload in Workload::value_variants() {
-        let plan = workload.plan(&scene(1));
+        let plan = workload.plan(&params(1));
         assert_eq!(plan.streams.len(), 3, "{workload:?}");
         assert!(plan.streams.into_iter().any(|mut stream| stream.next().is_some()), "{workload:?}");
         assert!(workload.description().len() > 20, "{workload:?}");
@@ -50,7 +50,7 @@ fn every_workload_has_a_stream_for_each_client_and_a_description() {
 #[test]
 fn branches_of_a_run_can_be_told_by_their_names() {
     for workload in Workload::value_variants() {
-        let plan = workload.plan(&scene(1));
+        let plan = workload.plan(&params(1));
         let streams = plan.streams.into_iter().flat_map(|stream| stream.take(200));
         for call in plan.before.into_iter().flatten().chain(streams) {
             if let Request::CreateBranch { name, .. } = call.request {
@@ -89,7 +89,7 @@ fn operations_come_as_often_as_their_shares_say() {
 
 #[test]
 fn a_mix_changes_only_what_its_client_has_made() {
-    for stream in Workload::Spotify.plan(&scene(1)).streams {
+    for stream in Workload::Spotify.plan(&params(1)).streams {
         let mut own = std::collections::BTreeSet::new();
         for call in stream.take(20_000) {
             match call.request {
@@ -111,7 +111,7 @@ fn a_mix_changes_only_what_its_client_has_made() {
 
 #[test]
 fn a_train_merges_every_branch_once_into_one() {
-    let plan = Workload::MergeTrain.plan(&scene(2));
+    let plan = Workload::MergeTrain.plan(&params(2));
     let into = plan.written.unwrap().branch;
     let mut sources = Vec::new();
     for call in plan.streams.into_iter().flatten() {

@@ -1,6 +1,6 @@
 //! Uploads, new branches, renames and imports.
 
-use super::scene::{MAIN, TurnParams, branch};
+use super::params::{MAIN, TurnParams, branch};
 use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
@@ -11,10 +11,10 @@ pub(super) const FILL: u8 = b'x';
 /// Number of branches that a client creates per turn. They are deleted one by one afterwards.
 const BRANCHES: u64 = 32;
 
-pub(super) fn put(scene: &TurnParams, presigned: bool) -> Plan {
-    let (name, bytes) = (scene.branch("put"), scene.bytes);
-    let prefix = format!("put/{}/", scene.branch("files"));
-    let streams = scene.streams(|client| {
+pub(super) fn put(params: &TurnParams, presigned: bool) -> Plan {
+    let (name, bytes) = (params.branch("put"), params.bytes);
+    let prefix = format!("put/{}/", params.branch("files"));
+    let streams = params.streams(|client| {
         let (branch, prefix) = (name.clone(), prefix.clone());
         (0_u64..).map(move |number| {
             let (branch, path) = (branch.clone(), format!("{prefix}{client:04}/{number:08}"));
@@ -29,9 +29,9 @@ pub(super) fn put(scene: &TurnParams, presigned: bool) -> Plan {
     Plan::of(streams).after(vec![vec![branch(&name, MAIN)]]).writing(name, prefix)
 }
 
-pub(super) fn branches(scene: &TurnParams) -> Plan {
-    Plan::of(scene.streams(|client| {
-        let begins = scene.branch(&format!("new-{client}"));
+pub(super) fn branches(params: &TurnParams) -> Plan {
+    Plan::of(params.streams(|client| {
+        let begins = params.branch(&format!("new-{client}"));
         (0..BRANCHES).map(move |number| {
             let request =
                 Request::CreateBranch { name: format!("{begins}-{number}"), source: MAIN.to_owned() };
@@ -41,10 +41,10 @@ pub(super) fn branches(scene: &TurnParams) -> Plan {
 }
 
 /// Each client moves its own directory back and forth.
-pub(super) fn renames(scene: &TurnParams) -> Plan {
-    let name = scene.branch("renames");
-    let directories = scene.lake.directories();
-    let streams = scene.streams(|client| {
+pub(super) fn renames(params: &TurnParams) -> Plan {
+    let name = params.branch("renames");
+    let directories = params.lake.directories();
+    let streams = params.streams(|client| {
         let branch = name.clone();
         let home = lake::directory(client as u64 % directories);
         let away = format!("moved/{client}/");
@@ -59,15 +59,15 @@ pub(super) fn renames(scene: &TurnParams) -> Plan {
 }
 
 /// Each client imports into its own branch.
-pub(super) fn imports(scene: &TurnParams) -> Plan {
-    let name = |client: usize| scene.branch(&format!("import-{client}"));
-    let streams = scene.streams(|client| {
-        let (branch, from) = (name(client), scene.import_from.clone());
+pub(super) fn imports(params: &TurnParams) -> Plan {
+    let name = |client: usize| params.branch(&format!("import-{client}"));
+    let streams = params.streams(|client| {
+        let (branch, from) = (name(client), params.import_from.clone());
         (0_u64..).map(move |number| {
             let (branch, from, to) = (branch.clone(), from.clone(), format!("imported/{number}/"));
             Call::new("import", Request::Import { branch, from, to }, Expected::Items(1..=u64::MAX))
         })
     });
-    let before = (0..scene.clients).map(|client| branch(&name(client), MAIN)).collect();
+    let before = (0..params.clients).map(|client| branch(&name(client), MAIN)).collect();
     Plan::of(streams).after(vec![before])
 }

@@ -72,12 +72,12 @@ mod tests {
     fn who_misses_its_beats_is_lost_and_a_new_leader_waits_for_all() {
         let (members, beats, start) = (members(&[1, 2]), Beats::new(), Instant::now());
         beats.insert(ProcessId([9; 16]), start);
-        let mut lookout = FailureDetector::new(start);
+        let mut failure_detector = FailureDetector::new(start);
         for tick in 1..=4 {
-            assert_eq!(lookout.lost(&members, &beats, start + TICK * tick), []);
+            assert_eq!(failure_detector.lost(&members, &beats, start + TICK * tick), []);
             beats.insert(ProcessId([1; 16]), start + TICK * tick);
         }
-        assert_eq!(lookout.lost(&members, &beats, start + TICK * 5), [left(2)]);
+        assert_eq!(failure_detector.lost(&members, &beats, start + TICK * 5), [left(2)]);
         assert!(!beats.contains_key(&ProcessId([9; 16])), "nobody waits for a run that is over");
         let mut next = FailureDetector::new(start + TICK * 60);
         assert_eq!(next.lost(&members, &beats, start + TICK * 61), []);
@@ -86,9 +86,9 @@ mod tests {
     #[test]
     fn a_leader_that_was_stopped_itself_blames_nobody() {
         let (members, beats, start) = (members(&[1]), Beats::new(), Instant::now());
-        let mut lookout = FailureDetector::new(start);
-        assert_eq!(lookout.lost(&members, &beats, start + TICK * 60), []);
-        let lost = (61..=65).map(|tick| lookout.lost(&members, &beats, start + TICK * tick).len());
+        let mut failure_detector = FailureDetector::new(start);
+        assert_eq!(failure_detector.lost(&members, &beats, start + TICK * 60), []);
+        let lost = (61..=65).map(|tick| failure_detector.lost(&members, &beats, start + TICK * tick).len());
         assert_eq!(lost.collect::<Vec<_>>(), [0, 0, 0, 0, 1]);
     }
 }
