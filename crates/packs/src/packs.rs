@@ -78,7 +78,7 @@ impl PathSpan {
     }
 }
 
-/// The packs of a repository. Every method fails with [`Code::Corrupt`](braid_types::Code::Corrupt) if a file is missing or damaged.
+/// The packs of a repository. Every method fails with [`Code::Corrupt`] if a file is missing or damaged.
 pub struct Packs {
     pub(crate) store: Arc<dyn FileStore>,
     pub(crate) manifest: Manifest,
