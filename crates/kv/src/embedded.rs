@@ -1,11 +1,11 @@
 //! The embedded store: one [redb](https://docs.rs/redb) file with a write-ahead log, one writer.
 //!
-//! * A *view* is a redb read transaction. Every snapshot and every transaction reads one, in place: a read takes
-//!   microseconds and never waits for a writer.
+//! * A *view* is a redb read transaction under a small *memtable* of later changes. Every snapshot and every
+//!   transaction reads one, in place: a read takes microseconds and never waits for a writer.
 //! * A transaction buffers its writes until it commits. One *writer* thread takes all waiting commits, checks
 //!   each against the *history* (the commit timestamps of keys, as far back as the oldest open transaction
-//!   reads), applies those that pass in one redb transaction, appends them to the log, syncs it, publishes the
-//!   new view, and replies to all. A sync is thus shared by all commits that arrived during the previous one.
+//!   reads), appends those that pass to the log, syncs it, publishes the new view, and replies to all. A sync is
+//!   thus shared by all commits that arrived during the previous one. Then it flushes a full memtable to redb.
 //! * Keys held for update are in a lock table in memory: they end with the process, as do the transactions.
 //!
 //! A commit is acknowledged only after its sync. If writing fails, commits that were certainly not written
@@ -155,10 +155,10 @@ impl Embedded {
         let leap = u64::from_be_bytes(random.bytes());
         let durable = Durable::recover(database, Box::new(log), settings.log_bytes, leap)?;
         let view = view::View::newest(durable.database(), format::last(durable.database())?)?;
-        let shared = Arc::new(Shared::new(settings, clock, view, length));
+        let shared = Arc::new(Shared::new(settings, clock, Arc::clone(&view), length));
 
         let (jobs, queue) = mpsc::channel();
-        let writer = Writer::new(durable, Arc::clone(&shared), queue);
+        let writer = Writer::new(durable, view, Arc::clone(&shared), queue);
         let thread = thread::Builder::new().name("braid-kv-writer".to_owned()).spawn(move || writer.run());
         let thread = thread.map_err(|error| KvError::Storage {
             operation: "start the writer thread",

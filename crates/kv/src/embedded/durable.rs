@@ -3,6 +3,8 @@
 use super::{
     format::{self, DATA, LogState, failure},
     log::{self, Log, Record},
+    record,
+    view::Memtable,
 };
 use crate::{KvError, Timestamp};
 use redb::{Database, Durability, StorageBackend, WriteTransaction};
@@ -41,30 +43,46 @@ impl Durable {
         &self.database
     }
 
-    /// Begins a batch. Each of its changes goes into both the transaction and the record.
-    pub(super) fn begin(&self) -> Result<(WriteTransaction, Record), redb::Error> {
-        Ok((self.database.begin_write()?, self.log.record()))
+    /// Begins the log record of a batch.
+    pub(super) fn record(&self) -> Record {
+        self.log.record()
     }
 
-    /// Makes a batch durable, and then visible. After an error it may be durable.
-    pub(super) fn commit(
-        &mut self,
-        mut write: WriteTransaction,
-        record: Record,
-        last: Timestamp,
-    ) -> Result<(), redb::Error> {
-        if !record.fits() {
-            format::put_last(&write, last)?;
-            return self.checkpoint(write, true);
-        }
-        self.log.append(record, last)?;
+    /// Makes a record durable that [fits](Record::fits). After an error it may be durable.
+    pub(super) fn append(&mut self, record: Record, last: Timestamp) -> Result<(), redb::Error> {
+        Ok(self.log.append(record, last)?)
+    }
+
+    /// Puts changes that are in the log into the database, without a sync.
+    pub(super) fn flush(&self, changes: &Memtable) -> Result<(), redb::Error> {
+        let mut write = self.begin(changes)?;
         write.set_durability(Durability::None)?;
         Ok(write.commit()?)
     }
 
-    /// Leaves a database that needs no log.
-    pub(super) fn close(mut self, last: Timestamp) -> Result<(), redb::Error> {
+    /// Begins a transaction with these changes.
+    pub(super) fn begin(&self, changes: &Memtable) -> Result<WriteTransaction, redb::Error> {
         let write = self.database.begin_write()?;
+        let mut data = write.open_table(DATA)?;
+        for (key, value) in changes {
+            match value {
+                Some(value) => data.insert(&key[..], &record::seal(key, value)[..])?,
+                None => data.remove(&key[..])?,
+            };
+        }
+        drop(data);
+        Ok(write)
+    }
+
+    /// Makes the database durable with `write`, and empties the log. After an error `write` may be durable.
+    pub(super) fn commit(&mut self, write: WriteTransaction, last: Timestamp) -> Result<(), redb::Error> {
+        format::put_last(&write, last)?;
+        self.checkpoint(write, true)
+    }
+
+    /// Leaves a database that needs no log. `changes` are those that it still lacks.
+    pub(super) fn close(mut self, changes: &Memtable, last: Timestamp) -> Result<(), redb::Error> {
+        let write = self.begin(changes)?;
         format::put_last(&write, last)?;
         self.checkpoint(write, false)
     }

@@ -14,6 +14,7 @@ use crate::{
 use braid_types::{Clock, Time};
 use parking_lot::Mutex;
 use std::{
+    cell::LazyCell,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -74,7 +75,7 @@ impl Shared {
         view: Arc<View>,
         length: Length,
     ) -> Self {
-        let history = History::new(view.timestamp());
+        let history = History::new(view.timestamp);
         Self {
             settings,
             clock,
@@ -126,10 +127,10 @@ impl Shared {
             let mut state = self.state.lock();
             state.not_halted()?;
             let view = state.view.clone()?;
-            state.history.open(view.timestamp());
+            state.history.open(view.timestamp);
             view
         };
-        let open = Open { shared: Arc::clone(self), at: view.timestamp(), _slot: slot };
+        let open = Open { shared: Arc::clone(self), at: view.timestamp, _slot: slot };
         Ok((self.snapshot(view, self.clock.now()), open))
     }
 
@@ -183,8 +184,8 @@ impl Shared {
     /// its pages nor pages freed since can be reused.
     fn let_go_of_pins(&self) {
         self.pins.expire(self.clock.now());
-        let (length, growth) = ((self.length)(), self.settings.pinned_growth);
-        self.pins.release_while(|pin| length - length.min(pin.length) > growth.max(pin.length));
+        let (length, growth) = (LazyCell::new(&self.length), self.settings.pinned_growth);
+        self.pins.release_while(|pin| length.saturating_sub(pin.length) > growth.max(pin.length));
     }
 
     /// Records a failed write, after which writes are rejected.
@@ -224,12 +225,17 @@ impl Shared {
 
     pub(super) fn pin(&self, view: &Arc<View>, taken: Time) {
         let state = Pinned { view: Arc::clone(view), length: (self.length)() };
-        self.pins.add(Pin { timestamp: view.timestamp(), taken, state });
+        self.pins.add(Pin { timestamp: view.timestamp, taken, state });
     }
 
     #[cfg(test)]
     pub(super) fn file_length(&self) -> u64 {
         (self.length)()
+    }
+
+    #[cfg(test)]
+    pub(super) fn memtable_keys(&self) -> usize {
+        self.state.lock().view.as_ref().map_or(0, |view| view.memtable.len())
     }
 
     #[cfg(test)]

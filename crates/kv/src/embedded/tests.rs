@@ -3,6 +3,7 @@ mod crash;
 mod disk;
 mod faults;
 mod files;
+mod memtable;
 mod recovery;
 mod workload;
 

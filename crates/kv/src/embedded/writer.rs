@@ -2,7 +2,7 @@
 
 use super::{
     durable::Durable,
-    format::{DATA, failure},
+    format::failure,
     job::{CommitJob, DestroyJob, Job},
     log::Record,
     record,
@@ -13,7 +13,8 @@ use crate::{
     Conflict, ConflictReason, KvError, Outcome, Timestamp,
     writes::{Change, Writes},
 };
-use redb::{ReadableTable, StorageError, Table};
+use bytes::Bytes;
+use redb::StorageError;
 use std::sync::{Arc, mpsc};
 use tokio::sync::oneshot;
 
@@ -21,11 +22,13 @@ use tokio::sync::oneshot;
 const BATCH: usize = 1024;
 /// Maximum number of keys destroyed per sync, so that commits are not delayed.
 const DESTROYED_AT_ONCE: usize = 4096;
-
-type Data<'a> = Table<'a, &'static [u8], &'static [u8]>;
+/// Number of keys at which the memtable is flushed. Each batch copies it, and each flush rewrites pages.
+const MEMTABLE_KEYS: usize = 256;
 
 pub(super) struct Writer {
     durable: Durable,
+    /// The state after all durable commits.
+    newest: Arc<View>,
     shared: Arc<Shared>,
     queue: mpsc::Receiver<Job>,
 }
@@ -36,7 +39,7 @@ enum Work {
     Destroy(DestroyJob),
 }
 
-/// The result of one piece of work in the file's transaction.
+/// The result of one piece of work in a batch.
 enum WriteResult {
     Given(Timestamp),
     Conflict(Conflict),
@@ -52,8 +55,13 @@ enum Failure {
 }
 
 impl Writer {
-    pub(super) fn new(durable: Durable, shared: Arc<Shared>, queue: mpsc::Receiver<Job>) -> Self {
-        Self { durable, shared, queue }
+    pub(super) fn new(
+        durable: Durable,
+        newest: Arc<View>,
+        shared: Arc<Shared>,
+        queue: mpsc::Receiver<Job>,
+    ) -> Self {
+        Self { durable, newest, shared, queue }
     }
 
     /// Runs until it receives a stop job or all senders are dropped.
@@ -73,7 +81,7 @@ impl Writer {
         self.shared.close();
         if self.shared.not_halted().is_err() {
             drop(self.durable);
-        } else if let Err(error) = self.durable.close(self.shared.given()) {
+        } else if let Err(error) = self.durable.close(&self.newest.memtable, self.shared.given()) {
             tracing::warn!(%error, "the embedded store was not closed; the next start replays its write-ahead log");
         }
         if let Some(Some(stopped)) = stop {
@@ -105,6 +113,9 @@ impl Writer {
         match self.write(&batch, &mut results) {
             Ok(()) => {
                 batch.into_iter().zip(results).for_each(|(work, result)| work.finish(result));
+                if self.newest.memtable.len() >= MEMTABLE_KEYS {
+                    self.flush();
+                }
             }
             Err(Failure::Certain(error)) => {
                 self.shared.halt(error.to_string());
@@ -121,42 +132,55 @@ impl Writer {
     /// item processed.
     fn write(&mut self, batch: &[Work], results: &mut Vec<WriteResult>) -> Result<(), Failure> {
         let certain = |error: redb::Error| Failure::Certain(failure("write", error));
-        let (write, mut logged) = self.durable.begin().map_err(certain)?;
-        {
-            let mut data = write.open_table(DATA).map_err(|error| certain(error.into()))?;
-            for work in batch {
-                results
-                    .push(self.apply(work, &mut data, &mut logged).map_err(|error| certain(error.into()))?);
-            }
+        let mut draft = Draft { view: View::clone(&self.newest), logged: self.durable.record() };
+        for work in batch {
+            results.push(self.apply(work, &mut draft).map_err(|error| certain(error.into()))?);
         }
         if results.iter().all(WriteResult::is_conflict) {
-            return write.abort().map_err(|error| certain(error.into()));
+            return Ok(());
         }
-        let last = self.shared.given();
-        self.durable
-            .commit(write, logged, last)
-            .map_err(|error| Failure::Uncertain(failure("commit", error)))?;
-        self.shared.publish(View::newest(self.durable.database(), last));
+        let uncertain = |error| Failure::Uncertain(failure("commit", error));
+        let (Draft { mut view, logged }, last) = (draft, self.shared.given());
+        if logged.fits() {
+            self.durable.append(logged, last).map_err(uncertain)?;
+            view.timestamp = last;
+            self.publish(Ok(Arc::new(view)));
+        } else {
+            let write = self.durable.begin(&view.memtable).map_err(certain)?;
+            self.durable.commit(write, last).map_err(uncertain)?;
+            self.publish(View::newest(self.durable.database(), last));
+        }
         Ok(())
     }
 
-    fn apply(
-        &self,
-        work: &Work,
-        data: &mut Data<'_>,
-        logged: &mut Record,
-    ) -> Result<WriteResult, StorageError> {
+    /// Moves the memtable into the database. If that fails, its changes stay readable, and the log has them.
+    fn flush(&mut self) {
+        let flushed = self.durable.flush(&self.newest.memtable).map_err(|error| failure("write", error));
+        match flushed.and_then(|()| View::newest(self.durable.database(), self.newest.timestamp)) {
+            Ok(view) => self.publish(Ok(view)),
+            Err(error) => self.shared.halt(error.to_string()),
+        }
+    }
+
+    fn publish(&mut self, view: Result<Arc<View>, KvError>) {
+        if let Ok(view) = &view {
+            self.newest = Arc::clone(view);
+        }
+        self.shared.publish(view);
+    }
+
+    fn apply(&self, work: &Work, draft: &mut Draft) -> Result<WriteResult, StorageError> {
         let commit = match work {
             Work::Commit(commit) => commit,
-            Work::Destroy(destroy) => return remove_some(destroy, data, logged),
+            Work::Destroy(destroy) => return draft.remove_some(destroy),
         };
         // This also finds an insert of the same key earlier in the batch: only this thread writes.
-        if let Some(conflict) = existing(&commit.writes, data)? {
+        if let Some(conflict) = draft.existing(&commit.writes)? {
             return Ok(WriteResult::Conflict(conflict));
         }
         match self.shared.admit(&commit.writes, &commit.owner) {
             Ok(timestamp) => {
-                put_all(&commit.writes, data, logged)?;
+                draft.put_all(&commit.writes);
                 Ok(WriteResult::Given(timestamp))
             }
             Err(conflict) => Ok(WriteResult::Conflict(conflict)),
@@ -164,51 +188,48 @@ impl Writer {
     }
 }
 
-/// Returns a conflict for the first inserted key that already exists.
-fn existing(writes: &Writes, data: &Data<'_>) -> Result<Option<Conflict>, StorageError> {
-    for (key, _) in writes.iter().filter(|(_, write)| write.insert) {
-        if data.get(&key[..])?.is_some() {
-            return Ok(Some(Conflict { key: key.clone(), reason: ConflictReason::Exists }));
-        }
-    }
-    Ok(None)
+/// The state after a batch, and the batch's log record.
+struct Draft {
+    view: View,
+    logged: Record,
 }
 
-fn put_all(writes: &Writes, data: &mut Data<'_>, logged: &mut Record) -> Result<(), StorageError> {
-    for (key, write) in writes.iter() {
-        match &write.change {
-            Change::Put(value) => {
-                let stored = record::seal(key, value);
-                logged.push(key, Some(&stored));
-                data.insert(&key[..], &stored[..])?;
+impl Draft {
+    /// Returns a conflict for the first inserted key that already exists.
+    fn existing(&self, writes: &Writes) -> Result<Option<Conflict>, StorageError> {
+        for (key, _) in writes.iter().filter(|(_, write)| write.insert) {
+            if self.view.contains(key)? {
+                return Ok(Some(Conflict { key: key.clone(), reason: ConflictReason::Exists }));
             }
-            Change::Delete => {
-                logged.push(key, None);
-                data.remove(&key[..])?;
+        }
+        Ok(None)
+    }
+
+    fn put_all(&mut self, writes: &Writes) {
+        for (key, write) in writes.iter() {
+            match &write.change {
+                Change::Put(value) => self.change(key.clone(), Some(value.clone())),
+                Change::Delete => self.change(key.clone(), None),
+                Change::Lock => {}
             }
-            Change::Lock => {}
         }
     }
-    Ok(())
-}
 
-fn remove_some(
-    destroy: &DestroyJob,
-    data: &mut Data<'_>,
-    logged: &mut Record,
-) -> Result<WriteResult, StorageError> {
-    if destroy.range.is_empty() {
-        return Ok(WriteResult::Destroyed { more: false });
+    fn remove_some(&mut self, destroy: &DestroyJob) -> Result<WriteResult, StorageError> {
+        let keys = self.view.keys(&destroy.range, DESTROYED_AT_ONCE)?;
+        let more = keys.len() == DESTROYED_AT_ONCE;
+        for key in keys {
+            self.change(key, None);
+        }
+        Ok(WriteResult::Destroyed { more })
     }
-    let mut keys = Vec::new();
-    for pair in data.range::<&[u8]>(destroy.range.bounds())?.take(DESTROYED_AT_ONCE) {
-        keys.push(pair?.0.value().to_vec());
+
+    fn change(&mut self, key: Bytes, value: Option<Bytes>) {
+        if self.logged.fits() {
+            self.logged.push(&key, value.as_ref().map(|value| record::seal(&key, value)).as_deref());
+        }
+        self.view.memtable.insert(key, value);
     }
-    for key in &keys {
-        logged.push(key, None);
-        data.remove(&key[..])?;
-    }
-    Ok(WriteResult::Destroyed { more: keys.len() == DESTROYED_AT_ONCE })
 }
 
 impl Work {
