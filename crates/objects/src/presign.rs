@@ -1,4 +1,4 @@
-//! Presigned URLs.
+//! Presigned URLs, and signed requests.
 
 mod signer;
 #[cfg(test)]
@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_credential_types::Credentials;
+use aws_credential_types::provider::ProvideCredentials;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::presigning::PresigningConfig;
 use braid_types::Clock;
@@ -22,7 +23,8 @@ use crate::s3::{
 use crate::{
     InternalKey, ObjectError, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, check_key,
 };
-use signer::{Signer, Unsigned};
+use signer::Signer;
+pub(crate) use signer::Unsigned;
 
 /// The most buckets whose signers are cached.
 const CACHED_SIGNERS: usize = 10_000;
@@ -77,6 +79,11 @@ impl Presigner {
     /// Returns a presigner for another region.
     pub(crate) fn to(&self, region: &str) -> Self {
         Self { client: in_region(&self.client, region), signers: Arc::default(), ..self.clone() }
+    }
+
+    /// Returns a presigner for the endpoint that `client` sends to.
+    pub(crate) fn of_client(&self, client: &Client) -> Self {
+        Self { client: client.clone(), signers: Arc::default(), ..self.clone() }
     }
 
     /// Returns a presigner for a directory bucket, which supports neither per-object encryption nor requester
@@ -154,20 +161,12 @@ impl Presigner {
         let key = request.key;
         check_key(key)?;
         let seconds = check_ttl(key, ttl)?;
-        if let Some((name, _)) =
-            request.headers.iter().find(|(_, value)| HeaderValue::from_str(value).is_err())
-        {
-            let rule = format!("the value of '{name}' has control characters");
-            return Err(ObjectError::InvalidRequest { key: key.to_owned(), rule });
-        }
+        check_headers(&request)?;
         request.parameters.extend(self.requester_pays.then_some(PAYER));
         let now = self.clock.now().seconds;
         let (credentials, expires_at) = (self.credentials.until(now + i64::from(seconds)).await)
             .map_err(|error| no_credentials(key, &error))?;
-        let signer = match self.signers.get(bucket).map(|signer| Arc::clone(&signer)) {
-            Some(signer) => signer,
-            None => Box::pin(self.new_signer(bucket, key)).await?,
-        };
+        let signer = self.signer(bucket, key).await?;
         let headers = request.headers.iter().filter(|(name, _)| *name != CONTENT_LENGTH);
         Ok(Presigned {
             url: signer.sign(&request, &credentials, now, seconds),
@@ -175,6 +174,29 @@ impl Presigner {
             headers: headers.map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect(),
             expires_at,
         })
+    }
+
+    /// Signs a request that this process sends at `now`, in seconds since 1970.
+    pub(crate) async fn authorize(
+        &self,
+        bucket: &str,
+        mut request: Unsigned<'_>,
+        body: &[u8],
+        now: i64,
+    ) -> Result<http::request::Builder, ObjectError> {
+        check_headers(&request)?;
+        request.headers.extend(self.requester_pays.then_some(PAYER));
+        let credentials = self.credentials.provide_credentials().await;
+        let credentials = credentials.map_err(|error| no_credentials(request.key, &error))?;
+        let signer = self.signer(bucket, request.key).await?;
+        Ok(signer.authorize(&request, body, &credentials, now))
+    }
+
+    async fn signer(&self, bucket: &str, key: &str) -> Result<Arc<Signer>, ObjectError> {
+        match self.signers.get(bucket).map(|signer| Arc::clone(&signer)) {
+            Some(signer) => Ok(signer),
+            None => Box::pin(self.new_signer(bucket, key)).await,
+        }
     }
 
     /// Lets the SDK sign one URL of a bucket, to learn the bucket's endpoint. Errors name `key`.
@@ -196,6 +218,15 @@ impl Presigner {
         self.signers.insert(bucket.to_owned(), Arc::clone(&signer));
         Ok(signer)
     }
+}
+
+fn check_headers(request: &Unsigned<'_>) -> Result<(), ObjectError> {
+    let Some((name, _)) = request.headers.iter().find(|(_, value)| HeaderValue::from_str(value).is_err())
+    else {
+        return Ok(());
+    };
+    let rule = format!("the value of '{name}' has control characters");
+    Err(ObjectError::InvalidRequest { key: request.key.to_owned(), rule })
 }
 
 fn signed_length(key: &str, length: u64) -> Result<String, ObjectError> {

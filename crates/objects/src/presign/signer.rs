@@ -1,12 +1,14 @@
-//! AWS Signature Version 4 in the query of a URL.
+//! AWS Signature Version 4, in the query of a URL or in headers.
 //!
-//! The SDK resolves the endpoint and derives the signing key again for each URL, which costs more than the rest of a read.
+//! The SDK resolves the endpoint and derives the signing key again for each request, which costs more than the rest of a read.
 
-use std::fmt::{self, Write};
+use std::fmt;
 use std::sync::Arc;
 
 use aws_credential_types::Credentials;
 use braid_types::Time;
+use http::header::AUTHORIZATION;
+use http::request::Builder;
 use parking_lot::RwLock;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use ring::digest::{SHA256, digest};
@@ -17,16 +19,16 @@ const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b
 const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 
 /// A request without its signature.
-#[derive(Debug)]
-pub(super) struct Unsigned<'a> {
-    pub(super) method: &'static str,
-    pub(super) key: &'a str,
-    pub(super) parameters: Vec<(&'static str, &'a str)>,
+#[derive(Debug, Clone)]
+pub(crate) struct Unsigned<'a> {
+    pub(crate) method: &'static str,
+    pub(crate) key: &'a str,
+    pub(crate) parameters: Vec<(&'static str, &'a str)>,
     /// Names in lower case, without `host`.
-    pub(super) headers: Vec<(&'static str, &'a str)>,
+    pub(crate) headers: Vec<(&'static str, &'a str)>,
 }
 
-/// Signs the URLs of one bucket.
+/// Signs the requests to one bucket.
 pub(super) struct Signer {
     /// Scheme and authority.
     origin: String,
@@ -44,6 +46,12 @@ struct SigningKey {
     day: String,
     secret: String,
     mac: hmac::Key,
+}
+
+/// The names of the signed headers, and a line for each header.
+struct CanonicalHeaders {
+    names: String,
+    lines: String,
 }
 
 impl Signer {
@@ -72,45 +80,82 @@ impl Signer {
         now: i64,
         seconds: u32,
     ) -> String {
-        let mut time = Time::from_seconds(now).to_string();
-        time.retain(|character| !matches!(character, '-' | ':'));
-        let day = &time[..8];
-        let scope = [day, &self.scope].join("/");
-        let credential = [credentials.access_key_id(), &scope].join("/");
-        let (names, headers) = self.canonical_headers(request);
+        let time = basic_time(now);
+        let credential = self.credential(credentials, &time);
+        let headers = self.canonical_headers(&request.headers);
         let seconds = seconds.to_string();
         let mut parameters = vec![
             ("X-Amz-Algorithm", ALGORITHM),
             ("X-Amz-Credential", &credential),
             ("X-Amz-Date", &time),
             ("X-Amz-Expires", &seconds),
-            ("X-Amz-SignedHeaders", &names),
+            ("X-Amz-SignedHeaders", &headers.names),
         ];
         parameters.extend(credentials.session_token().map(|token| ("X-Amz-Security-Token", token)));
         parameters.extend(&request.parameters);
-        let query = canonical_query(parameters);
-        let mut path = self.path.clone();
-        path.extend(utf8_percent_encode(request.key, IN_PATH));
-
-        let canonical = [request.method, &path, &query, &headers, &names, "UNSIGNED-PAYLOAD"].join("\n");
-        let signed =
-            [ALGORITHM, &time, &scope, &to_hex(digest(&SHA256, canonical.as_bytes()).as_ref())].join("\n");
-        let key = self.signing_key(day, credentials.secret_access_key());
-        let signature = to_hex(hmac::sign(&key.mac, signed.as_bytes()).as_ref());
+        let (path, query) = (self.path_of(request.key), canonical_query(parameters));
+        let canonical = [request.method, &path, &query, &headers.lines, &headers.names, "UNSIGNED-PAYLOAD"];
+        let signature = self.signature(&canonical, credentials, &time);
         [&self.origin, &path, "?", &query, "&X-Amz-Signature=", &signature].concat()
     }
 
-    /// Returns the names of the signed headers, and a line for each header.
-    fn canonical_headers(&self, request: &Unsigned<'_>) -> (String, String) {
+    /// Returns a request whose `Authorization` header covers its headers and its body.
+    pub(super) fn authorize(
+        &self,
+        request: &Unsigned<'_>,
+        body: &[u8],
+        credentials: &Credentials,
+        now: i64,
+    ) -> Builder {
+        let (time, payload) = (basic_time(now), to_hex(digest(&SHA256, body).as_ref()));
+        let mut sent = vec![("x-amz-content-sha256", &*payload), ("x-amz-date", &time)];
+        sent.extend(credentials.session_token().map(|token| ("x-amz-security-token", token)));
+        sent.extend(&request.headers);
+        let CanonicalHeaders { names, lines } = self.canonical_headers(&sent);
+        let (path, query) = (self.path_of(request.key), canonical_query(request.parameters.clone()));
+        let signature =
+            self.signature(&[request.method, &path, &query, &lines, &names, &payload], credentials, &time);
+        let credential = self.credential(credentials, &time);
+        let authorization =
+            [ALGORITHM, " Credential=", &credential, ", SignedHeaders=", &names, ", Signature=", &signature]
+                .concat();
+        let builder = Builder::new().method(request.method).uri([&self.origin, &path, "?", &query].concat());
+        sent.into_iter().fold(builder.header(AUTHORIZATION, authorization), |builder, (name, value)| {
+            builder.header(name, value)
+        })
+    }
+
+    fn path_of(&self, key: &str) -> String {
+        let mut path = self.path.clone();
+        path.extend(utf8_percent_encode(key, IN_PATH));
+        path
+    }
+
+    fn credential(&self, credentials: &Credentials, time: &str) -> String {
+        [credentials.access_key_id(), &time[..8], &self.scope].join("/")
+    }
+
+    /// Signs the lines of a canonical request.
+    fn signature(&self, canonical: &[&str], credentials: &Credentials, time: &str) -> String {
+        let (day, hash) = (&time[..8], to_hex(digest(&SHA256, canonical.join("\n").as_bytes()).as_ref()));
+        let signed = [ALGORITHM, "\n", time, "\n", day, "/", &self.scope, "\n", &hash].concat();
+        let key = self.signing_key(day, credentials.secret_access_key());
+        to_hex(hmac::sign(&key.mac, signed.as_bytes()).as_ref())
+    }
+
+    fn canonical_headers(&self, sent: &[(&'static str, &str)]) -> CanonicalHeaders {
         let mut headers = vec![("host", self.host.as_str())];
-        headers.extend(&request.headers);
+        headers.extend(sent);
         headers.sort_unstable();
-        let mut lines = String::new();
+        let mut lines = String::with_capacity(256);
         for (name, value) in &headers {
-            let words: Vec<_> = value.split(' ').filter(|word| !word.is_empty()).collect();
-            writeln!(lines, "{name}:{}", words.join(" ")).expect("a string takes any text");
+            lines.extend([name, ":"]);
+            for (number, word) in value.split(' ').filter(|word| !word.is_empty()).enumerate() {
+                lines.extend([if number == 0 { "" } else { " " }, word]);
+            }
+            lines.push('\n');
         }
-        (headers.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(";"), lines)
+        CanonicalHeaders { names: headers.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(";"), lines }
     }
 
     fn signing_key(&self, day: &str, secret: &str) -> Arc<SigningKey> {
@@ -127,6 +172,13 @@ impl Signer {
         *self.newest_key.write() = Some(Arc::clone(&key));
         key
     }
+}
+
+/// Returns a time as `20240131T120000Z`.
+fn basic_time(seconds: i64) -> String {
+    let mut time = Time::from_seconds(seconds).to_string();
+    time.retain(|character| !matches!(character, '-' | ':'));
+    time
 }
 
 fn canonical_query(mut parameters: Vec<(&str, &str)>) -> String {

@@ -6,7 +6,6 @@ use std::time::Duration;
 use async_trait::async_trait;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Region;
-use aws_sdk_s3::config::retry::RetryConfig;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder;
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
@@ -17,7 +16,6 @@ use braid_types::{Clock, Random};
 use bytes::Bytes;
 use tokio::sync::OnceCell;
 
-use super::conditional::{self, Attempt, Creation, Found, WRITER};
 use super::config::{S3Config, S3Encryption, S3Timeouts};
 use super::listing::{ListedPage, read_page};
 use super::regions::{Regions, Route};
@@ -92,7 +90,7 @@ pub(crate) struct S3Bucket {
     conditions: Arc<OnceCell<()>>,
     encryption: Option<S3Encryption>,
     pub(super) checksums: bool,
-    random: Arc<dyn Random>,
+    pub(super) random: Arc<dyn Random>,
     pub(super) timeouts: S3Timeouts,
     pub(super) bucket: String,
     /// Set for a directory bucket.
@@ -110,7 +108,7 @@ impl S3Bucket {
 
     /// Returns the route to the bucket. Until the region is known, each request looks it up concurrently
     /// instead of waiting for another's lookup.
-    async fn route(&self) -> &Route {
+    pub(super) async fn route(&self) -> &Route {
         if let Some(route) = self.route.get() {
             return route;
         }
@@ -158,14 +156,6 @@ impl S3Bucket {
         request.set_start_after(after.map(str::to_owned))
     }
 
-    async fn create(&self, key: &str, body: Bytes, content_type: Option<String>) -> Attempt {
-        let writer = hex::encode(self.random.bytes::<16>());
-        let traffic = self.traffic().await;
-        let write = ConditionalWrite { bucket: self, traffic, key, writer: &writer, body, content_type };
-        let S3Timeouts { attempts, first_pause, .. } = self.timeouts;
-        conditional::create(key, &writer, attempts, first_pause, &write).await
-    }
-
     async fn body(&self, key: &str, answer: GetObjectOutput) -> Result<Bytes, ObjectError> {
         let body = tokio::time::timeout(self.timeouts.request, answer.body.collect()).await;
         let body = body.map_err(|_| ObjectError::Timeout { key: key.to_owned() })?;
@@ -195,51 +185,11 @@ impl S3Bucket {
     }
 }
 
-/// A write that must not replace anything.
-struct ConditionalWrite<'w> {
-    bucket: &'w S3Bucket,
-    traffic: &'w Traffic,
-    key: &'w str,
-    writer: &'w str,
-    body: Bytes,
-    content_type: Option<String>,
-}
-
-#[async_trait]
-impl Creation for ConditionalWrite<'_> {
-    /// SDK retries must be off: a retry would mistake its own earlier success for another writer's object.
-    async fn attempt(&self) -> Attempt {
-        let request =
-            self.bucket.put_request(self.key, self.body.clone().into(), self.content_type.clone()).await;
-        let request = request.if_none_match("*").metadata(WRITER, self.writer).customize();
-        let once = aws_sdk_s3::Config::builder().retry_config(RetryConfig::disabled());
-        let put = request.config_override(once).send().await;
-        let put = put.map_err(|error| request_error(self.key, error))?;
-        Ok(bare(put.e_tag()))
-    }
-
-    async fn look(&self) -> Found {
-        let request = self.bucket.client().await.head_object().bucket(&self.bucket.bucket).key(self.key);
-        let head = request.send().await.map_err(|error| request_error(self.key, error))?;
-        let writer = head.metadata().and_then(|metadata| metadata.get(WRITER)).cloned();
-        Ok((bare(head.e_tag()), writer))
-    }
-
-    fn may_retry(&self) -> bool {
-        self.traffic.retry()
-    }
-}
-
 #[async_trait]
 impl ObjectStore for S3Bucket {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         check_key(key)?;
-        if options.if_absent {
-            return Ok(PutResult { etag: self.create(key, body, options.content_type).await? });
-        }
-        let put = self.put_request(key, body.into(), options.content_type).await.send().await;
-        let put = put.map_err(|error| request_error(key, error))?;
-        Ok(PutResult { etag: bare(put.e_tag()) })
+        self.put_bytes(key, body, options).await
     }
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {

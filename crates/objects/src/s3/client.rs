@@ -7,8 +7,9 @@ use aws_sdk_s3::config::{
     BehaviorVersion, Config, Region, RequestChecksumCalculation, SharedHttpClient,
     StalledStreamProtectionConfig,
 };
-use aws_smithy_http_client::Builder;
 use aws_smithy_http_client::tls::{Provider, rustls_provider::CryptoMode};
+use aws_smithy_http_client::{Builder, Connector};
+use aws_smithy_runtime_api::client::http::{HttpConnectorSettings, SharedHttpConnector};
 
 use super::config::{S3Config, S3Timeouts};
 
@@ -48,6 +49,14 @@ pub(crate) fn in_region(client: &Client, region: &str) -> Client {
 /// Returns the HTTP client for requests to AWS and to credential providers.
 pub(super) fn http_client() -> SharedHttpClient {
     Builder::new().tls_provider(Provider::Rustls(CryptoMode::Ring)).build_https()
+}
+
+/// Returns a pool of connections like that of [`http_client`], for requests without the SDK.
+pub(super) fn http_connector(timeouts: &S3Timeouts) -> SharedHttpConnector {
+    let settings = HttpConnectorSettings::builder().connect_timeout(timeouts.connect).build();
+    let connector =
+        Connector::builder().connector_settings(settings).tls_provider(Provider::Rustls(CryptoMode::Ring));
+    SharedHttpConnector::new(connector.build())
 }
 
 fn timeout_config(timeouts: &S3Timeouts) -> TimeoutConfig {

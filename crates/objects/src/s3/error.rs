@@ -7,6 +7,7 @@ use aws_sdk_s3::config::http::HttpResponse;
 use aws_sdk_s3::error::{DisplayErrorContext, ProvideErrorMetadata, SdkError};
 use aws_smithy_types::error::metadata::ErrorMetadata;
 
+use super::xml;
 use crate::ObjectError;
 
 /// Converts the error of a request for `key`.
@@ -26,20 +27,37 @@ where
             ObjectError::InvalidRequest { key, rule: DisplayErrorContext(&error).to_string() }
         }
         SdkError::TimeoutError(_) => ObjectError::Timeout { key },
-        SdkError::ServiceError(refused) => {
-            let (status, meta) = (refused.raw().status().as_u16(), refused.err().meta());
-            match bucket_region(refused.raw()) {
-                Some(region) if is_elsewhere(status, meta) => {
-                    ObjectError::InvalidRequest { key, rule: format!("the bucket is in region {region}") }
-                }
-                _ => answer_error(key, whole_status(status), meta),
-            }
-        }
-        other => {
-            tracing::warn!(key, error = %DisplayErrorContext(&other), "an S3 request got no response");
-            ObjectError::Unknown { key, reason: root(&other) }
-        }
+        SdkError::ServiceError(refused) => response_error(key, refused.raw(), refused.err().meta()),
+        other => no_response(&key, &other),
     }
+}
+
+/// Converts an error response that the SDK has not parsed.
+pub(super) fn refusal(key: &str, response: &HttpResponse, body: &[u8]) -> ObjectError {
+    let mut meta = ErrorMetadata::builder();
+    if let Some(code) = xml::child_text(body, "Code") {
+        meta = meta.code(code);
+    }
+    if let Some(message) = xml::child_text(body, "Message") {
+        meta = meta.message(message);
+    }
+    response_error(key.to_owned(), response, &meta.build())
+}
+
+fn response_error(key: String, response: &HttpResponse, meta: &ErrorMetadata) -> ObjectError {
+    let status = response.status().as_u16();
+    match bucket_region(response) {
+        Some(region) if is_elsewhere(status, meta) => {
+            ObjectError::InvalidRequest { key, rule: format!("the bucket is in region {region}") }
+        }
+        _ => answer_error(key, whole_status(status), meta),
+    }
+}
+
+/// Returns the error for a request that may have reached the store.
+pub(super) fn no_response(key: &str, error: &(impl Error + 'static)) -> ObjectError {
+    tracing::warn!(key, error = %DisplayErrorContext(error), "an S3 request got no response");
+    ObjectError::Unknown { key: key.to_owned(), reason: root(error) }
 }
 
 /// Returns the error for a request that could not be signed and so was not sent.

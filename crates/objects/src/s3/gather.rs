@@ -6,7 +6,7 @@ use futures::StreamExt;
 
 use super::bucket::S3Bucket;
 use super::upload::Upload;
-use crate::{ByteStream, MAX_PART_NUMBER, ObjectError, PutResult, Source};
+use crate::{ByteStream, MAX_PART_NUMBER, ObjectError, PutOptions, PutResult, Source};
 
 /// Minimum size of every part but the last; this much is held in memory. At this size an upload holds up to
 /// 160 GB.
@@ -28,7 +28,7 @@ pub(super) async fn write(
     let mut parts = Parts { key, body: source.into_checked(), rest: Bytes::new(), part_bytes };
     let first = parts.next().await?;
     if first.len() < part_bytes {
-        return bucket.put_bytes(key, first, content_type).await;
+        return bucket.put_bytes(key, first, PutOptions { content_type, if_absent: false }).await;
     }
     let mut upload = Upload::start(bucket, key, content_type).await?;
     let mut part = first;

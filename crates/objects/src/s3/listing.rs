@@ -1,6 +1,5 @@
 //! Pages of listings. The SDK sends the request; the response is parsed here, several times as fast as the SDK does it.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use aws_sdk_s3::config::interceptors::BeforeDeserializationInterceptorContextMut;
@@ -16,9 +15,9 @@ use http_body::Frame;
 use http_body_util::{BodyExt, StreamBody};
 use parking_lot::Mutex;
 use quick_xml::Reader;
-use quick_xml::events::{BytesStart, Event};
 
 use super::bucket::bare;
+use super::xml::{next_child, text};
 use super::{decode_name, request_error};
 use crate::{ObjectError, ObjectMeta};
 
@@ -124,23 +123,6 @@ fn object(reader: &mut Reader<&[u8]>) -> Option<ObjectMeta> {
         }
     }
     Some(object)
-}
-
-/// Returns the next element with content inside the current one, or `Some(None)` at its end.
-fn next_child<'a>(reader: &mut Reader<&'a [u8]>) -> Option<Option<BytesStart<'a>>> {
-    loop {
-        match reader.read_event().ok()? {
-            Event::Start(child) => return Some(Some(child)),
-            Event::End(_) => return Some(None),
-            Event::Eof => return None,
-            _ => {}
-        }
-    }
-}
-
-fn text<'a>(reader: &mut Reader<&'a [u8]>, element: &BytesStart<'_>) -> Option<Cow<'a, str>> {
-    let Cow::Borrowed(raw) = reader.read_text(element.name()).ok()?.into_inner() else { return None };
-    quick_xml::escape::unescape(str::from_utf8(raw).ok().filter(|raw| !raw.contains('<'))?).ok()
 }
 
 #[cfg(test)]

@@ -12,8 +12,10 @@ mod environment;
 mod error;
 mod gather;
 mod listing;
+mod put;
 mod regions;
 mod requester_pays;
+mod sender;
 mod sessions;
 mod signing;
 #[cfg(test)]
@@ -21,6 +23,7 @@ mod tests;
 mod traffic;
 mod transfers;
 mod upload;
+mod xml;
 
 pub use bucket::S3Buckets;
 pub use config::{S3Config, S3Credentials, S3Encryption, S3Timeouts};

@@ -15,6 +15,7 @@ use super::client::http_client;
 use super::config::S3Config;
 use super::error::bucket_region;
 use super::requester_pays::RequesterPays;
+use super::sender::Sender;
 use super::sessions::Sessions;
 use super::traffic::{Retries, Traffic, through};
 use super::{SigningCredentials, client};
@@ -29,6 +30,8 @@ pub(super) struct Route {
     pub(super) client: Client,
     pub(super) presigner: Presigner,
     pub(super) traffic: Arc<Traffic>,
+    /// `None` for a directory bucket, whose sessions only the SDK's requests use.
+    pub(super) sender: Option<Arc<Sender>>,
 }
 
 /// The routes to all buckets used so far.
@@ -80,7 +83,7 @@ impl Regions {
             .interceptor(sessions.clone())
             .retry_classifier(sessions);
         let presigner = self.home.presigner.to_directory();
-        Route { client: Client::from_conf(settings.build()), presigner, traffic }
+        Route { client: Client::from_conf(settings.build()), presigner, traffic, sender: None }
     }
 
     /// Looks up a bucket's region. S3 names it in every response, unless the bucket does not exist.
@@ -102,7 +105,9 @@ fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Route {
     if config.requester_pays {
         settings = settings.interceptor(RequesterPays);
     }
-    Route { client: Client::from_conf(settings.build()), presigner, traffic }
+    let client = Client::from_conf(settings.build());
+    let sender = Sender::new(presigner.of_client(&client), Arc::clone(&traffic), config.timeouts);
+    Route { client, presigner, traffic, sender: Some(Arc::new(sender)) }
 }
 
 /// Returns the settings for a client whose requests go through `traffic`, which alone limits retries.

@@ -1,6 +1,7 @@
 //! Tests of responses that S3 may send but the local endpoint never does.
 
 mod directory;
+mod put;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -63,17 +63,6 @@ impl S3Bucket {
         Ok(PutResult { etag: bare(put.e_tag()) })
     }
 
-    /// Writes an object from memory, replacing any existing one.
-    pub(super) async fn put_bytes(
-        &self,
-        key: &str,
-        bytes: Bytes,
-        content_type: Option<String>,
-    ) -> Result<PutResult, ObjectError> {
-        let put = self.put_request(key, bytes.into(), content_type).await.send().await;
-        Ok(PutResult { etag: bare(put.map_err(|error| request_error(key, error))?.e_tag()) })
-    }
-
     fn copy_source(&self, from: &str) -> String {
         format!("{}/{}", self.bucket, encode_name(from).replace('*', "%2A"))
     }

@@ -12,7 +12,8 @@ use parking_lot::Mutex;
 use crate::testing::{BUCKET, Server, clock_off_by, credentials, serve};
 use crate::{Buckets, ObjectError, ObjectStore, PresignGetOptions, PutOptions, S3Buckets};
 
-/// A provider that returns these key ids in turn, each valid for some seconds. `None` is a failure.
+/// A provider that returns these key ids in turn, each valid a second longer than the one before, the last for some seconds.
+/// `None` is a failure.
 #[derive(Debug)]
 struct Rotating(Mutex<Vec<Option<String>>>, i64);
 
@@ -22,11 +23,12 @@ impl ProvideCredentials for Rotating {
         Self: 'a,
     {
         let mut left = self.0.lock();
+        let seconds = self.1 + 1 - i64::try_from(left.len()).unwrap();
         let next = if left.len() > 1 { left.remove(0) } else { left[0].clone() };
         let Some(id) = next else {
             return future::ProvideCredentials::ready(Err(CredentialsError::provider_error("no role")));
         };
-        let end = u64::try_from(SystemClock.now().seconds + self.1).unwrap();
+        let end = u64::try_from(SystemClock.now().seconds + seconds).unwrap();
         let end = Some(UNIX_EPOCH + Duration::from_secs(end));
         let secret = credentials().secret_access_key;
         future::ProvideCredentials::ready(Ok(Credentials::new(id, secret, None, end, "test")))
@@ -43,11 +45,18 @@ fn bucket(server: &Server, ids: &[Option<&str>], seconds: i64) -> Arc<dyn Object
 async fn they_are_renewed_while_the_store_is_used() {
     let server = serve(clock_off_by(0)).await;
     let id = credentials().access_key_id;
-    let store = bucket(&server, &[Some(&id), Some("nobody"), Some(&id)], 1);
+    let ids = [Some(&*id), Some("nobody"), Some(&id)];
+    let store = bucket(&server, &ids, 3);
     store.put("key", "1".into(), PutOptions::default()).await.unwrap();
     let denied = store.put("key", "2".into(), PutOptions::default()).await.unwrap_err();
     assert!(matches!(denied, ObjectError::Denied { .. }), "{denied}");
     store.put("key", "3".into(), PutOptions::default()).await.unwrap();
+
+    // Reads are sent by the SDK, which keeps credentials of its own.
+    let store = bucket(&server, &ids, 3);
+    store.get("key", None).await.unwrap();
+    assert!(matches!(store.get("key", None).await, Err(ObjectError::Denied { .. })));
+    assert_eq!(store.get("key", None).await.unwrap(), "3");
 }
 
 #[tokio::test]

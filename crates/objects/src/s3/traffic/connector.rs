@@ -54,7 +54,11 @@ impl HttpConnector for Connector {
 impl Traffic {
     /// Sends a request once a permit is free. A request that streams its content from a client takes no
     /// permit, because the client controls its duration.
-    async fn send(&self, connector: &SharedHttpConnector, request: HttpRequest) -> Answer {
+    pub(in super::super) async fn send(
+        &self,
+        connector: &SharedHttpConnector,
+        request: HttpRequest,
+    ) -> Answer {
         if is_retry(&request) {
             self.retried();
         }
