@@ -81,15 +81,45 @@ impl BlockCursor {
         if self.is_at_end() {
             return Ok(false);
         }
-        let entry = self.block.entry(self.next)?;
+        self.read(self.block.entry(self.next)?)?;
+        Ok(true)
+    }
+
+    /// Advances both cursors over the following entries that have the same bytes in both blocks. Does nothing unless
+    /// they are at the same key. Only this cursor validates the entries.
+    pub(crate) fn skip_equal(&mut self, other: &mut Self) -> Result<(), Corruption> {
+        if self.key != other.key {
+            return Ok(());
+        }
+        let (start, other_start) = (self.next, other.next);
+        let others = &other.block.contents()[other_start..other.block.entries_end()];
+        while !self.is_at_end() {
+            let entry = self.block.entry(self.next)?;
+            let own = &self.block.contents()[self.next..entry.value.end];
+            if others.get(self.next - start..entry.value.end - start) != Some(own) {
+                break;
+            }
+            self.read(entry)?;
+        }
+        if self.next > start {
+            let there = |offset: usize| offset - start + other_start;
+            other.key.clone_from(&self.key);
+            (other.at, other.next) = (there(self.at), there(self.next));
+            other.value = there(self.value.start)..there(self.value.end);
+        }
+        Ok(())
+    }
+
+    /// Makes the next entry the current one.
+    #[inline]
+    fn read(&mut self, entry: Entry) -> Result<(), Corruption> {
         self.check(&entry).map_err(|what| self.corruption(what))?;
         self.key.truncate(entry.shared);
         self.key.extend_from_slice(&self.block.contents()[entry.suffix]);
         self.at = self.next;
         self.next = entry.value.end;
         self.value = entry.value;
-        self.check_kind()?;
-        Ok(true)
+        self.check_kind()
     }
 
     /// Reads the first entry whose user key is at or after `user_key`. Returns false if the block has none.

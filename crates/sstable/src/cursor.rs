@@ -76,6 +76,12 @@ impl Cursor {
         self.records.record()
     }
 
+    /// Advances both cursors over the following records of their current blocks that are stored identically. Each is then
+    /// at the last of them. Does nothing unless both are at records with the same key.
+    pub fn skip_equal_records(&mut self, other: &mut Self) -> Result<(), Corruption> {
+        self.records.skip_equal(&mut other.records)
+    }
+
     /// Skips from the start of block `here` to the block that may hold the first record at or after `key`, if
     /// that is a later block.
     fn pass_blocks(&mut self, here: usize, key: &[u8]) {

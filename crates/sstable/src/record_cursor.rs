@@ -110,6 +110,15 @@ impl<B: Blocks> RecordCursor<B> {
         }
     }
 
+    /// As [`BlockCursor::skip_equal`], if both cursors are at a record.
+    pub(crate) fn skip_equal(&mut self, other: &mut Self) -> Result<(), Corruption> {
+        if self.position != Position::At || other.position != Position::At {
+            return Ok(());
+        }
+        let skipped = self.block.skip_equal(&mut other.block);
+        self.settle(skipped.map(|()| Position::At))
+    }
+
     /// Leaves the current block and skips all keys up to `separator`. Returns the blocks, for the caller to
     /// reposition.
     pub(crate) fn pass(&mut self, separator: &[u8]) -> &mut B {

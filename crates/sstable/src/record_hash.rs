@@ -35,8 +35,19 @@ impl RecordHasher {
 
     /// Adds the next record, with its whole value.
     pub fn add(&mut self, key: &[u8], value: &[u8]) {
-        self.part(key);
-        self.part(value);
+        let (mut key_digits, mut value_digits) = ([0; DECIMAL_DIGITS], [0; DECIMAL_DIGITS]);
+        let (key_len, value_len) =
+            (decimal(key.len() as u64, &mut key_digits), decimal(value.len() as u64, &mut value_digits));
+        let parts = [key_len, key, b"|", value_len, value, b"|"];
+        if parts.iter().map(|part| part.len()).sum::<usize>() > JOINED_BYTES {
+            return parts.into_iter().for_each(|part| self.hash.update(part));
+        }
+        let (mut joined, mut len) = ([0; JOINED_BYTES], 0);
+        for part in parts {
+            joined[len..len + part.len()].copy_from_slice(part);
+            len += part.len();
+        }
+        self.hash.update(&joined[..len]);
     }
 
     /// Returns the id of a range with these properties. lakeFS hashes only `type`, which is `ranges` or
@@ -45,14 +56,10 @@ impl RecordHasher {
         identhash::map(&mut self.hash, hashed_properties);
         self.hash.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
     }
-
-    fn part(&mut self, bytes: &[u8]) {
-        let mut digits = [0; DECIMAL_DIGITS];
-        self.hash.update(decimal(bytes.len() as u64, &mut digits));
-        self.hash.update(bytes);
-        self.hash.update(b"|");
-    }
 }
+
+/// A record up to this size is hashed in one call, which is faster than one for each of its parts.
+const JOINED_BYTES: usize = 512;
 
 /// Enough for any 64-bit number.
 const DECIMAL_DIGITS: usize = 20;
@@ -79,6 +86,16 @@ mod tests {
         hasher.add(b"key", b"value");
         let id = hex::encode(hasher.finish(&BTreeMap::new()));
         assert_eq!(id, "1f60902cb44890618d61597673a62e44cf526f5991d9db687141218985fe60b8");
+    }
+
+    #[test]
+    fn short_and_long_records_are_hashed_alike() {
+        for len in JOINED_BYTES - 20..JOINED_BYTES + 5 {
+            let (mut hasher, mut plain, value) = (RecordHasher::new(), RecordHasher::new(), "v".repeat(len));
+            hasher.add(b"key", value.as_bytes());
+            plain.hash.update(format!("3key|{len}{value}|").as_bytes());
+            assert_eq!(hasher.finish(&BTreeMap::new()), plain.finish(&BTreeMap::new()), "{len}");
+        }
     }
 
     #[test]

@@ -87,6 +87,14 @@ impl DirectoryDiff {
         self
     }
 
+    /// Announces that the caller takes at most this many items, which limits read-ahead. This is only a hint.
+    pub fn expect(&mut self, items: usize) {
+        match &mut self.scan {
+            ItemScan::Plain(scan) => scan.expect(items),
+            ItemScan::Merge(scan) => scan.expect(items),
+        }
+    }
+
     #[cfg(test)]
     pub(crate) fn within(mut self, limits: crate::limits::Limits) -> Self {
         match &mut self.scan {

@@ -70,7 +70,8 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
             Poll::Pending => cursor.next().await?,
         };
         let Some(record) = next else { break };
-        if !record.key.starts_with(&query.prefix) {
+        // Comparing with an empty slice is slow on some processors.
+        if !query.prefix.is_empty() && !record.key.starts_with(&query.prefix) {
             break;
         }
         if page.items.len() == query.limit {

@@ -206,6 +206,17 @@ pub(crate) fn skip_equal(one: &mut Run, other: &mut Run) -> Result<(), TreeError
     Ok(())
 }
 
+/// Skips the records that follow the current one of both runs within their blocks, and are stored identically. The runs
+/// must advance before they are read again.
+pub(crate) fn skip_equal_records(one: &mut Run, other: &mut Run) -> Result<(), TreeError> {
+    let (Some(one), Some(other)) = (&mut one.open, &mut other.open) else {
+        return Ok(());
+    };
+    one.cursor
+        .skip_equal_records(&mut other.cursor)
+        .map_err(|corruption| TreeError::corruption(one.id, &corruption))
+}
+
 fn corrupt_value(id: RangeId, key: &[u8], what: &ValueError) -> TreeError {
     TreeError::corrupt(id, format!("value of '{}': {what}", key.escape_ascii()))
 }

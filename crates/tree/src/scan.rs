@@ -50,6 +50,8 @@ pub(crate) struct Scan<const K: usize, L: Look<K>> {
     metaranges: Option<[Arc<Metarange>; K]>,
     ahead: Option<Ahead<K, L::Found>>,
     ready: vec::IntoIter<L::Found>,
+    /// The number of results that the caller has announced.
+    wanted: Option<usize>,
 }
 
 /// The work in progress.
@@ -57,8 +59,12 @@ struct Ahead<const K: usize, T> {
     intervals: ChangedIntervals<K>,
     opener: Opener,
     window: Window<Result<Vec<T>, TreeError>>,
-    /// The first keys of the intervals in the window.
-    starts: VecDeque<Bytes>,
+    /// The intervals in the window: their first keys, and the bytes of their records.
+    begun: VecDeque<(Bytes, u64)>,
+    /// The number of results in the intervals that have left the window.
+    found: usize,
+    /// The bytes of the records of those intervals.
+    searched: u64,
 }
 
 impl<const K: usize, L: Look<K>> Scan<K, L> {
@@ -74,7 +80,14 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             metaranges: None,
             ahead: None,
             ready: Vec::new().into_iter(),
+            wanted: None,
         }
+    }
+
+    /// Announces that the caller takes at most this many results, so that no more is read ahead than they are likely
+    /// to need. This is only a hint.
+    pub(crate) fn expect(&mut self, results: usize) {
+        self.wanted = Some(results);
     }
 
     /// Lets other processes search too, `at_once` intervals at a time.
@@ -119,14 +132,15 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             let Some(found) = ahead.window.next().await else {
                 return Ok(None);
             };
-            ahead.starts.pop_front();
-            self.ready = found?.into_iter();
+            let ((_, bytes), found) = (ahead.begun.pop_front().expect("the window had an interval"), found?);
+            (ahead.found, ahead.searched) = (ahead.found + found.len(), ahead.searched + bytes);
+            self.ready = found.into_iter();
         }
     }
 
     /// Returns a lower bound on the keys of results after the ready ones; `None` if there are no more.
     pub(crate) async fn next_key_bound(&mut self) -> Result<Option<&Bytes>, TreeError> {
-        Ok(self.go_ahead().await?.starts.front())
+        Ok(self.go_ahead().await?.begun.front().map(|(start, _)| start))
     }
 
     /// Starts as much work as the limits allow.
@@ -140,9 +154,13 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             intervals: ChangedIntervals::new(metaranges.clone(), self.bounds.clone(), self.limits.ramp()),
             opener: Opener::new(Arc::clone(&self.store)),
             window: Window::growing(self.limits.units),
-            starts: VecDeque::new(),
+            begun: VecDeque::new(),
+            found: 0,
+            searched: 0,
         });
+        self.wanted.take_if(|wanted| ahead.found >= *wanted);
         while ahead.window.has_room()
+            && self.wanted.is_none_or(|wanted| ahead.falls_short_of(wanted))
             && let Some(start) = ahead.intervals.first_key()
         {
             let interval = ahead.intervals.next().expect("there is an interval where there is a key");
@@ -153,7 +171,15 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
 }
 
 impl<const K: usize, T: Send + 'static> Ahead<K, T> {
+    /// Returns whether the work in progress yields fewer results than wanted, if they stay as dense as so far.
+    fn falls_short_of(&self, wanted: usize) -> bool {
+        let begun: u64 = self.begun.iter().map(|(_, bytes)| bytes).sum();
+        begun == 0 || self.found as f64 * (1.0 + begun as f64 / self.searched.max(1) as f64) < wanted as f64
+    }
+
     fn begin(&mut self, look: &impl Look<K, Found = T>, pool: &Pool, start: Bytes, interval: Interval<K>) {
+        let ranges = (0..K).flat_map(|tree| self.intervals.ranges(&interval, tree));
+        let bytes = ranges.map(|range| range.size).sum();
         let work = match look.unread(&self.intervals, &interval) {
             Some(found) if found.is_empty() => return,
             Some(found) => future::ok(found).boxed(),
@@ -175,6 +201,6 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
             }
         };
         self.window.begin(work);
-        self.starts.push_back(start);
+        self.begun.push_back((start, bytes));
     }
 }

@@ -154,7 +154,7 @@ fn source_error(error: &ObjectError, uri: &str) -> Error {
 /// `bucket` ends in a slash.
 fn importable(bucket: &str, object: ObjectMeta) -> Importable {
     Importable {
-        address: format!("{bucket}{}", object.key),
+        address: [bucket, &object.key].concat(),
         size: object.size,
         etag: object.etag,
         content_type: object.content_type.unwrap_or_default(),

@@ -28,6 +28,8 @@ pub(crate) struct LayerInterval {
     top: Bytes,
     /// The paths' prefix in the layer.
     there: Bytes,
+    /// Whether the two prefixes differ.
+    is_moved: bool,
     /// The inclusive start of the interval in the layer; `until` is the exclusive end.
     from: Bytes,
     until: Option<Bytes>,
@@ -68,6 +70,7 @@ impl PathInterval {
         LayerInterval {
             top: self.at.clone(),
             there: there.clone(),
+            is_moved: self.at != there,
             from: joined(there, &self.lo),
             until: end_of(there, self.hi.as_ref()),
         }
@@ -82,7 +85,7 @@ impl LayerInterval {
 
     /// Returns the interval as the scope of a search, with these paths hidden.
     pub(crate) fn scope(&self, hidden: Vec<Bytes>) -> Scope {
-        let Self { top, there, from, until } = self.clone();
+        let Self { top, there, from, until, .. } = self.clone();
         Scope { from, until, stored_prefix: there, visible_prefix: top, hidden }
     }
 
@@ -102,7 +105,7 @@ impl LayerInterval {
 
     /// Translates a path of the layer to the path that readers see.
     pub(crate) fn up(&self, key: Bytes) -> Bytes {
-        if self.top == self.there {
+        if !self.is_moved {
             return key;
         }
         joined(&self.top, &key[self.there.len()..])

@@ -26,6 +26,7 @@ fn differences(one: &Table, other: &Table, skip: bool) -> Result<(Vec<Difference
     let (mut at_left, mut at_right): (Head, Head) = (None, None);
     loop {
         if at_left.is_none() && at_right.is_none() && skip {
+            left.skip_equal_records(&mut right)?;
             skipped += skip_equal_blocks(&mut left, &mut right)?;
         }
         at_left = at_left.map_or_else(|| step(&mut left), |head| Ok(Some(head)))?;

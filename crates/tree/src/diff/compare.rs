@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use crate::run::{Run, skip_equal};
+use crate::run::{Run, skip_equal, skip_equal_records};
 use crate::{DifferenceKind, TreeError};
 
 /// Calls `found` at each key that only one side has, or that both have with different content. During the
@@ -29,6 +29,7 @@ pub(crate) fn compare(
                 if left.identity() != right.identity() {
                     found(DifferenceKind::Changed, &left, &right)?;
                 }
+                skip_equal_records(&mut left, &mut right)?;
                 skip_equal(&mut left, &mut right)?;
             }
         }

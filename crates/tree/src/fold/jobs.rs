@@ -64,7 +64,8 @@ impl<S> FoldJobs<S> {
         let Cut { bounds, ranges, changes } = cut;
         let opening = self.opener.open([&self.base.ranges()[ranges.clone()]]);
         let has_last = ranges.end == self.base.ranges().len();
-        let is_first = !std::mem::replace(&mut self.has_begun, true);
+        // A job that runs inline holds up the cutting of later ones.
+        let is_first = !std::mem::replace(&mut self.has_begun, true) && self.cutter.is_none();
         let (pool, format, checkpoints) =
             (self.pool.clone(), self.format, Arc::clone(self.pool.checkpoints()));
         async move {

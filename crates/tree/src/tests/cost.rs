@@ -17,7 +17,8 @@ use crate::fold::fold_within;
 use crate::limits::Limits;
 use crate::testing::{Counts, MemoryRangeStore};
 use crate::{
-    Change, Diff, FileId, Metarange, Pool, RangeDescriptor, RangeStore, TreeError, TreeId, build, key_after,
+    Change, Diff, DirectoryDiff, DirectoryQuery, FileId, Metarange, Pool, RangeDescriptor, RangeStore,
+    TreeError, TreeId, build, key_after,
 };
 
 const FRESH: Item = Item { content: 9, place: 9 };
@@ -104,6 +105,26 @@ fn a_diff_skips_what_lies_behind_a_removed_range() {
     let found = drain!(Diff::new(Arc::clone(&stored.store), &Pool::inline(), left, right));
     assert_eq!(found.len() as u64, first.count);
     assert_eq!(stored.counting.take().ranges_read, 1);
+}
+
+#[test]
+fn a_page_of_a_diff_reads_no_further_ahead_than_it_needs() {
+    let (stored, format) = (Stored::new(), small_format());
+    let left = stored.build(&format, &numbered(2000));
+    let right =
+        stored.fold(&format, left, &(0..2000).map(|number| (path(number), Some(FRESH))).collect()).tree;
+    let read = |announced: Option<usize>, taken: usize| {
+        let (store, query) = (Arc::clone(&stored.store), DirectoryQuery::default());
+        let limits = Limits { units: 16, first_bytes: 1, most_bytes: 1 };
+        let mut diff = DirectoryDiff::new(store, &Pool::inline(), left, right, &query).within(limits);
+        announced.into_iter().for_each(|items| diff.expect(items));
+        stored.counting.take();
+        assert!((0..taken).all(|_| block_on(diff.next()).unwrap().is_some()));
+        stored.counting.take().ranges_read
+    };
+    let needed = 2 * (ranges(&stored, left).position(&path(99)) as u64 + 1);
+    assert!(read(Some(100), 100) <= needed + 4, "{needed}");
+    assert_eq!(read(Some(10), 2000), read(None, 2000), "a wrong hint loses nothing");
 }
 
 /// A store whose puts take several polls, and that tracks how many were in flight at once.

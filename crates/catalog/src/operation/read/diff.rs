@@ -52,6 +52,9 @@ impl Context {
             query.after = Some(Bytes::copy_from_slice(after));
         }
         let mut differences = self.diff_in(Arc::clone(&start.snapshot), repository, request, &query).await?;
+        if let Source::Trees(diff) = &mut differences.source {
+            diff.expect(page.limit());
+        }
         let mut items = Vec::new();
         while items.len() < page.limit() {
             let Some(item) = differences.next().await? else {

@@ -170,7 +170,7 @@ fn moved(
         .map_ok(move |page| {
             let mut records = Vec::with_capacity(page.len());
             for object in page.into_iter().filter(|object| object.address.len() > cut) {
-                records.push(record(format!("{destination}{}", &object.address[cut..]), &object));
+                records.push(record([&destination, &object.address[cut..]].concat(), &object));
             }
             found.fetch_add(records.len() as u64, Ordering::Relaxed);
             stream::iter(records)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use braid_kv::{Snapshot, Transaction};
-use braid_tree::{Change, TreeId, Value};
+use braid_tree::{Change, TreeId, Value, insert_tree};
 use braid_types::{BranchName, CommitId, IdentityHasher, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
 use futures::{StreamExt, stream};
@@ -110,7 +110,16 @@ impl HeadUpdate for ImportStep {
         let parent = (branch.head, head.generation);
         let before = View::committed(head.metarange, plan.ranges(repository).await?);
         let replaced = self.gathered.count_replaced(&before, plan.draft.snapshot()).await?;
-        let tree = self.gathered.fold_into(plan, repository, branch).await?;
+        let mut inserted = None;
+        if replaced == 0 {
+            let format = context.tree_format(repository)?;
+            inserted =
+                insert_tree(&before.ranges, context.pool(), &format, branch.base, self.gathered.tree).await?;
+        }
+        let tree = match inserted {
+            Some(inserted) => inserted.tree,
+            None => self.gathered.fold_into(plan, repository, branch).await?,
+        };
         let made = self.text.clone().commit(context.now(), &[parent], tree);
         let commit = plan.advance(step, &self.branch, made, ReaderView::Changed).await?;
         let state = ImportState::Finished {
