@@ -8,6 +8,7 @@ use std::{env, fs};
 use heck::{ToShoutySnakeCase, ToSnakeCase};
 use prost::Message;
 use prost_types::FileDescriptorSet;
+use prost_types::field_descriptor_proto::Type;
 
 const CONTRACTS: [&str; 19] = [
     "braid/v1/attributes.proto",
@@ -35,7 +36,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     // Read at run time, because checkouts that share a target folder also share this program.
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../../proto");
     println!("cargo:rerun-if-changed={}", root.display());
-    let descriptors = protox::compile(CONTRACTS, [&root])?;
+    let mut descriptors = protox::compile(CONTRACTS, [&root])?;
     let set = Path::new(&env::var("OUT_DIR")?).join("braid.v1.bin");
     fs::write(set, descriptors.encode_to_vec())?;
     fs::write(Path::new(&env::var("OUT_DIR")?).join("rpc.rs"), methods(&descriptors)?)?;
@@ -50,7 +51,19 @@ fn main() -> Result<(), Box<dyn Error>> {
     ] {
         generated = generated.bytes(format!(".braid.v1.{message}"));
     }
-    generated.compile_fds(descriptors)?;
+    leave_listed_objects_encoded(&mut descriptors)?;
+    generated.bytes(".braid.v1.ListItem").compile_fds(descriptors)?;
+    Ok(())
+}
+
+/// Generates `ListItem.object` as bytes, which is the same on the wire as a message. `list_item.rs` reads and writes them.
+fn leave_listed_objects_encoded(descriptors: &mut FileDescriptorSet) -> Result<(), Box<dyn Error>> {
+    let mut messages = descriptors.file.iter_mut().flat_map(|file| &mut file.message_type);
+    let item = messages.find(|message| message.name() == "ListItem").ok_or("there is no ListItem")?;
+    let object =
+        item.field.iter_mut().find(|field| field.name() == "object").ok_or("ListItem has no object")?;
+    object.set_type(Type::Bytes);
+    object.type_name = None;
     Ok(())
 }
 

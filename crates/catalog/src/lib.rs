@@ -72,7 +72,7 @@ pub use operation::maintenance::fsck::{FaultPlace, Fsck, FsckEvent, FsckFault, F
 pub use operation::read::diff::DiffRequest;
 pub use operation::read::differences::{Changed, DiffQuery, Differences, Side};
 pub use operation::read::du::{DirectoryUsages, PrefixUsage};
-pub use operation::read::list_objects::{ListRequest, Listing, ObjectCursor};
+pub use operation::read::list_objects::{ListRequest, Listing, ListingView, ObjectCursor};
 pub use operation::read::search::SearchRequest;
 pub use operation::refs::branches::BranchInfo;
 pub use operation::refs::pulls::{CreatePull, MergePull, PullFilter, UpdatePull};

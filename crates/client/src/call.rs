@@ -28,7 +28,7 @@ impl Client {
         method: Unary<M, A>,
     ) -> Result<A, Error> {
         decode(
-            &self.send_with_retries(encode(method.path, &message, Call::Read), self.timeouts().call).await?,
+            self.send_with_retries(encode(method.path, &message, Call::Read), self.timeouts().call).await?,
             Call::Read,
         )
     }
@@ -40,9 +40,7 @@ impl Client {
         method: Unary<M, A>,
     ) -> Result<A, Error> {
         decode(
-            &self
-                .send_with_retries(encode(method.path, &message, Call::Read), self.timeouts().commit)
-                .await?,
+            self.send_with_retries(encode(method.path, &message, Call::Read), self.timeouts().commit).await?,
             Call::Read,
         )
     }
@@ -54,7 +52,7 @@ impl Client {
         method: Unary<M, A>,
     ) -> Result<A, Error> {
         let call = encode(method.path, &self.named(message), Call::Write);
-        decode(&self.send_with_retries(call, self.timeouts().call).await?, Call::Write)
+        decode(self.send_with_retries(call, self.timeouts().call).await?, Call::Write)
     }
 
     /// Sends a mutating call without retries.
@@ -64,7 +62,7 @@ impl Client {
         method: Unary<M, A>,
     ) -> Result<A, Error> {
         decode(
-            &self.send_once(encode(method.path, &message, Call::Write), self.timeouts().call).await?,
+            self.send_once(encode(method.path, &message, Call::Write), self.timeouts().call).await?,
             Call::Write,
         )
     }
@@ -87,8 +85,7 @@ impl Client {
     ) -> Result<A, Error> {
         message.set_request_id(id);
         decode(
-            &self
-                .send_with_retries(encode(method.path, &message, Call::Write), self.timeouts().commit)
+            self.send_with_retries(encode(method.path, &message, Call::Write), self.timeouts().commit)
                 .await?,
             Call::Write,
         )
@@ -191,7 +188,7 @@ fn encode(path: &'static str, message: &impl Message, kind: Call) -> Encoded {
     Encoded { path, message: message.encode_to_vec().into(), kind }
 }
 
-fn decode<A: Message + Default>(message: &[u8], kind: Call) -> Result<A, Error> {
+fn decode<A: Message + Default>(message: Bytes, kind: Call) -> Result<A, Error> {
     A::decode(message).map_err(|error| error_from_status(&Status::internal(error.to_string()), kind))
 }
 
@@ -210,7 +207,7 @@ where
             }
             let Some(open) = &mut batches else { return Poll::Ready(None) };
             match ready!(open.poll_next_unpin(context))
-                .map(|message| answer::<A, Vec<T>>(decode(&message?, kind)?))
+                .map(|message| answer::<A, Vec<T>>(decode(message?, kind)?))
             {
                 Some(Ok(items)) => batch = items.into_iter(),
                 end => {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use braid_types::{Clock, Error, Random, RequestId, SystemClock, SystemRandom};
+use braid_wire::proto::commit_service_server::CommitService;
 use braid_wire::proto::object_service_server::ObjectService;
 use http::{Extensions, Request, Response};
 use tonic::body::Body;
@@ -13,7 +14,7 @@ use tower::Service;
 
 use crate::config::{ClientConfig, Timeouts};
 use crate::credentials::Credentials;
-use crate::direct::DirectCalls;
+use crate::direct::{CommitCalls, ObjectCalls};
 use crate::gather::Gather;
 use crate::nodes::Nodes;
 use crate::request_ids::RequestIds;
@@ -30,7 +31,8 @@ use crate::{channel, transfer};
 pub struct Client {
     shared: Arc<Shared>,
     extensions: Arc<Extensions>,
-    direct: Option<Arc<dyn DirectCalls>>,
+    pub(crate) objects: Option<Arc<dyn ObjectCalls>>,
+    pub(crate) commits: Option<Arc<dyn CommitCalls>>,
     pub(crate) accepts_inline: bool,
     pub(crate) omits_generations: bool,
     pub(crate) pages_by_name: bool,
@@ -111,7 +113,13 @@ impl Client {
     /// service that [`Client::over`] was given, or an equivalent one.
     #[must_use]
     pub fn reading_from(self, objects: Arc<impl ObjectService>) -> Self {
-        Self { direct: Some(objects), ..self }
+        Self { objects: Some(objects), ..self }
+    }
+
+    /// As [`reading_from`](Self::reading_from), for merges and pages of diffs.
+    #[must_use]
+    pub fn merging_by(self, commits: Arc<impl CommitService>) -> Self {
+        Self { commits: Some(commits), ..self }
     }
 
     /// Returns a client for a caller that transfers data only with [`put`](Self::put) and [`get`](Self::get).
@@ -157,15 +165,12 @@ impl Client {
         Ok(Self {
             shared: Arc::new(shared),
             extensions: Arc::default(),
-            direct: None,
+            objects: None,
+            commits: None,
             accepts_inline: false,
             omits_generations: false,
             pages_by_name: false,
         })
-    }
-
-    pub(crate) fn direct(&self) -> Option<&(dyn DirectCalls + 'static)> {
-        self.direct.as_deref()
     }
 
     pub(crate) fn transport(&self) -> &Transport {

@@ -3,8 +3,8 @@
 use braid_types::{Error, RefExpression, RepositoryName};
 use braid_wire::rpc::commit_service;
 use braid_wire::{
-    CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitSet, CommitTree, Diff, DiffBranch,
-    DiffItem, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log, Merge, MergeConflict,
+    Call, CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitSet, CommitTree, Diff,
+    DiffBranch, DiffItem, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log, Merge, MergeConflict,
     MergeWithChoices, Page, Revert, RevertWithOptions, proto,
 };
 
@@ -61,7 +61,16 @@ impl Client {
 
     /// Lists a page of the differences between two refs, ordered by path.
     pub async fn list_diff(&self, request: ListDiff) -> Result<Page<DiffItem>, Error> {
-        answer(self.read_long(proto::ListDiffRequest::from(request), commit_service::LIST_DIFF).await?)
+        let message = proto::ListDiffRequest::from(request);
+        answer(match &self.commits {
+            Some(commits) => {
+                self.call_direct(message, Call::Read, self.timeouts().commit, |request| {
+                    commits.list_diff(request)
+                })
+                .await?
+            }
+            None => self.read_long(message, commit_service::LIST_DIFF).await?,
+        })
     }
 
     /// Streams a branch's uncommitted changes, ordered by path.
@@ -74,7 +83,7 @@ impl Client {
     /// # Errors
     /// `dirty_branch`, `nothing_to_merge`, `merge_conflict`, `same_branch`, `no_merge_base`.
     pub async fn merge(&self, request: Merge) -> Result<CommitInfo, Error> {
-        done(self.mutate_long(proto::MergeRequest::from(request), commit_service::MERGE).await?)
+        self.send_merge(request.into()).await
     }
 
     /// Merges a ref into a branch, with choices for the conflicts of single paths.
@@ -82,7 +91,17 @@ impl Client {
     /// # Errors
     /// Those of [`merge`](Self::merge); `limit_exceeded`.
     pub async fn merge_with_choices(&self, request: MergeWithChoices) -> Result<CommitInfo, Error> {
-        done(self.mutate_long(proto::MergeRequest::from(request), commit_service::MERGE).await?)
+        self.send_merge(request.into()).await
+    }
+
+    async fn send_merge(&self, message: proto::MergeRequest) -> Result<CommitInfo, Error> {
+        done(match &self.commits {
+            Some(commits) if self.is_on_behalf_of_user() => {
+                let (message, timeout) = (self.named(message), self.timeouts().commit);
+                self.call_direct(message, Call::Write, timeout, |request| commits.merge(request)).await?
+            }
+            _ => self.mutate_long(message, commit_service::MERGE).await?,
+        })
     }
 
     /// Streams all paths on which a merge would conflict.

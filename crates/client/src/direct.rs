@@ -1,8 +1,10 @@
-//! Calls to an in-process service, without encoding or a connection.
+//! Calls to in-process services, without encoding or a connection.
 
 use std::fmt;
+use std::time::Duration;
 
 use braid_types::Error;
+use braid_wire::proto::commit_service_server::CommitService;
 use braid_wire::proto::object_service_server::ObjectService;
 use braid_wire::rpc::Unary;
 use braid_wire::{Call, proto};
@@ -16,27 +18,38 @@ use crate::client::Client;
 type Reply<'a, A> = BoxFuture<'a, Result<Response<A>, Status>>;
 
 macro_rules! direct_calls {
-    ($($method:ident: $request:ident -> $response:ident,)*) => {
-        /// The most frequent calls of the object service.
-        pub(crate) trait DirectCalls: Send + Sync {$(
+    ($name:ident of $service:ident { $($method:ident: $request:ident -> $response:ident,)* }) => {
+        /// The most frequent calls of a service.
+        pub(crate) trait $name: Send + Sync {$(
             fn $method(&self, request: Request<proto::$request>) -> Reply<'_, proto::$response>;
         )*}
 
-        impl<T: ObjectService> DirectCalls for T {$(
+        impl<T: $service> $name for T {$(
             fn $method(&self, request: Request<proto::$request>) -> Reply<'_, proto::$response> {
-                ObjectService::$method(self, request)
+                $service::$method(self, request)
             }
         )*}
+
+        impl fmt::Debug for dyn $name {
+            fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+                formatter.write_str(stringify!($name))
+            }
+        }
     };
 }
 
-direct_calls! {
+direct_calls!(ObjectCalls of ObjectService {
     stat_object: StatObjectRequest -> Object,
     list_objects: ListObjectsRequest -> ListObjectsResponse,
     get_download_url: GetDownloadUrlRequest -> Download,
     create_upload: CreateUploadRequest -> Upload,
     link_upload: LinkUploadRequest -> Object,
-}
+});
+
+direct_calls!(CommitCalls of CommitService {
+    list_diff: ListDiffRequest -> ListDiffResponse,
+    merge: MergeRequest -> Commit,
+});
 
 impl Client {
     /// Sends a read-only call of the object service: by `direct` if the service is in this process.
@@ -44,28 +57,29 @@ impl Client {
         &self,
         message: M,
         method: Unary<M, A>,
-        direct: for<'a> fn(&'a (dyn DirectCalls + 'static), Request<M>) -> Reply<'a, A>,
+        direct: for<'a> fn(&'a (dyn ObjectCalls + 'static), Request<M>) -> Reply<'a, A>,
     ) -> Result<A, Error> {
-        let Some(objects) = self.direct() else {
-            return self.read(message, method).await;
-        };
-        let mut retries = self.retries();
-        loop {
-            match self.attempt_direct(Call::Read, direct(objects, self.request(message.clone()))).await {
-                Ok(response) => return Ok(response),
-                Err(error) => retries.after(error).await?,
+        match self.objects.as_deref() {
+            Some(objects) => {
+                self.call_direct(message, Call::Read, self.timeouts().call, |request| {
+                    direct(objects, request)
+                })
+                .await
             }
+            None => self.read(message, method).await,
         }
     }
 
-    /// Waits for a reply. The request needs no timeout of its own: dropping the reply ends the call.
-    pub(crate) async fn attempt_direct<A>(&self, kind: Call, reply: Reply<'_, A>) -> Result<A, Error> {
-        Ok(within(self.timeouts().call, kind, reply).await?.into_inner())
-    }
-}
-
-impl fmt::Debug for dyn DirectCalls {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str("DirectCalls")
+    /// Calls an in-process service, with retries. The timeout is that of each attempt; the request does not carry it,
+    /// because dropping the reply ends the call.
+    pub(crate) async fn call_direct<'a, M: Clone, A>(
+        &self,
+        message: M,
+        kind: Call,
+        timeout: Duration,
+        call: impl Fn(Request<M>) -> Reply<'a, A>,
+    ) -> Result<A, Error> {
+        let attempt = || within(timeout, kind, call(self.request(message.clone())));
+        Ok(self.retries().run(attempt).await?.into_inner())
     }
 }

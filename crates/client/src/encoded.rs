@@ -34,15 +34,7 @@ impl Client {
         call: Encoded,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, Error>> {
-        Box::pin(async move {
-            let mut retries = self.retries();
-            loop {
-                match self.attempt_encoded(&call, timeout).await {
-                    Ok(response) => return Ok(response),
-                    Err(error) => retries.after(error).await?,
-                }
-            }
-        })
+        Box::pin(async move { self.retries().run(|| self.attempt_encoded(&call, timeout)).await })
     }
 
     /// Sends a unary call once.
@@ -55,13 +47,9 @@ impl Client {
     pub(crate) fn open(&self, call: Encoded) -> Entries<Bytes> {
         let client = self.clone();
         let opened = async move {
-            let (kind, idle, mut retries) = (call.kind, client.timeouts().idle, client.retries());
-            let (first, rest) = loop {
-                match within(idle, kind, client.attempt_stream(&call)).await {
-                    Ok(opened) => break opened,
-                    Err(error) => retries.after(error).await?,
-                }
-            };
+            let (kind, idle) = (call.kind, client.timeouts().idle);
+            let (first, rest) =
+                client.retries().run(|| within(idle, kind, client.attempt_stream(&call))).await?;
             let rest = stream::try_unfold(rest, move |mut rest| async move {
                 Ok::<_, Error>(within(idle, kind, rest.message()).await?.map(|message| (message, rest)))
             });

@@ -18,7 +18,7 @@ use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tracing::{Instrument, Span};
 
-use crate::call::{as_many, done};
+use crate::call::{as_many, done, within};
 use crate::client::Client;
 
 /// Maximum number of calls in flight, unless one of them is slow.
@@ -95,9 +95,11 @@ impl Client {
 
     /// Stages an uploaded object in a call of its own.
     pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
-        done(match self.direct() {
+        done(match &self.objects {
             Some(objects) => {
-                self.attempt_direct(Call::Write, objects.link_upload(self.request(call.clone()))).await?
+                within(self.timeouts().call, Call::Write, objects.link_upload(self.request(call.clone())))
+                    .await?
+                    .into_inner()
             }
             None => self.once(call.clone(), object_service::LINK_UPLOAD).await?,
         })

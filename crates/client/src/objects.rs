@@ -6,14 +6,14 @@ use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
 use braid_wire::rpc::object_service;
 use braid_wire::{
     Apply, ApplyResult, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, DeletePrefix,
-    Download, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem, ListObjects,
-    MoveDirectory, MoveObject, Object, Page, PrefixUsage, SetObjectMetadata, StatObject, StreamDownloads,
-    StreamObjects, StreamUsage, Upload, UploadTarget, Usage, Warm, Warmed, proto,
+    Download, EncodedListItem, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem,
+    ListObjects, MoveDirectory, MoveObject, Object, Page, PrefixUsage, SetObjectMetadata, StatObject,
+    StreamDownloads, StreamObjects, StreamUsage, Upload, UploadTarget, Usage, Warm, Warmed, proto,
 };
 
 use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
-use crate::direct::DirectCalls;
+use crate::direct::ObjectCalls;
 
 impl Client {
     /// Returns the object at a path.
@@ -31,23 +31,32 @@ impl Client {
         let call = self.read_object(
             proto::StatObjectRequest::from(request),
             object_service::STAT_OBJECT,
-            DirectCalls::stat_object,
+            ObjectCalls::stat_object,
         );
         answer(call.await?)
     }
 
     /// Lists a page of objects, ordered by path.
     pub async fn list_objects(&self, request: ListObjects) -> Result<Page<ListItem>, Error> {
-        let call = self.read_object(
-            proto::ListObjectsRequest::from(request),
-            object_service::LIST_OBJECTS,
-            DirectCalls::list_objects,
-        );
-        answer(call.await?)
+        answer(self.page_of_objects(request).await?)
+    }
+
+    /// As [`list_objects`](Self::list_objects), for a caller that needs no copies of the items.
+    pub async fn list_encoded_objects(&self, request: ListObjects) -> Result<Page<EncodedListItem>, Error> {
+        answer(self.page_of_objects(request).await?)
+    }
+
+    async fn page_of_objects(&self, request: ListObjects) -> Result<proto::ListObjectsResponse, Error> {
+        self.read_object(request.into(), object_service::LIST_OBJECTS, ObjectCalls::list_objects).await
     }
 
     /// Streams all objects from one snapshot, ordered by path.
     pub fn stream_objects(&self, request: StreamObjects) -> Entries<ListItem> {
+        self.stream(&proto::StreamObjectsRequest::from(request), object_service::STREAM_OBJECTS)
+    }
+
+    /// As [`stream_objects`](Self::stream_objects), for a caller that needs no copies of the items.
+    pub fn stream_encoded_objects(&self, request: StreamObjects) -> Entries<EncodedListItem> {
         self.stream(&proto::StreamObjectsRequest::from(request), object_service::STREAM_OBJECTS)
     }
 
@@ -100,7 +109,7 @@ impl Client {
         let call = self.read_object(
             proto::CreateUploadRequest::from(request),
             object_service::CREATE_UPLOAD,
-            DirectCalls::create_upload,
+            ObjectCalls::create_upload,
         );
         answer(call.await?)
     }
@@ -133,17 +142,13 @@ impl Client {
     ) -> Result<Object, Error> {
         let request = LinkUpload { repository: repository.clone(), branch: branch.clone(), link };
         let message = self.named(proto::LinkUploadRequest::from(request));
-        let mut retries = self.retries();
-        loop {
-            let linked = match self.is_on_behalf_of_user() {
+        let attempt = || async {
+            match self.is_on_behalf_of_user() {
                 true => self.link_alone(&message).await,
                 false => self.link_together(&message).await,
-            };
-            match linked {
-                Ok(object) => return Ok(object),
-                Err(error) => retries.after(error).await?,
             }
-        }
+        };
+        self.retries().run(attempt).await
     }
 
     /// Stages up to 10,000 uploaded objects atomically. Returns them in the order of `links`.
@@ -186,7 +191,7 @@ impl Client {
         let call = self.read_object(
             proto::GetDownloadUrlRequest::from(request),
             object_service::GET_DOWNLOAD_URL,
-            DirectCalls::get_download_url,
+            ObjectCalls::get_download_url,
         );
         answer(call.await?)
     }

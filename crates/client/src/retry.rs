@@ -54,6 +54,20 @@ impl Retries {
         Self { policy, random, made: 0, renewed: 0, unsure: false }
     }
 
+    /// Makes attempts until one succeeds or an error is final.
+    pub(crate) async fn run<T, F>(mut self, attempt: impl Fn() -> F) -> Result<T, Error>
+    where
+        F: Future<Output = Result<T, Error>>,
+    {
+        loop {
+            let error = match attempt().await {
+                Ok(response) => return Ok(response),
+                Err(error) => error,
+            };
+            self.after(error).await?;
+        }
+    }
+
     /// Waits until the next attempt is due, or returns the operation's final error.
     pub(crate) async fn after(&mut self, error: Error) -> Result<(), Error> {
         let delay = self.next_delay(&error).ok_or_else(|| self.final_error(error))?;

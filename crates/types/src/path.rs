@@ -28,12 +28,17 @@ impl ObjectPath {
 
     /// Creates a path from the raw bytes of a stored key.
     pub fn from_key(key: &[u8]) -> Result<Self, Error> {
-        let path = std::str::from_utf8(key).map_err(|_| {
+        Ok(Self(Self::text_of_key(key)?.to_owned()))
+    }
+
+    /// As [`from_key`](Self::from_key), without a copy.
+    #[inline]
+    pub fn text_of_key(key: &[u8]) -> Result<&str, Error> {
+        std::str::from_utf8(key).map_err(|_| {
             let shown = String::from_utf8_lossy(key).into_owned();
             let message = format!("stored path '{}' is not UTF-8", shown.escape_debug());
             Error::new(Code::Corrupt, shown, message)
-        })?;
-        Ok(Self(path.to_owned()))
+        })
     }
 
     /// Returns the path as text.

@@ -17,12 +17,14 @@ mod gc;
 mod history;
 mod import;
 mod link_each;
+mod list_item;
 mod merge;
 mod methods;
 mod multipart;
 mod mutation;
 mod object;
 mod object_summary;
+mod object_view;
 mod page;
 pub mod proto;
 mod pull;
@@ -75,6 +77,7 @@ pub use import::{
     StartImport, StartImportWithOptions,
 };
 pub use link_each::{LinkAnswer, encoded_link_bytes};
+pub use list_item::{EncodedListItem, ListItem, ListItemEncoder, ListItemView};
 pub use merge::{CherryPick, ListMergeConflicts, Merge, MergeConflict, MergeStrategy, Revert};
 pub use methods::methods;
 pub use multipart::{
@@ -84,10 +87,11 @@ pub use multipart::{
 };
 pub use mutation::Mutation;
 pub use object::{
-    CopyObject, DeleteObject, DeleteObjects, ListItem, ListObjects, Object, ObjectMetadata,
-    SetObjectMetadata, StatObject, StreamObjects,
+    CopyObject, DeleteObject, DeleteObjects, ListObjects, Object, ObjectMetadata, SetObjectMetadata,
+    StatObject, StreamObjects,
 };
 pub use object_summary::{ObjectSummary, StatObjects};
+pub use object_view::ObjectView;
 pub use page::{Page, page_items};
 pub use pull::{
     CreatePullRequest, GetPullRequest, ListPullRequests, MergePullRequest, PullRequest, PullRequestFilter,

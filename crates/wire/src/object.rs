@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use braid_types::{
-    AddressType, BranchName, Code, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName,
+    AddressType, BranchName, Entry, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName,
 };
 
 use crate::field::{Field, conversions, in_field, message, required};
-use crate::page::{batch, page};
+use crate::page::batch;
 use crate::proto;
 
 /// An entry at its path. On the wire its address is always a full URI.
@@ -36,15 +36,6 @@ impl Object {
         };
         Self { path, entry: Entry { address, address_type: AddressType::Full, ..entry }, generation: 0 }
     }
-}
-
-/// One item of a listing with a delimiter.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ListItem {
-    /// An object.
-    Object(Object),
-    /// A prefix shared by several paths, up to and including the delimiter.
-    CommonPrefix(PathPrefix),
 }
 
 /// Returns one object's entry.
@@ -185,11 +176,8 @@ message!(ObjectMetadata = ObjectMetadata { entries });
 message!(SetObjectMetadata = SetObjectMetadataRequest { repository, branch, path, metadata } mutation);
 message!(DeleteObject = DeleteObjectRequest { repository, branch, path, if_etag, if_generation } mutation);
 message!(DeleteObjects = DeleteObjectsRequest { repository, branch, paths } mutation);
-page!(ListItem = ListObjectsResponse.items);
-batch!(ListItem = StreamObjectsResponse.items);
 batch!(bool = DeleteObjectsResponse.existed);
 conversions!(Object = Object);
-conversions!(ListItem = ListItem);
 
 impl Field for Object {
     type Wire = proto::Object;
@@ -219,33 +207,5 @@ impl Field for Object {
             mtime: Some(self.entry.mtime.write()),
             generation: self.generation,
         }
-    }
-}
-
-impl Field for ListItem {
-    type Wire = proto::ListItem;
-
-    fn read(wire: proto::ListItem) -> Result<Self, Error> {
-        use proto::list_item::Item;
-        match wire.item {
-            Some(Item::Object(object)) => in_field("object", Field::read(object)).map(Self::Object),
-            Some(Item::CommonPrefix(prefix)) => {
-                in_field("common_prefix", Field::read(prefix)).map(Self::CommonPrefix)
-            }
-            None => Err(Error::new(
-                Code::InvalidArgument,
-                "item",
-                "item: one of 'object' and 'common_prefix' must be given",
-            )),
-        }
-    }
-
-    fn write(self) -> proto::ListItem {
-        use proto::list_item::Item;
-        let item = match self {
-            Self::Object(object) => Item::Object(object.write()),
-            Self::CommonPrefix(prefix) => Item::CommonPrefix(prefix.write()),
-        };
-        proto::ListItem { item: Some(item) }
     }
 }

@@ -182,10 +182,10 @@ impl Server {
     /// progress may write to the object store, and readiness checks must report that the server is not ready.
     pub async fn stop(self) -> anyhow::Result<()> {
         self.stop.cancel();
-        let metadata = self.tasks.metadata.await.context("the metadata service panicked")?;
+        let metadata = self.tasks.metadata.await.context("the metadata service panicked").flatten();
         self.http_stop.cancel();
         let http = match tokio::time::timeout(HTTP_DRAIN, self.tasks.http).await {
-            Ok(ended) => ended.context("the HTTP server panicked")?,
+            Ok(ended) => ended.context("the HTTP server panicked").flatten(),
             Err(_) => Ok(()),
         };
         let local_cluster = match self.tasks.local_cluster {
@@ -272,7 +272,7 @@ fn over(
 ) -> anyhow::Result<Gateway> {
     let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));
     let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock)?;
-    let client = client.reading_from(metadata.objects());
+    let client = client.reading_from(metadata.objects()).merging_by(metadata.commits());
     let settings = braid_gateway::Settings {
         version: settings.version,
         storage_kind: settings.storage_kind,

@@ -1,8 +1,10 @@
 //! Work that a caller of a list or a diff can do without, as its headers say.
 
-use braid_catalog::{Changed, Listing, PageRequest};
-use braid_types::{Error, PathPrefix};
-use braid_wire::{self as wire, proto};
+use std::collections::BTreeMap;
+
+use braid_catalog::{Changed, ListingView, PageRequest};
+use braid_types::Error;
+use braid_wire::{self as wire, EncodedListItem, ListItemEncoder, ObjectView, proto};
 use tonic::Request;
 
 use crate::convert;
@@ -24,10 +26,31 @@ impl ListOptions {
         PageRequest { unpinned: self.pages_by_name, ..convert::page_request(size, token) }
     }
 
-    pub(crate) fn list_item(self, listing: Listing) -> Result<wire::ListItem, Error> {
-        match listing {
-            Listing::Object(found) => Ok(wire::ListItem::Object(self.object(found))),
-            Listing::CommonPrefix(prefix) => PathPrefix::new(prefix).map(wire::ListItem::CommonPrefix),
+    /// Returns a function that encodes the items of a listing.
+    pub(crate) fn list_encoder(self) -> impl FnMut(ListingView<'_>) -> Result<EncodedListItem, Error> + Send {
+        let (mut encoder, mut resolved) = (ListItemEncoder::default(), String::new());
+        move |listing| {
+            let (path, entry, namespace) = match listing {
+                ListingView::Object { path, entry, namespace } => (path, entry, namespace),
+                ListingView::CommonPrefix(prefix) => return Ok(EncodedListItem::common_prefix(prefix)),
+            };
+            resolved.clear();
+            if !entry.address_type.is_whole(entry.address) {
+                resolved.extend([namespace.trim_end_matches('/'), "/"]);
+            }
+            resolved.push_str(entry.address);
+            let mut object = ObjectView {
+                path,
+                physical_address: &resolved,
+                size: entry.size,
+                checksum: entry.checksum,
+                content_type: entry.content_type,
+                metadata: BTreeMap::new(),
+                mtime: entry.mtime,
+                generation: if self.omits_generations { 0 } else { entry.to_entry().generation() },
+            };
+            object.metadata.extend(entry.metadata.iter());
+            Ok(encoder.object(&object))
         }
     }
 

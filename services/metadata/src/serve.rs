@@ -9,7 +9,7 @@ use braid_meters::GrpcCalls;
 use braid_wire::proto::attribute_service_server::AttributeServiceServer;
 use braid_wire::proto::auth_service_server::AuthServiceServer;
 use braid_wire::proto::cluster_service_server::ClusterServiceServer;
-use braid_wire::proto::commit_service_server::CommitServiceServer;
+use braid_wire::proto::commit_service_server::{CommitService, CommitServiceServer};
 use braid_wire::proto::feed_service_server::FeedServiceServer;
 use braid_wire::proto::gc_service_server::GcServiceServer;
 use braid_wire::proto::history_service_server::HistoryServiceServer;
@@ -104,6 +104,11 @@ impl Metadata {
 
     /// Returns the bare object service, for calls that need no principal.
     pub fn objects(&self) -> Arc<impl ObjectService> {
+        Arc::clone(&self.core)
+    }
+
+    /// Returns the bare commit service. Its writes need a principal.
+    pub fn commits(&self) -> Arc<impl CommitService> {
         Arc::clone(&self.core)
     }
 

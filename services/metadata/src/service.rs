@@ -65,21 +65,11 @@ impl Core {
         reference: &RefExpression,
         list: &ListRequest,
     ) -> Result<impl Stream<Item = Result<Listing, Error>> + Send + use<>, Error> {
-        let pages = self.listed_pages(repository, reference, list).await?;
-        Ok(pages.map_ok(|items| stream::iter(items.into_iter().map(Ok))).try_flatten())
-    }
-
-    /// Streams a listing page by page, from one snapshot.
-    pub(crate) async fn listed_pages(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-    ) -> Result<impl Stream<Item = Result<Vec<Listing>, Error>> + Send + use<>, Error> {
         let cursor = self.catalog.object_cursor(repository, reference, list).await?;
-        Ok(items_of(cursor, async |mut cursor| {
+        let pages = items_of(cursor, async |mut cursor| {
             let items = cursor.next_items(READ_ITEMS).await?;
             Ok(if items.is_empty() { None } else { Some((items, cursor)) })
-        }))
+        });
+        Ok(pages.map_ok(|items| stream::iter(items.into_iter().map(Ok))).try_flatten())
     }
 }

@@ -11,8 +11,8 @@ use braid_catalog::PageRequest;
 use braid_types::{Consumer, DeadLetter, Error, GcPlan, PackProgress, WebhookStatus};
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{
-    BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, Event, FsckEvent, ListItem, MergeConflict,
-    Object, Page, PrefixUsage, RepositoryDataProgress, RestoreEvent, SearchHit,
+    BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, EncodedListItem, Event, FsckEvent,
+    MergeConflict, Object, Page, PrefixUsage, RepositoryDataProgress, RestoreEvent, SearchHit,
 };
 use futures::future::{Either, OptionFuture, select};
 use futures::{Stream, StreamExt, stream};
@@ -61,12 +61,9 @@ impl Weigh for Object {
     }
 }
 
-impl Weigh for ListItem {
+impl Weigh for EncodedListItem {
     fn weight(&self) -> usize {
-        match self {
-            Self::Object(object) => object.weight(),
-            Self::CommonPrefix(prefix) => 8 + prefix.as_bytes().len(),
-        }
+        8 + self.bytes()
     }
 }
 

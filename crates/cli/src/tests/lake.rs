@@ -371,7 +371,7 @@ impl Kept {
             let cut = rest.find('/').filter(|_| !request.delimiter.is_empty());
             let item = match cut {
                 Some(cut) => Item::CommonPrefix(object.path[..=request.prefix.len() + cut].to_owned()),
-                None => Item::Object(object.clone()),
+                None => Item::Object(object.encode_to_vec().into()),
             };
             let item = proto::ListItem { item: Some(item) };
             if items.last() != Some(&item) {

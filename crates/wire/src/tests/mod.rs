@@ -1,4 +1,5 @@
 mod contract;
 mod conversion;
+mod object_view;
 mod samples;
 mod status;

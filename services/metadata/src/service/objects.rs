@@ -10,7 +10,7 @@ use braid_wire::{self as wire, proto};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use tonic::{Request, Response, Status, async_trait};
 
-use super::Core;
+use super::{Core, READ_ITEMS};
 use crate::call_handler::{Answer, report, span};
 use crate::convert;
 use crate::list_options::ListOptions;
@@ -62,13 +62,12 @@ impl ObjectService for Core {
         let options = ListOptions::of(&request);
         let open = |asked: wire::StreamObjects| async move {
             let list = list_request(asked.prefix, asked.delimiter, asked.after);
-            let pages = self.listed_pages(&asked.repository, &asked.reference, &list).await?;
-            let batches = pages.map(move |page| {
-                let items =
-                    page?.into_iter().map(|listing| options.list_item(listing)).collect::<Result<_, _>>()?;
-                Ok::<_, Error>(stream::iter(split(items)).map(Ok))
+            let cursor = self.catalog.object_cursor(&asked.repository, &asked.reference, &list).await?;
+            let pages = items_of(cursor, move |mut cursor| async move {
+                let items = cursor.map_next_items(READ_ITEMS, options.list_encoder()).await?;
+                Ok((!items.is_empty()).then_some((items, cursor)))
             });
-            Ok(batches.try_flatten())
+            Ok(pages.map_ok(|items| stream::iter(split(items)).map(Ok)).try_flatten())
         };
         self.calls.stream_batches(span, request, open).await
     }
@@ -287,14 +286,15 @@ impl Core {
         &self,
         asked: wire::ListObjects,
         options: ListOptions,
-    ) -> Result<wire::Page<wire::ListItem>, Error> {
+    ) -> Result<wire::Page<wire::EncodedListItem>, Error> {
         let list = list_request(asked.prefix, asked.delimiter, asked.after);
         let request = options.page_request(asked.page_size, asked.page_token);
         let (catalog, repository, reference, list) =
             (&self.catalog, &asked.repository, &asked.reference, &list);
         let read = |request| async move {
-            let page = catalog.list_objects(repository, reference, list, &request).await?;
-            convert::page(page, |listing| options.list_item(listing))
+            let page =
+                catalog.map_objects(repository, reference, list, &request, options.list_encoder()).await?;
+            convert::page(page, Ok)
         };
         size_limited_page(request, read).await
     }

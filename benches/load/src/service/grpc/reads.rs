@@ -1,6 +1,6 @@
 //! Read requests.
 
-use braid_client::{Diff, DiffItem, ListItem, ListObjects, Log, StreamObjects};
+use braid_client::{Diff, DiffItem, EncodedListItem, ListItemView, ListObjects, Log, StreamObjects};
 use braid_types::{DiffMode, ObjectPath, PathPrefix, RefExpression};
 use futures::TryStreamExt;
 
@@ -31,8 +31,8 @@ impl Grpc {
             page_size: Some(list.amount),
             page_token: None,
         };
-        let page = self.client.list_objects(request).await?;
-        Ok(Answer::list(page.items.iter().map(name)))
+        let page = self.client.list_encoded_objects(request).await?;
+        Ok(Answer::list(page.items.iter().map(name).collect::<Result<Vec<_>, _>>()?.into_iter()))
     }
 
     /// Uses a single stream.
@@ -44,17 +44,14 @@ impl Grpc {
             delimiter: None,
             after: None,
         };
-        let mut items = self.client.without_generations().stream_objects(request);
-        let (mut count, mut first, mut last) = (0, None, None);
+        let mut items = self.client.without_generations().stream_encoded_objects(request);
+        let (mut count, mut first, mut last) = (0, None, String::new());
         while let Some(item) = items.try_next().await? {
             count += 1;
-            if first.is_none() {
-                first = Some(name(&item).to_owned());
-            }
-            last = Some(item);
+            name(&item)?.clone_into(&mut last);
+            first.get_or_insert_with(|| last.clone());
         }
-        let ends = first.zip(last.map(|last| name(&last).to_owned()));
-        Ok(Answer { items: count, ends, bytes: None })
+        Ok(Answer { items: count, ends: first.map(|first| (first, last)), bytes: None })
     }
 
     /// Uses a single stream.
@@ -89,9 +86,10 @@ impl Grpc {
     }
 }
 
-fn name(item: &ListItem) -> &str {
-    match item {
-        ListItem::Object(object) => object.path.as_str(),
-        ListItem::CommonPrefix(prefix) => prefix.as_str(),
-    }
+/// Reads all fields of an item, and returns its name.
+fn name(item: &EncodedListItem) -> Result<&str, Failure> {
+    Ok(match item.view()? {
+        ListItemView::Object(object) => object.path,
+        ListItemView::CommonPrefix(prefix) => prefix,
+    })
 }

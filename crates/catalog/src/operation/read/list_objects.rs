@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
-use braid_tree::{Cursor, ListQuery, Listed, list_page};
-use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
+use braid_tree::{Cursor, EntryView, ListQuery, Listed, list_page};
+use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -32,6 +32,22 @@ pub enum Listing {
     CommonPrefix(String),
 }
 
+/// One item of a listing, read in place.
+#[derive(Debug)]
+pub enum ListingView<'a> {
+    /// An object.
+    Object {
+        /// Its path.
+        path: &'a str,
+        /// Its entry.
+        entry: EntryView<'a>,
+        /// As [`Object::namespace`].
+        namespace: &'a str,
+    },
+    /// A prefix that several paths share, up to and including the delimiter.
+    CommonPrefix(String),
+}
+
 /// A cursor over all items of a listing, in order, from one snapshot.
 pub struct ObjectCursor {
     cursor: Box<dyn Cursor>,
@@ -45,6 +61,23 @@ pub struct ObjectCursor {
 impl ObjectCursor {
     /// Returns at most `limit` further items; empty at the end.
     pub async fn next_items(&mut self, limit: usize) -> Result<Vec<Listing>> {
+        self.next_converted(limit, listing).await
+    }
+
+    /// As [`next_items`](Self::next_items), for a caller that needs no copies of them.
+    pub async fn map_next_items<T>(
+        &mut self,
+        limit: usize,
+        mut convert: impl FnMut(ListingView<'_>) -> Result<T>,
+    ) -> Result<Vec<T>> {
+        self.next_converted(limit, |listed, namespace| convert(view(listed, namespace)?)).await
+    }
+
+    async fn next_converted<T>(
+        &mut self,
+        limit: usize,
+        mut convert: impl FnMut(&Listed, &Arc<str>) -> Result<T>,
+    ) -> Result<Vec<T>> {
         if self.done {
             return Ok(Vec::new());
         }
@@ -55,8 +88,8 @@ impl ObjectCursor {
             None => self.done = true,
         }
         let mut items = Vec::with_capacity(page.items.len());
-        for listed in page.items {
-            items.push(listing(listed, &self.namespace)?);
+        for listed in &page.items {
+            items.push(convert(listed, &self.namespace)?);
         }
         Ok(items)
     }
@@ -71,6 +104,32 @@ impl Context {
         list: &ListRequest,
         page: &PageRequest,
     ) -> Result<Page<Listing>> {
+        self.converted_page(repository, reference, list, page, listing).await
+    }
+
+    /// As [`list_objects`](Self::list_objects), for a caller that needs no copies of the items.
+    pub async fn map_objects<T>(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        list: &ListRequest,
+        page: &PageRequest,
+        mut convert: impl FnMut(ListingView<'_>) -> Result<T>,
+    ) -> Result<Page<T>> {
+        self.converted_page(repository, reference, list, page, |listed, namespace| {
+            convert(view(listed, namespace)?)
+        })
+        .await
+    }
+
+    async fn converted_page<T>(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        list: &ListRequest,
+        page: &PageRequest,
+        convert: impl FnMut(&Listed, &Arc<str>) -> Result<T>,
+    ) -> Result<Page<T>> {
         let scope = [
             "objects",
             repository.as_str(),
@@ -84,7 +143,7 @@ impl Context {
         if let Some(after) = &start.after {
             cursor.query.after = Some(Bytes::copy_from_slice(after));
         }
-        let items = cursor.next_items(page.limit()).await?;
+        let items = cursor.next_converted(page.limit(), convert).await?;
         let next_token = match &cursor.query.after {
             Some(after) if !cursor.done => start.token_after(after),
             _ => String::new(),
@@ -124,11 +183,23 @@ impl Context {
     }
 }
 
-fn listing(listed: Listed, namespace: &Arc<str>) -> Result<Listing> {
+fn listing(listed: &Listed, namespace: &Arc<str>) -> Result<Listing> {
     match listed {
-        Listed::Record(record) => Object::from_record(&record, namespace).map(Listing::Object),
-        Listed::CommonPrefix(prefix) => Ok(Listing::CommonPrefix(common_prefix(&prefix))),
+        Listed::Record(record) => Object::from_record(record, namespace).map(Listing::Object),
+        Listed::CommonPrefix(prefix) => Ok(Listing::CommonPrefix(common_prefix(prefix))),
     }
+}
+
+#[inline]
+fn view<'a>(listed: &'a Listed, namespace: &'a str) -> Result<ListingView<'a>> {
+    Ok(match listed {
+        Listed::Record(record) => ListingView::Object {
+            path: ObjectPath::text_of_key(&record.key)?,
+            entry: record.entry_view()?,
+            namespace,
+        },
+        Listed::CommonPrefix(prefix) => ListingView::CommonPrefix(common_prefix(prefix)),
+    })
 }
 
 /// A common prefix ends at a delimiter, which is UTF-8 between whole characters of a path.

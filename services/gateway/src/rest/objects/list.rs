@@ -1,6 +1,7 @@
 //! Listing objects.
 
 use axum::extract::{Extension, State};
+use axum::response::{IntoResponse, Response};
 use braid_client::{ListItem, ListObjects, Object};
 use braid_objects::PresignGetOptions;
 use braid_types::{Code, Time};
@@ -14,7 +15,7 @@ use crate::rest::names::{PathsQuery, ref_at};
 use crate::rest::openapi::Reading;
 use crate::rest::query::Query;
 use crate::rest::route::Segments;
-use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown};
+use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown, object_list};
 
 /// List objects by path.
 #[utoipa::path(
@@ -27,7 +28,7 @@ pub(crate) async fn list(
     Extension(caller): Extension<Caller>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
-) -> Result<ObjectList, ApiError> {
+) -> Result<Response, ApiError> {
     let (repository, reference) = ref_at(segments)?;
     let PathsQuery { prefix, after, amount, delimiter } = query.paths()?;
     let shown = Shown { metadata: query.flag_or("user_metadata", true)? };
@@ -35,18 +36,18 @@ pub(crate) async fn list(
     let request =
         ListObjects { repository, reference, prefix, delimiter, after, page_size: None, page_token: None };
     let client = &caller.client.without_generations().paging_by_name();
-    let page = |size, page_token| {
-        let request = ListObjects { page_size: Some(size), page_token, ..request.clone() };
-        async move { client.list_objects(request).await }
-    };
-    let (items, more) = gather(amount, page).await?;
+    let page = |size, page_token| ListObjects { page_size: Some(size), page_token, ..request.clone() };
+    if !presign {
+        let (items, more) =
+            gather(amount, |size, token| client.list_encoded_objects(page(size, token))).await?;
+        return Ok(object_list(&items, more, shown)?);
+    }
+    let (items, more) = gather(amount, |size, token| client.list_objects(page(size, token))).await?;
     let mut results = Vec::with_capacity(items.len());
     for item in items {
         results.push(match item {
             ListItem::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix.to_string()),
-            ListItem::Object(object)
-                if presign && object.entry.address.starts_with(braid_types::inline::PREFIX) =>
-            {
+            ListItem::Object(object) if object.entry.address.starts_with(braid_types::inline::PREFIX) => {
                 match caller
                     .client
                     .get_download_url(&request.repository, &request.reference, &object.path)
@@ -59,11 +60,10 @@ pub(crate) async fn list(
                     Err(error) => return Err(error.into()),
                 }
             }
-            ListItem::Object(object) if presign => presigned(&app, object, shown).await?,
-            ListItem::Object(object) => ObjectStats::of(object, shown),
+            ListItem::Object(object) => presigned(&app, object, shown).await?,
         });
     }
-    Ok(Listed::new(results, more, |item: &ObjectStats| item.path.clone()))
+    Ok(Listed::new(results, more, |item: &ObjectStats| item.path.clone()).into_response())
 }
 
 async fn presigned(app: &App, object: Object, shown: Shown) -> Result<ObjectStats, ApiError> {

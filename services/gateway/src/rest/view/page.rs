@@ -19,11 +19,19 @@ pub(crate) struct Listed<T> {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
-struct Pagination {
+pub(super) struct Pagination {
     has_more: bool,
     next_offset: String,
     results: usize,
     max_per_page: u32,
+}
+
+impl Pagination {
+    /// Describes a page whose last item has the name `last`.
+    pub(super) fn new(results: usize, has_more: bool, last: Option<String>) -> Self {
+        let next_offset = last.filter(|_| has_more).unwrap_or_default();
+        Self { has_more, next_offset, results, max_per_page: MAX_AMOUNT }
+    }
 }
 
 /// Serializes into a preallocated buffer, which is faster than [`axum::Json`] for long pages.
@@ -64,14 +72,7 @@ impl<T: ToSchema> ToSchema for Listed<T> {
 impl<T> Listed<T> {
     /// Creates a page of items ordered by `name`; `has_more` is set if more follow.
     pub(crate) fn new(results: Vec<T>, has_more: bool, name: impl Fn(&T) -> String) -> Self {
-        let last = results.last().filter(|_| has_more).map(name);
-        let pagination = Pagination {
-            has_more,
-            next_offset: last.unwrap_or_default(),
-            results: results.len(),
-            max_per_page: MAX_AMOUNT,
-        };
-        Self { pagination, results }
+        Self { pagination: Pagination::new(results.len(), has_more, results.last().map(name)), results }
     }
 }
 
