@@ -155,7 +155,12 @@ pub(super) fn format() -> TreeFormat {
 
 /// Returns the options for small caches.
 pub(super) fn small_cache() -> CacheOptions {
-    CacheOptions { block_bytes: SMALL_CACHE_BYTES, file_bytes: SMALL_CACHE_BYTES, ..CacheOptions::default() }
+    CacheOptions {
+        block_bytes: SMALL_CACHE_BYTES,
+        file_bytes: SMALL_CACHE_BYTES,
+        decoded_bytes: 0,
+        ..CacheOptions::default()
+    }
 }
 
 pub(super) fn cached(cache: CacheOptions, objects: Arc<dyn ObjectStore>) -> Arc<dyn RangeStore> {

@@ -40,6 +40,8 @@ pub struct CacheCounts {
     pub blocks: CacheLevelCounts,
     /// Whole range files.
     pub files: CacheLevelCounts,
+    /// Whole ranges with their decoded blocks. Hits and misses are both hits of `files`.
+    pub decoded: CacheLevelCounts,
 }
 
 impl Counters {

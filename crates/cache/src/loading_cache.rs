@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use braid_tree::TreeError;
 use moka::notification::RemovalCause;
+use moka::policy::EvictionPolicy;
 use moka::sync::Cache;
 
 use crate::counters::{CacheLevelCounts, Counters};
@@ -24,6 +25,15 @@ where
 {
     /// Creates a cache of `capacity` bytes. `weigh` returns the size of a value.
     pub(crate) fn new(capacity: u64, weigh: impl Fn(&V) -> usize + Send + Sync + 'static) -> Self {
+        Self::with_policy(EvictionPolicy::tiny_lfu(), capacity, weigh)
+    }
+
+    /// As [`new`](Self::new), with another policy than to keep what is used most often.
+    pub(crate) fn with_policy(
+        policy: EvictionPolicy,
+        capacity: u64,
+        weigh: impl Fn(&V) -> usize + Send + Sync + 'static,
+    ) -> Self {
         let weigher = move |_: &K, thing: &V| u32::try_from(weigh(thing)).unwrap_or(u32::MAX);
         let counters: Arc<Counters> = Arc::default();
         let evicting = Arc::clone(&counters);
@@ -33,7 +43,7 @@ where
             }
         };
         let kept = Cache::builder().max_capacity(capacity).weigher(weigher).eviction_listener(removed);
-        Self { kept: kept.build(), flights: Flights::new(), counters }
+        Self { kept: kept.eviction_policy(policy).build(), flights: Flights::new(), counters }
     }
 
     /// Returns the cached value.

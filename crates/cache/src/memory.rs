@@ -2,11 +2,13 @@
 
 use std::collections::HashMap;
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use braid_tree::{DataBlock, Metarange, Table, TableIndex, TreeError, open_range};
 use braid_types::RangeId;
 use bytes::Bytes;
+use moka::policy::EvictionPolicy;
 use parking_lot::Mutex;
 
 use crate::CacheCounts;
@@ -33,6 +35,8 @@ pub struct CacheOptions {
     /// Capacity for whole ranges in their stored form, in bytes. Holds ranges that were written, or read by
     /// folds, merges, diffs and scans.
     pub file_bytes: u64,
+    /// Capacity for whole ranges with their decoded blocks, in bytes. Holds those of `file_bytes` that are read again.
+    pub decoded_bytes: u64,
 }
 
 impl Default for CacheOptions {
@@ -42,6 +46,7 @@ impl Default for CacheOptions {
             index_bytes: 192 << 20,
             block_bytes: 256 << 20,
             file_bytes: 256 << 20,
+            decoded_bytes: 64 << 20,
         }
     }
 }
@@ -49,7 +54,7 @@ impl Default for CacheOptions {
 impl CacheOptions {
     /// Returns options that disable caching.
     pub fn none() -> Self {
-        Self { metarange_bytes: 0, index_bytes: 0, block_bytes: 0, file_bytes: 0 }
+        Self { metarange_bytes: 0, index_bytes: 0, block_bytes: 0, file_bytes: 0, decoded_bytes: 0 }
     }
 }
 
@@ -62,6 +67,8 @@ pub struct RangeMemory {
     /// In-flight reads of several blocks in one request, by first and last block.
     pub(crate) runs: Flights<(BlockKey, u32), Vec<DataBlock>>,
     pub(crate) files: LoadingCache<FileKey, KeptFile>,
+    /// Tables that keep their decoded blocks.
+    pub(crate) decoded: LoadingCache<FileKey, Table>,
     /// The numbers of the namespaces, by name.
     namespaces: Mutex<HashMap<Arc<str>, u32>>,
 }
@@ -84,6 +91,12 @@ impl RangeMemory {
             files: LoadingCache::new(options.file_bytes, |file: &KeptFile| {
                 file.0.file.len() + OVERHEAD_BYTES
             }),
+            // Commits keep replacing ranges, so that the newest matter most.
+            decoded: LoadingCache::with_policy(
+                EvictionPolicy::lru(),
+                options.decoded_bytes,
+                |table: &Table| table.file().len() + table.decoded_bytes() + OVERHEAD_BYTES,
+            ),
             namespaces: Mutex::default(),
         }
     }
@@ -100,6 +113,7 @@ impl RangeMemory {
             indexes: self.indexes.counts(),
             blocks: self.blocks.counts(),
             files: self.files.counts(),
+            decoded: self.decoded.counts(),
         }
     }
 
@@ -126,11 +140,17 @@ pub(crate) struct KeptFile(Arc<Kept>);
 struct Kept {
     file: Bytes,
     table: OnceLock<Result<Table, TreeError>>,
+    was_read: AtomicBool,
 }
 
 impl KeptFile {
     pub(crate) fn new(file: Bytes) -> Self {
-        Self(Arc::new(Kept { file, table: OnceLock::new() }))
+        Self(Arc::new(Kept { file, table: OnceLock::new(), was_read: AtomicBool::new(false) }))
+    }
+
+    /// Notes a read of the whole range, and returns whether there was one before.
+    pub(crate) fn note_read(&self) -> bool {
+        self.0.was_read.swap(true, Ordering::Relaxed)
     }
 
     pub(crate) fn table(&self, id: &RangeId) -> Result<Table, TreeError> {

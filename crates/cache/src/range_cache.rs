@@ -30,7 +30,8 @@ use crate::workers::Workers;
 ///   metarange. So if a store returns *another* intact range with the same count and bounds, only
 ///   [`Check`](braid_tree::Check) detects it.
 ///
-/// If a range's whole file is in memory, block reads are served from it too.
+/// If a range's whole file is in memory, block reads are served from it too. From the second read of a whole range on, its
+/// blocks are kept decoded: that is a third of the work of a diff.
 ///
 /// Data that appears corrupt is read a second time before it is rejected.
 #[derive(Debug, Clone)]
@@ -174,9 +175,15 @@ impl RangeCache {
                 break found?;
             }
         };
-        let key = self.key(id.as_bytes());
-        blocks.zip(&read).for_each(|(block, decoded)| cache.insert(key.block(block), decoded.clone()));
+        self.keep_blocks(&id, blocks, &read);
         Ok(read)
+    }
+
+    fn keep_blocks(&self, id: &RangeId, blocks: Range<usize>, decoded: &[DataBlock]) {
+        let key = self.key(id.as_bytes());
+        blocks
+            .zip(decoded)
+            .for_each(|(block, decoded)| self.memory.blocks.insert(key.block(block), decoded.clone()));
     }
 
     /// Calls [`read_blocks`](Self::read_blocks), or joins an in-flight read of the same blocks.
@@ -195,8 +202,7 @@ impl RangeCache {
         Ok(read)
     }
 
-    /// Decodes blocks of a file in memory. A block read on its own is cached in decoded form for the next
-    /// lookup.
+    /// Decodes blocks of a file in memory, and caches them.
     fn blocks_of_file(
         &self,
         id: &RangeId,
@@ -205,9 +211,7 @@ impl RangeCache {
     ) -> Result<Vec<DataBlock>, TreeError> {
         let decoded = range_blocks(id, &file.table(id)?, blocks.clone())?;
         self.memory.blocks.counters.answered(decoded.len(), false);
-        if let [block] = &decoded[..] {
-            self.memory.blocks.insert(self.key(id.as_bytes()).block(blocks.start), block.clone());
-        }
+        self.keep_blocks(id, blocks, &decoded);
         Ok(decoded)
     }
 }
@@ -220,7 +224,16 @@ impl RangeStore for RangeCache {
             Some(file) => file,
             None => self.memory.files.fill(key, self.clone().read_range(*id)).await?,
         };
-        file.table(id)
+        if !file.note_read() || self.memory.options().decoded_bytes == 0 {
+            return file.table(id);
+        }
+        if let Some(table) = self.memory.decoded.hit(&key) {
+            return Ok(table);
+        }
+        let table = file.table(id)?.keeping_blocks();
+        self.memory.decoded.insert(key, table.clone());
+        self.memory.decoded.counters.answered(1, true);
+        Ok(table)
     }
 
     async fn index(&self, id: &RangeId) -> Result<Arc<TableIndex>, TreeError> {

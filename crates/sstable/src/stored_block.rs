@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::{BlockHandle, Corruption, Defect, checksum, snappy_codec, zstd_codec};
+use crate::{BlockHandle, Corruption, Defect, checksum, snappy_codec, varint, zstd_codec};
 
 /// Length in bytes of the trailer after each block's payload: compression type and checksum.
 pub const TRAILER_LEN: usize = 5;
@@ -39,6 +39,16 @@ pub fn decode_block(stored: &Bytes, offset: u64) -> Result<Bytes, Corruption> {
         TYPE_SNAPPY => snappy_codec::uncompress(payload).map_err(corrupted),
         TYPE_ZSTD => zstd_codec::uncompress(payload).map_err(corrupted),
         found => Err(corrupted(Defect::CompressionType { found })),
+    }
+}
+
+/// Returns the bytes that decoding a stored block allocates. Both compressions put that length first.
+pub(crate) fn decoded_bytes(stored: &[u8]) -> usize {
+    match stored.split_last_chunk::<TRAILER_LEN>() {
+        Some((payload, [TYPE_SNAPPY | TYPE_ZSTD, ..])) => {
+            varint::take_u32(payload).map_or(0, |(claimed, _)| claimed as usize)
+        }
+        _ => 0,
     }
 }
 

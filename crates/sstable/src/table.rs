@@ -1,7 +1,7 @@
 //! A table whose whole file is in memory.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 
@@ -21,6 +21,8 @@ use crate::{BlockHandle, Corruption, Cursor, DataBlock, TableIndex, stored_block
 #[derive(Debug, Clone)]
 pub struct Table {
     inner: Arc<Inner>,
+    /// The data blocks that cursors have decoded, if they are kept.
+    decoded: Option<Arc<[OnceLock<Block>]>>,
 }
 
 #[derive(Debug)]
@@ -34,10 +36,23 @@ impl Table {
     pub fn open(file: Bytes) -> Result<Self, Corruption> {
         let file = FileTail::whole(file)?;
         match open::open(&file) {
-            Ok(opened) => Ok(Self { inner: Arc::new(Inner { file, opened }) }),
+            Ok(opened) => Ok(Self { inner: Arc::new(Inner { file, opened }), decoded: None }),
             Err(Unread::Corrupted(corruption)) => Err(corruption),
             Err(Unread::Short { .. }) => unreachable!("a whole file has all that it has a place for"),
         }
+    }
+
+    /// Returns the same table, but its cursors and those of its clones decode each data block only once.
+    #[must_use]
+    pub fn keeping_blocks(&self) -> Self {
+        let decoded = std::iter::repeat_with(OnceLock::new).take(self.index().blocks()).collect();
+        Self { inner: Arc::clone(&self.inner), decoded: Some(decoded) }
+    }
+
+    /// Returns the most memory in bytes that [`keeping_blocks`](Self::keeping_blocks) takes besides the file.
+    pub fn decoded_bytes(&self) -> usize {
+        let bytes = |block| self.stored_data(block).map_or(0, stored_block::decoded_bytes);
+        (0..self.index().blocks()).map(|block| size_of::<OnceLock<Block>>() + bytes(block)).sum()
     }
 
     /// Returns the value for this key, sharing the memory of its block, or `None` if the table has no such
@@ -135,6 +150,11 @@ impl Table {
     /// Reads a data block without checking its keys against the index.
     #[inline]
     pub(crate) fn read_data(&self, block: usize) -> Result<Block, Corruption> {
-        self.read_block(self.index().handle(block))
+        let read = || self.read_block(self.index().handle(block));
+        let Some(decoded) = &self.decoded else { return read() };
+        if let Some(kept) = decoded[block].get() {
+            return Ok(kept.clone());
+        }
+        read().map(|read| decoded[block].get_or_init(|| read).clone())
     }
 }

@@ -8,6 +8,7 @@ mod content_ends;
 mod corruption;
 mod damage;
 mod fuzzed;
+mod kept_blocks;
 mod referee;
 mod reuse;
 mod round_trip;

@@ -19,8 +19,13 @@ use tonic::Status;
 const OPEN_NAMESPACES: u64 = 10_000;
 
 /// Cache budget for decoded metaranges and range indexes.
-const DECODED: CacheOptions =
-    CacheOptions { metarange_bytes: 64 << 20, index_bytes: 64 << 20, block_bytes: 0, file_bytes: 0 };
+const DECODED: CacheOptions = CacheOptions {
+    metarange_bytes: 64 << 20,
+    index_bytes: 64 << 20,
+    block_bytes: 0,
+    file_bytes: 0,
+    decoded_bytes: 0,
+};
 
 /// Files by storage namespace.
 pub(crate) struct Files {

@@ -21,8 +21,13 @@ const NEW_NODES: usize = 200;
 const CLIENTS: usize = 32;
 
 /// The node's cache: range metadata, but no entries.
-const NODE: CacheOptions =
-    CacheOptions { metarange_bytes: 64 << 20, index_bytes: 64 << 20, block_bytes: 0, file_bytes: 0 };
+const NODE: CacheOptions = CacheOptions {
+    metarange_bytes: 64 << 20,
+    index_bytes: 64 << 20,
+    block_bytes: 0,
+    file_bytes: 0,
+    decoded_bytes: 0,
+};
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let installation = Installation::over(&STANDARD).await?;

@@ -35,6 +35,20 @@ async fn what_is_written_can_be_read_by_another_cache_and_is_read_once() {
 }
 
 #[tokio::test]
+async fn a_range_is_kept_decoded_from_its_second_read_on() {
+    let (room, memory) = (Room::new().await, memory());
+    let (cache, id) = (room.cache_over(&memory), room.ranges().await[0]);
+    let mut states = Vec::new();
+    for _ in 0..3 {
+        verify_range(&id, &cache.range(&id).await.unwrap()).unwrap();
+        memory.decoded.settle();
+        let decoded = memory.counts().decoded;
+        states.push((decoded.bytes_held > 0, decoded.misses, decoded.hits));
+    }
+    assert_eq!(states, [(false, 0, 0), (true, 1, 0), (true, 1, 1)]);
+}
+
+#[tokio::test]
 async fn what_was_written_is_read_without_a_request() {
     let room = Room::new().await;
     let memory = memory();
@@ -206,6 +220,7 @@ async fn memory_is_bounded_by_bytes_for_each_kind_of_things() {
         index_bytes: all.indexes.bytes_held / 2,
         block_bytes: all.blocks.bytes_held / 2,
         file_bytes: all.files.bytes_held / 2,
+        decoded_bytes: 0,
     };
     let held = fill(&Arc::new(RangeMemory::new(options))).await;
     assert_eq!(held.metaranges.bytes_held, 0);

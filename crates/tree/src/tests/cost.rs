@@ -115,7 +115,7 @@ fn a_page_of_a_diff_reads_no_further_ahead_than_it_needs() {
         stored.fold(&format, left, &(0..2000).map(|number| (path(number), Some(FRESH))).collect()).tree;
     let read = |announced: Option<usize>, taken: usize| {
         let (store, query) = (Arc::clone(&stored.store), DirectoryQuery::default());
-        let limits = Limits { units: 16, first_bytes: 1, most_bytes: 1 };
+        let limits = Limits { units: 64, first_bytes: 1, most_bytes: 1 };
         let mut diff = DirectoryDiff::new(store, &Pool::inline(), left, right, &query).within(limits);
         announced.into_iter().for_each(|items| diff.expect(items));
         stored.counting.take();
@@ -123,7 +123,8 @@ fn a_page_of_a_diff_reads_no_further_ahead_than_it_needs() {
         stored.counting.take().ranges_read
     };
     let needed = 2 * (ranges(&stored, left).position(&path(99)) as u64 + 1);
-    assert!(read(Some(100), 100) <= needed + 4, "{needed}");
+    let (announced, unannounced) = (read(Some(100), 100), read(None, 100));
+    assert!(announced <= needed + 4 && needed + 4 < unannounced, "{announced} {needed} {unannounced}");
     assert_eq!(read(Some(10), 2000), read(None, 2000), "a wrong hint loses nothing");
 }
 

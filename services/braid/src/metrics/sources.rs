@@ -17,6 +17,7 @@ impl Source for RangeMemory {
             ("indexes", counts.indexes, limits.index_bytes),
             ("blocks", counts.blocks, limits.block_bytes),
             ("files", counts.files, limits.file_bytes),
+            ("decoded", counts.decoded, limits.decoded_bytes),
         ] {
             let labels = [("cache", cache)];
             samples.add("braid_cache_hits_total", &labels, counts.hits as f64);
