@@ -2,7 +2,7 @@
 //!
 //! Reading records one by one costs a round trip each. Keys that can be predicted are read together; a wrong
 //! guess only enlarges that request. The values come from the state that the reader sees anyway, so results
-//! do not change.
+//! do not change. A store in this process is read key by key.
 
 use crate::{KeyRange, KvError, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use async_trait::async_trait;
@@ -43,6 +43,9 @@ pub async fn prefetch_snapshot(
     snapshot: Arc<dyn Snapshot>,
     keys: &[Bytes],
 ) -> Result<Arc<dyn Snapshot>, KvError> {
+    if !snapshot.is_remote() {
+        return Ok(snapshot);
+    }
     let known = Known::new(keys, snapshot.get_many(keys).await?);
     Ok(Arc::new(SnapshotAhead { inner: snapshot, known }))
 }
@@ -52,6 +55,9 @@ pub async fn prefetch_transaction(
     transaction: Box<dyn Transaction>,
     keys: &[Bytes],
 ) -> Result<Box<dyn Transaction>, KvError> {
+    if !transaction.is_remote() {
+        return Ok(transaction);
+    }
     let known = Known::new(keys, transaction.get_many(keys).await?);
     Ok(Box::new(TransactionAhead { inner: transaction, known }))
 }

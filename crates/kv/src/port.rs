@@ -138,6 +138,11 @@ pub trait Snapshot: Send + Sync {
     /// Returns the timestamp of this state.
     fn timestamp(&self) -> Timestamp;
 
+    /// As [`Kv::is_remote`].
+    fn is_remote(&self) -> bool {
+        true
+    }
+
     /// Returns the value of a key.
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
 
@@ -162,6 +167,11 @@ pub trait Snapshot: Send + Sync {
 pub trait Transaction: Send + Sync {
     /// Returns the read timestamp. Only [`lock_for_update`](Transaction::lock_for_update) advances it.
     fn timestamp(&self) -> Timestamp;
+
+    /// As [`Kv::is_remote`].
+    fn is_remote(&self) -> bool {
+        true
+    }
 
     /// Returns the value of a key, taking this transaction's writes into account.
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;

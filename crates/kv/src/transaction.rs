@@ -67,6 +67,10 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
         self.state.timestamp()
     }
 
+    fn is_remote(&self) -> bool {
+        self.state.is_remote()
+    }
+
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
         match self.writes.get(key) {
             Some(own) => Ok(own),

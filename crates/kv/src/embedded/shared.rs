@@ -235,7 +235,7 @@ impl Shared {
 
     #[cfg(test)]
     pub(super) fn memtable_keys(&self) -> usize {
-        self.state.lock().view.as_ref().map_or(0, |view| view.memtable.len())
+        self.state.lock().view.as_ref().map_or(0, |view| view.memtable.size())
     }
 
     #[cfg(test)]

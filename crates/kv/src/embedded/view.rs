@@ -10,10 +10,11 @@ use async_trait::async_trait;
 use braid_types::Time;
 use bytes::{Bytes, BytesMut};
 use redb::{AccessGuard, Database, ReadOnlyTable, ReadableDatabase, StorageError};
-use std::{cmp::Ordering, collections::BTreeMap, iter, sync::Arc};
+use rpds::RedBlackTreeMapSync;
+use std::{cmp::Ordering, iter, sync::Arc};
 
-/// Changes that are in the log but not yet in the database. `None` is a deletion.
-pub(super) type Memtable = BTreeMap<Bytes, Option<Bytes>>;
+/// Changes that are in the log but not yet in the database. `None` is a deletion. Clones share their nodes.
+pub(super) type Memtable = RedBlackTreeMapSync<Bytes, Option<Bytes>>;
 
 /// A redb read transaction, and the later changes up to a timestamp.
 #[derive(Clone)]
@@ -36,7 +37,7 @@ impl View {
     pub(super) fn newest(database: &Database, timestamp: Timestamp) -> Result<Arc<Self>, KvError> {
         let read = database.begin_read().map_err(|error| failure("begin to read", error))?;
         let data = read.open_table(DATA).map_err(|error| failure("begin to read", error))?;
-        Ok(Arc::new(Self { timestamp, data: Arc::new(data), memtable: Memtable::new() }))
+        Ok(Arc::new(Self { timestamp, data: Arc::new(data), memtable: Memtable::new_sync() }))
     }
 
     /// Returns whether a key exists. Its value may be corrupt.
@@ -153,6 +154,10 @@ pub(super) struct EmbeddedSnapshot {
 impl Snapshot for EmbeddedSnapshot {
     fn timestamp(&self) -> Timestamp {
         self.view.timestamp
+    }
+
+    fn is_remote(&self) -> bool {
+        false
     }
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {

@@ -22,8 +22,8 @@ use tokio::sync::oneshot;
 const BATCH: usize = 1024;
 /// Maximum number of keys destroyed per sync, so that commits are not delayed.
 const DESTROYED_AT_ONCE: usize = 4096;
-/// Number of keys at which the memtable is flushed. Each batch copies it, and each flush rewrites pages.
-const MEMTABLE_KEYS: usize = 256;
+/// Number of keys at which the memtable is flushed. Commits wait for a flush; fewer flushes rewrite fewer pages.
+const MEMTABLE_KEYS: usize = 512;
 
 pub(super) struct Writer {
     durable: Durable,
@@ -113,7 +113,7 @@ impl Writer {
         match self.write(&batch, &mut results) {
             Ok(()) => {
                 batch.into_iter().zip(results).for_each(|(work, result)| work.finish(result));
-                if self.newest.memtable.len() >= MEMTABLE_KEYS {
+                if self.newest.memtable.size() >= MEMTABLE_KEYS {
                     self.flush();
                 }
             }
@@ -228,7 +228,7 @@ impl Draft {
         if self.logged.fits() {
             self.logged.push(&key, value.as_ref().map(|value| record::seal(&key, value)).as_deref());
         }
-        self.view.memtable.insert(key, value);
+        self.view.memtable.insert_mut(key, value);
     }
 }
 

@@ -66,5 +66,5 @@ async fn the_memtable_stays_small() {
         txn.put(key(number), Bytes::new());
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
     }
-    assert_eq!(store.0.shared.memtable_keys(), 600 % 256);
+    assert_eq!(store.0.shared.memtable_keys(), 600 % 512);
 }
