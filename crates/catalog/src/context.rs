@@ -14,6 +14,7 @@ use braid_types::{
     StagingToken, Time,
 };
 use moka::sync::Cache;
+use parking_lot::Mutex;
 
 use crate::hints::Hints;
 use crate::part_workers::PartWorkers;
@@ -148,6 +149,8 @@ pub struct Context {
     pub(crate) indexes: moka::future::Cache<RangeId, Arc<Index>>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
+    /// The time before which the clean-up leaves request records alone.
+    pub(crate) next_request_pass: Arc<Mutex<Time>>,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -167,6 +170,7 @@ impl Context {
                 .weigher(|_, index: &Arc<Index>| index.bytes() as u32)
                 .build(),
             partitions: Cache::new(10_000),
+            next_request_pass: Arc::default(),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {

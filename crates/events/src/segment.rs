@@ -2,6 +2,7 @@
 
 use braid_files::{FileStore, FileWriter, Footer, Group, Part, damaged};
 use braid_types::{Code, Error, Result};
+use bytes::Bytes;
 use parquet::data_type::{ByteArrayType, Int64Type};
 use parquet::errors::ParquetError;
 
@@ -29,13 +30,11 @@ const TEXT_COLUMNS: [TextColumn; 13] = [
     ("attributes", |row| &mut row.attributes),
 ];
 
-/// Writes a segment, and returns its footer.
-pub async fn write_segment(store: &dyn FileStore, name: &str, events: Batch) -> Result<Part> {
-    let file = encode(events).and_then(|file| file.finish(name));
-    let (content, footer) = file
-        .map_err(|error| Error::new(Code::Internal, name, format!("'{name}' cannot be encoded: {error}")))?;
-    store.write(name, content).await?;
-    Ok(footer)
+/// Returns the content of the segment file `name`, and its footer.
+pub fn encode_segment(name: &str, events: Batch) -> Result<(Bytes, Part)> {
+    encode(events)
+        .and_then(|file| file.finish(name))
+        .map_err(|error| Error::new(Code::Internal, name, format!("'{name}' cannot be encoded: {error}")))
 }
 
 fn encode(events: Batch) -> Result<FileWriter, ParquetError> {
@@ -103,7 +102,8 @@ mod tests {
             ..Event::new(EventKind::BranchCommitted, Time { seconds: 7, nanos: number })
         };
         let (store, rows) = (MemoryFiles::default(), (0..5).map(|number| event(number).into()).collect());
-        let footer = write_segment(&store, "a.parquet", Batch { first: 100, rows }).await.unwrap();
+        let (content, footer) = encode_segment("a.parquet", Batch { first: 100, rows }).unwrap();
+        store.write("a.parquet", content).await.unwrap();
         for (index, left) in (0..).zip([2, 1, 2, 1, 1]) {
             let found = read_segment(&store, &footer, index).await.unwrap().events_from(100 + index).unwrap();
             assert!(found[0] == event(index as u32));

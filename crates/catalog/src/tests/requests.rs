@@ -1,11 +1,16 @@
 //! Retries with the same request id do the work once and return the first result.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
+use braid_kv::Outcome;
 use braid_types::{Code, RequestId};
 
 use super::lake::*;
+use crate::record::request::{self, Answer, RequestRecord};
 use crate::*;
+
+const SECOND: Duration = Duration::from_secs(1);
 
 fn by(id: &str) -> RequestContext {
     RequestContext { principal: "tester".into(), request: RequestId::new(id).unwrap() }
@@ -106,6 +111,27 @@ async fn results_expire_and_are_cleaned_up() {
     lake.world.clock.advance(Settings::default().request_lifetime);
     assert_eq!(lake.clean_up().await.requests, 2);
     lake.catalog.stage(&repo(), &branch("main"), &[put("b", "1")], &by("r")).await.unwrap();
+}
+
+#[tokio::test]
+async fn the_more_results_remain_the_later_they_are_read_again() {
+    let lifetime = Settings::default().request_lifetime;
+    for (bytes, pause) in [(200 << 10, 3), (400 << 10, 6)] {
+        let lake = Lake::new().await;
+        let expires = lake.catalog.now().plus(2 * lifetime);
+        let large =
+            RequestRecord { fingerprint: [0; 32], answer: Answer::Existed(vec![true; bytes]), expires };
+        let mut txn = lake.catalog.begin().await.unwrap();
+        txn.put(request::key("tester", &by("large").request), large.encode());
+        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+
+        let mut removed = Vec::new();
+        for step in [lifetime - SECOND, SECOND * (pause - 1), SECOND] {
+            lake.world.clock.advance(step);
+            removed.push(lake.clean_up().await.requests);
+        }
+        assert_eq!(removed, [0, 0, 1], "{bytes}");
+    }
 }
 
 #[tokio::test]

@@ -5,10 +5,11 @@
 
 use std::time::Duration;
 
-use braid_events::{Batch, write_segment};
+use braid_events::{Batch, encode_segment};
 use braid_kv::ScanOptions;
 use braid_types::{Result, Time};
 use bytes::Bytes;
+use tokio::task::yield_now;
 
 use super::read::BATCHES;
 use crate::attempt::finish;
@@ -47,6 +48,22 @@ struct Sealer<'a> {
     lease: &'a mut Lease,
 }
 
+/// The batches of a segment.
+struct Due {
+    first: Batch,
+    /// The other batches, not decoded.
+    rows: Vec<Bytes>,
+    /// The keys of all of them.
+    keys: Vec<Bytes>,
+}
+
+fn joined(mut events: Batch, rows: Vec<Bytes>) -> Result<Batch> {
+    for row in rows {
+        events.append(Batch::from_row(&row)?);
+    }
+    Ok(events)
+}
+
 impl Sealer<'_> {
     async fn run(&mut self) -> Result<()> {
         self.context.catch_up(self.repository).await?;
@@ -56,7 +73,9 @@ impl Sealer<'_> {
 
     /// Seals one segment if one is due.
     async fn seal(&mut self) -> Result<bool> {
-        let Some((events, mut keys)) = self.due().await? else { return Ok(false) };
+        let Some(Due { first, rows, mut keys }) = self.due().await? else { return Ok(false) };
+        let pool = self.context.pool();
+        let events = pool.run(move || joined(first, rows)).await?;
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
         let mut segment = SegmentRecord {
             first: events.first,
@@ -65,38 +84,44 @@ impl Sealer<'_> {
             ..SegmentRecord::default()
         };
         self.write(Some((FeedKey::Intent.key(id, "", 0), &segment)), &[]).await?;
-        segment.footer =
-            write_segment(&*store, &format!("{id}/{:020}.parquet", segment.first), events).await?;
+        let name = format!("{id}/{:020}.parquet", segment.first);
+        let (content, footer) = pool.run(move || encode_segment(&name, events)).await?;
+        store.write(&footer.name, content).await?;
+        segment.footer = footer;
         keys.push(FeedKey::Intent.key(id, "", 0));
         self.write(Some((FeedKey::Segment.key(id, "", segment.end), &segment)), &keys).await.map(|()| true)
     }
 
-    /// Returns the events of the next segment, and the keys of their batches.
-    async fn due(&self) -> Result<Option<(Batch, Vec<Bytes>)>> {
+    /// Returns the batches of the next segment, if it is old enough or full.
+    async fn due(&self) -> Result<Option<Due>> {
         let (id, settings, snapshot) =
             (&self.repository.id, &self.context.settings, self.context.snapshot().await?);
-        let Some(mut events) = load_first::<Batch>(&snapshot, &FeedKey::Batch.range(id)).await? else {
+        let Some(first) = load_first::<Batch>(&snapshot, &FeedKey::Batch.range(id)).await? else {
             return Ok(None);
         };
         let intent = load_row::<SegmentRecord>(&snapshot, &FeedKey::Intent.key(id, "", 0)).await?;
-        let is_due = intent.is_some() || self.context.now().since(events.time()) >= settings.segment_age;
-        let (mut keys, mut bytes) = (vec![FeedKey::Batch.key(id, "", events.end())], 0);
+        let intended_last = intent.map(|intent| FeedKey::Batch.key(id, "", intent.end));
+        let is_due =
+            intended_last.is_some() || self.context.now().since(first.time()) >= settings.segment_age;
+        let mut last = FeedKey::Batch.key(id, "", first.end());
+        let (mut due, mut bytes) = (Due { first, rows: Vec::new(), keys: vec![last.clone()] }, 0);
         loop {
-            let rows = snapshot
-                .scan(&FeedKey::Batch.after(id, "", events.end()), ScanOptions::first(BATCHES))
-                .await?;
+            let rows =
+                snapshot.scan(&FeedKey::Batch.range(id).after(&last), ScanOptions::first(BATCHES)).await?;
             if rows.is_empty() {
-                return Ok(is_due.then_some((events, keys)));
+                return Ok(is_due.then_some(due));
             }
             for (key, row) in rows {
                 bytes += row.len();
-                let is_full = bytes > settings.segment_bytes || keys.len() == DELETED_ROWS;
-                if intent.as_ref().map_or(is_full, |intent| intent.end == events.end()) {
-                    return Ok(Some((events, keys)));
+                let is_full = bytes > settings.segment_bytes || due.keys.len() == DELETED_ROWS;
+                if intended_last.as_ref().map_or(is_full, |intended| *intended == last) {
+                    return Ok(Some(due));
                 }
-                events.append(Batch::from_row(&row)?);
-                keys.push(key);
+                due.rows.push(row);
+                due.keys.push(key.clone());
+                last = key;
             }
+            yield_now().await;
         }
     }
 

@@ -10,6 +10,7 @@
 //! writer must find the token sealed.
 
 mod change_log;
+mod requests;
 
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{Code, RepositoryId, Result, StagingToken};
@@ -19,7 +20,6 @@ use crate::attempt::finish;
 use crate::context::Context;
 use crate::lease::{Lease, Task};
 use crate::record::pending_deletion::{self, DroppedToken, PendingDeletion};
-use crate::record::request::{self, RequestRecord};
 use crate::record::{self, BranchRecord, staged};
 
 /// Number of rows read in one transaction or scan.
@@ -44,7 +44,8 @@ pub struct CleanUpReport {
 }
 
 impl Context {
-    /// Cleans up everything that is due. Returns `None` if another node has this task.
+    /// Cleans up everything that is due. Where there are many request records, expired ones wait for up to an eighth of their
+    /// lifetime. Returns `None` if another node has this task.
     ///
     /// # Errors
     /// [`Code::Conflict`] if another node took over; nothing was done after that. [`Code::Unavailable`] if
@@ -204,30 +205,6 @@ impl Run<'_> {
         let mut txn = self.begin().await?;
         txn.delete(dropped.key());
         self.commit(txn).await
-    }
-
-    async fn expire_requests(&self) -> Result<usize> {
-        let mut removed = 0;
-        let mut range = request::range();
-        loop {
-            let mut txn = self.begin().await?;
-            let rows = txn.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else {
-                return Ok(removed);
-            };
-            range = range.after(last);
-            let mut expired = 0;
-            for (key, value) in &rows {
-                if RequestRecord::decode(value)?.expires <= self.context.now() {
-                    txn.delete(key.clone());
-                    expired += 1;
-                }
-            }
-            // A record that is being rewritten concurrently is left for the next run.
-            if expired > 0 && finish(txn, SUBJECT).await?.is_done() {
-                removed += expired;
-            }
-        }
     }
 
     /// Begins a transaction that commits only while the lease holds.
