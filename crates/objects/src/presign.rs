@@ -118,17 +118,14 @@ impl Presigner {
         let length = options.content_length.map(|length| signed_length(key, length)).transpose()?;
         // A caller that asks for no header may be unable to send any.
         let takes_headers = options.if_absent || options.content_type.is_some();
-        let encryption = self.encryption.as_ref().filter(|_| takes_headers);
-        let (algorithm, kms_key) =
-            (encryption.map(S3Encryption::algorithm), encryption.and_then(S3Encryption::key));
+        let encryption = S3Encryption::headers(self.encryption.as_ref().filter(|_| takes_headers));
         let headers = [
             (CONTENT_LENGTH, length.as_deref()),
             ("content-type", options.content_type.as_deref()),
             ("if-none-match", options.if_absent.then_some("*")),
-            ("x-amz-server-side-encryption", algorithm.as_ref().map(AsRef::as_ref)),
-            ("x-amz-server-side-encryption-aws-kms-key-id", kms_key.as_deref()),
         ];
-        let headers = headers.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        let headers =
+            headers.into_iter().chain(encryption).filter_map(|(name, value)| Some((name, value?))).collect();
         self.sign(
             bucket,
             Unsigned { method: "PUT", key, parameters: vec![("x-id", "PutObject")], headers },

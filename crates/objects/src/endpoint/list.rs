@@ -7,7 +7,7 @@ use super::LocalS3;
 use super::error::s3_error;
 use super::object::signed;
 use crate::Page;
-use crate::local::{Listed, ListingQuery, StoredObject};
+use crate::local::{Listed, ListedObject, ListingQuery};
 use crate::protocol::{Lines, Names, from_token, listed_object};
 
 impl LocalS3 {
@@ -56,7 +56,7 @@ fn sorted(page: Page<Listed>, names: Names) -> Lines {
     for line in page.items {
         match line {
             Listed::Object(key, object) => {
-                let StoredObject { size, etag, modified, .. } = object;
+                let ListedObject { size, etag, modified, .. } = object;
                 lines.contents.push(listed_object(names.write(key), signed(size), &etag, modified));
             }
             Listed::Prefix(prefix) => lines.push_prefix(names.write(prefix)),

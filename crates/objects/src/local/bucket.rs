@@ -9,7 +9,7 @@ use bytes::Bytes;
 use super::change::Condition;
 use super::error::LocalError;
 use super::listing::{Listed, ListingQuery};
-use super::record::{Attributes, StoredObject};
+use super::record::{Attributes, ListedObject, StoredObject};
 use super::store::LocalStore;
 use crate::presign::Presigner;
 use crate::{
@@ -85,7 +85,9 @@ impl ObjectStore for LocalBucket {
         let query = ListingQuery { prefix, delimiter: None, after, limit };
         let page = self.store.list(&self.bucket, query).await?;
         let object = |line| match line {
-            Listed::Object(key, object) => meta(key, object),
+            Listed::Object(key, ListedObject { size, etag, modified, content_type }) => {
+                ObjectMeta { key, size, etag, last_modified: modified, content_type }
+            }
             Listed::Prefix(_) => unreachable!("nothing is folded without a delimiter"),
         };
         Ok(Page { items: page.items.into_iter().map(object).collect(), next: page.next })

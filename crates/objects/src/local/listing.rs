@@ -1,7 +1,7 @@
 //! Listing, with keys below a delimiter rolled up into common prefixes.
 
 use super::index::Snapshot;
-use super::record::{StoredObject, decode};
+use super::record::{ListedObject, decode};
 
 /// Parameters of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub(crate) struct ListingQuery {
 /// An entry of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Listed {
-    Object(String, StoredObject),
+    Object(String, ListedObject),
     /// A common prefix, which stands for all keys that start with it.
     Prefix(String),
 }

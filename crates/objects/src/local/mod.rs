@@ -40,5 +40,5 @@ pub(crate) use content::Content;
 pub(crate) use error::LocalError;
 pub(crate) use listing::{Listed, ListingQuery};
 pub(crate) use multipart::{PartInfo, UploadInfo};
-pub(crate) use record::{Attributes, StoredObject};
+pub(crate) use record::{Attributes, ListedObject, StoredObject};
 pub(crate) use upload::{Upload, Written};

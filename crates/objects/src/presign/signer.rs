@@ -119,7 +119,8 @@ impl Signer {
         let authorization =
             [ALGORITHM, " Credential=", &credential, ", SignedHeaders=", &names, ", Signature=", &signature]
                 .concat();
-        let builder = Builder::new().method(request.method).uri([&self.origin, &path, "?", &query].concat());
+        let url = [self.origin.as_str(), &path, if query.is_empty() { "" } else { "?" }, &query].concat();
+        let builder = Builder::new().method(request.method).uri(url);
         sent.into_iter().fold(builder.header(AUTHORIZATION, authorization), |builder, (name, value)| {
             builder.header(name, value)
         })

@@ -11,7 +11,6 @@ use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
 use aws_sdk_s3::types::ServerSideEncryption;
-use aws_smithy_types::DateTime;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
 use tokio::sync::OnceCell;
@@ -138,6 +137,10 @@ impl S3Bucket {
         request.set_content_type(content_type)
     }
 
+    pub(super) fn encryption_headers(&self) -> [(&'static str, Option<&str>); 2] {
+        S3Encryption::headers(self.encryption.as_ref())
+    }
+
     /// Returns the encryption parameters for requests that create an object.
     pub(super) fn encryption(&self) -> (Option<ServerSideEncryption>, Option<String>) {
         let encryption = self.encryption.as_ref();
@@ -211,15 +214,7 @@ impl ObjectStore for S3Bucket {
 
     async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
         check_key(key)?;
-        let head = self.client().await.head_object().bucket(&self.bucket).key(key).send().await;
-        let head = head.map_err(|error| request_error(key, error))?;
-        Ok(ObjectMeta {
-            key: key.to_owned(),
-            size: size(head.content_length()),
-            etag: bare(head.e_tag()),
-            last_modified: head.last_modified().map_or(0, DateTime::secs),
-            content_type: head.content_type().map(str::to_owned),
-        })
+        self.head_object(key).await
     }
 
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {

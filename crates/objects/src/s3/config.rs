@@ -93,6 +93,16 @@ impl S3Encryption {
             Self::Kms { key } => key.clone(),
         }
     }
+
+    /// Returns the headers of a write, with their values if they are to be sent.
+    pub(crate) fn headers(encryption: Option<&Self>) -> [(&'static str, Option<&str>); 2] {
+        let (algorithm, key) = match encryption {
+            None => (None, None),
+            Some(Self::Aes256) => (Some("AES256"), None),
+            Some(Self::Kms { key }) => (Some("aws:kms"), key.as_deref()),
+        };
+        [("x-amz-server-side-encryption", algorithm), ("x-amz-server-side-encryption-aws-kms-key-id", key)]
+    }
 }
 
 /// A static access key.

@@ -1,9 +1,9 @@
 //! S3 and S3-compatible stores, through the SDK.
 
+mod attempts;
 mod body;
 mod bucket;
 mod client;
-mod conditional;
 mod config;
 mod copy;
 mod directory_listing;
@@ -11,6 +11,7 @@ mod encoding;
 mod environment;
 mod error;
 mod gather;
+mod head;
 mod listing;
 mod put;
 mod regions;

@@ -7,8 +7,8 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use tracing::{Instrument, debug_span};
 
+use super::attempts::{self, Attempt, Creation, Found, WRITER};
 use super::bucket::{S3Bucket, bare};
-use super::conditional::{self, Attempt, Creation, Found, WRITER};
 use super::config::S3Timeouts;
 use super::regions::Route;
 use super::request_error;
@@ -42,7 +42,7 @@ impl S3Bucket {
             content_type: options.content_type,
         };
         let S3Timeouts { attempts, first_pause, request, .. } = self.timeouts;
-        let written = conditional::create(key, put.writer.unwrap_or(key), attempts, first_pause, &put);
+        let written = attempts::write(key, put.writer.unwrap_or(key), attempts, first_pause, &put);
         let timely = tokio::time::timeout(request, written).await;
         Ok(PutResult { etag: timely.map_err(|_| ObjectError::Timeout { key: key.to_owned() })?? })
     }
@@ -61,7 +61,7 @@ struct Put<'p> {
 
 impl Put<'_> {
     async fn send(&self, sender: &Sender) -> Attempt {
-        let (algorithm, kms_key) = self.bucket.encryption();
+        let encryption = self.bucket.encryption_headers();
         let checksum =
             self.bucket.checksums.then(|| STANDARD.encode(crc32c::crc32c(&self.body).to_be_bytes()));
         let headers = [
@@ -69,10 +69,9 @@ impl Put<'_> {
             ("if-none-match", self.writer.map(|_| "*")),
             (WRITER_HEADER, self.writer),
             ("x-amz-checksum-crc32c", checksum.as_deref()),
-            ("x-amz-server-side-encryption", algorithm.as_ref().map(AsRef::as_ref)),
-            ("x-amz-server-side-encryption-aws-kms-key-id", kms_key.as_deref()),
         ];
-        let headers = headers.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        let headers =
+            headers.into_iter().chain(encryption).filter_map(|(name, value)| Some((name, value?))).collect();
         let request =
             Unsigned { method: "PUT", key: self.key, parameters: vec![("x-id", "PutObject")], headers };
         let response = sender.send(&self.bucket.bucket, request, self.body.clone()).await?;

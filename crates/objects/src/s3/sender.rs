@@ -1,4 +1,4 @@
-//! Requests that are signed and sent without the SDK, which takes several times as long for a small write as all the rest.
+//! Requests that are signed and sent without the SDK, which takes several times as long for a small request as all the rest.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
@@ -73,16 +73,15 @@ impl Sender {
         body: Bytes,
         skew: i64,
     ) -> Result<(HttpResponse, Bytes), ObjectError> {
-        let key = request.key;
+        let (key, has_body) = (request.key, request.method == "PUT");
         let late = |_| ObjectError::Unavailable {
             key: key.to_owned(),
             reason: "no credentials for S3 in time".to_owned(),
         };
         let signed = self.presigner.authorize(bucket, request, &body, SystemClock.now().seconds + skew);
         let signed = timeout(self.timeouts.attempt, signed).await.map_err(late)??;
-        let signed = signed
-            .header(CONTENT_LENGTH, body.len())
-            .header(USER_AGENT, concat!("braid/", env!("CARGO_PKG_VERSION")));
+        let signed = if has_body { signed.header(CONTENT_LENGTH, body.len()) } else { signed };
+        let signed = signed.header(USER_AGENT, concat!("braid/", env!("CARGO_PKG_VERSION")));
         let invalid = |rule: String| ObjectError::InvalidRequest { key: key.to_owned(), rule };
         let signed = signed.body(SdkBody::from(body)).map_err(|error| invalid(error.to_string()))?;
         let request = HttpRequest::try_from(signed).map_err(|error| invalid(error.to_string()))?;

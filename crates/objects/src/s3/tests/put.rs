@@ -1,4 +1,4 @@
-//! Writes from memory, which bypass the SDK.
+//! Writes from memory and HEAD requests, which bypass the SDK.
 
 use aws_credential_types::provider::{ProvideCredentials, future};
 use aws_smithy_types::DateTime;
@@ -43,6 +43,17 @@ async fn a_put_is_retried_while_the_store_is_busy() {
 }
 
 #[tokio::test]
+async fn a_head_is_retried_a_limited_number_of_times() {
+    let (_served, store, asked) =
+        scripted(&[(503, ""), (200, "body"), (404, ""), (503, ""), (500, ""), (503, "")]).await;
+    let meta = store.head("key").await.unwrap();
+    assert_eq!((meta.size, meta.etag.as_str(), *asked.lock()), (4, "tag", 2));
+    assert_eq!(store.head("key").await, Err(ObjectError::NotFound { key: "key".into() }));
+    assert!(matches!(store.head("key").await, Err(ObjectError::Unavailable { .. })));
+    assert_eq!(*asked.lock(), 6);
+}
+
+#[tokio::test]
 async fn a_refusal_is_final_and_has_the_stores_reason() {
     const DENIED: &str = "<?xml version=\"1.0\"?>\n<Error><Key>k</Key><Code>AccessDenied</Code><Message>a &amp; b</Message></Error>";
     let (_served, store, asked) = scripted(&[(403, DENIED)]).await;
@@ -66,6 +77,7 @@ async fn a_store_that_does_not_respond_times_out() {
         let store = bucket(&S3Config { timeouts, ..served.config_for(credentials()) });
         let put = store.put("key", "body".into(), PutOptions::default()).await;
         assert_eq!(put, Err(ObjectError::Timeout { key: "key".into() }));
+        assert_eq!(store.head("key").await, Err(ObjectError::Timeout { key: "key".into() }));
     }
 }
 

@@ -1,4 +1,5 @@
-//! Retries of conditional writes. A retry must recognize an object that its own earlier attempt created.
+//! Retries of requests that the SDK does not retry. The retry of a conditional write must recognize an object that its own
+//! earlier attempt created.
 
 use std::time::Duration;
 
@@ -28,19 +29,18 @@ pub(super) trait Creation: Sync {
     fn may_retry(&self) -> bool;
 }
 
-/// Creates an object in at most `attempts` attempts, with a backoff that starts at `first_pause` and doubles.
+/// Writes an object in at most `attempts` attempts, with a [`Backoff`].
 /// Looks up the object only if an attempt with an unknown outcome is followed by one that finds the key
 /// taken. Returns the entity tag.
-pub(super) async fn create(
+pub(super) async fn write(
     key: &str,
     writer: &str,
     attempts: u32,
     first_pause: Duration,
     creation: &dyn Creation,
 ) -> Attempt {
-    let mut doubt: Option<ObjectError> = None;
-    let mut pause = first_pause;
-    for left in (0..attempts.max(1)).rev() {
+    let (mut backoff, mut doubt) = (Backoff::new(attempts, first_pause, writer), None);
+    loop {
         let error = match creation.attempt().await {
             Ok(etag) => return Ok(etag),
             Err(error) => error,
@@ -51,19 +51,39 @@ pub(super) async fn create(
         if error.may_have_happened() {
             doubt = Some(error.clone());
         }
-        if !error.is_retryable() || left == 0 || !creation.may_retry() {
+        if !backoff.wait(&error, || creation.may_retry()).await {
             return Err(doubt.unwrap_or(error));
         }
-        tokio::time::sleep(spread(pause, writer)).await;
-        pause *= 2;
     }
-    unreachable!("the last attempt returns")
 }
 
-/// Scales the pause by 0.5 to 1.5, based on the writer's random name, so that nodes that failed together do
+/// The pauses between the attempts of one request. Each is twice as long as the one before.
+pub(super) struct Backoff {
+    retries: u32,
+    pause: Duration,
+}
+
+impl Backoff {
+    /// `name` tells the request from those of other nodes.
+    pub(super) fn new(attempts: u32, first_pause: Duration, name: &str) -> Self {
+        Self { retries: attempts.saturating_sub(1), pause: spread(first_pause, name) }
+    }
+
+    /// Waits until the next attempt is due, and returns whether there is one after this error.
+    pub(super) async fn wait(&mut self, error: &ObjectError, may_retry: impl FnOnce() -> bool) -> bool {
+        if !error.is_retryable() || self.retries == 0 || !may_retry() {
+            return false;
+        }
+        tokio::time::sleep(self.pause).await;
+        (self.retries, self.pause) = (self.retries - 1, self.pause * 2);
+        true
+    }
+}
+
+/// Scales the pause by 0.5 to 1.5, based on a name, so that nodes that failed together do
 /// not retry together.
-fn spread(pause: Duration, writer: &str) -> Duration {
-    let part = writer.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
+fn spread(pause: Duration, name: &str) -> Duration {
+    let part = name.bytes().fold(0_u8, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte));
     pause / 2 + pause * u32::from(part) / 255
 }
 
@@ -114,7 +134,7 @@ mod tests {
     /// Runs the script. Also returns the number of unused attempts.
     async fn run(attempts: Vec<Attempt>, found: Option<Found>) -> (Attempt, usize) {
         let script = Script(Mutex::new(attempts), Mutex::new(found));
-        let answer = create("k", "me", 3, Duration::ZERO, &script).await;
+        let answer = write("k", "me", 3, Duration::ZERO, &script).await;
         (answer, script.0.into_inner().len())
     }
 
