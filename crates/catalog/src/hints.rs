@@ -78,9 +78,7 @@ impl Hints {
         if self.repository(&repository.name).is_none_or(|known| *known != *repository) {
             self.repositories.insert(repository.name.clone(), Arc::new(repository.clone()));
         }
-        if record.sealed.len() > self.fold_layers {
-            self.fold_queue.note(&BranchAddress::new(&repository.name, branch));
-        }
+        self.note_layers(repository, branch, record);
         let hint = Hint { repository: repository.id, open: record.open, stack: Stack::staged(record) };
         if let Some(known) = self.of(&repository.name, branch).filter(|known| **known == hint) {
             return known;
@@ -88,6 +86,18 @@ impl Hints {
         let hint = Arc::new(hint);
         self.branches.insert((repository.name.clone(), branch.clone()), Arc::clone(&hint));
         hint
+    }
+
+    /// Queues a branch for folding if it has many layers.
+    pub(crate) fn note_layers(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        record: &BranchRecord,
+    ) {
+        if record.sealed.len() > self.fold_layers {
+            self.fold_queue.note(&BranchAddress::new(&repository.name, branch));
+        }
     }
 
     /// Returns the keys needed to read `path` at `reference`, if that names a cached branch.

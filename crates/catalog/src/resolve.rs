@@ -72,7 +72,8 @@ pub(crate) async fn resolve(
 type Base = (RefKind, CommitId, Option<(BranchName, BranchRecord)>);
 
 async fn resolve_base(reads: &dyn Reads, repository: &RepositoryRecord, base: &str) -> Result<Option<Base>> {
-    if let Ok(id) = base.parse::<CommitId>()
+    if base.len() == 2 * size_of::<CommitId>()
+        && let Ok(id) = base.parse::<CommitId>()
         && reads.get(&record::commit::key(&repository.id, &id)).await?.is_some()
     {
         return Ok(Some((RefKind::Commit, id, None)));

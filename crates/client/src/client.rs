@@ -4,8 +4,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use braid_types::{Clock, Error, Random, RequestId, SystemClock, SystemRandom};
-use braid_wire::proto::commit_service_server::CommitService;
-use braid_wire::proto::object_service_server::ObjectService;
 use http::{Extensions, Request, Response};
 use tonic::body::Body;
 use tonic::codegen::StdError;
@@ -14,7 +12,7 @@ use tower::Service;
 
 use crate::config::{ClientConfig, Timeouts};
 use crate::credentials::Credentials;
-use crate::direct::{CommitCalls, ObjectCalls};
+use crate::direct::Direct;
 use crate::gather::Gather;
 use crate::nodes::Nodes;
 use crate::request_ids::RequestIds;
@@ -31,8 +29,7 @@ use crate::{channel, transfer};
 pub struct Client {
     shared: Arc<Shared>,
     extensions: Arc<Extensions>,
-    pub(crate) objects: Option<Arc<dyn ObjectCalls>>,
-    pub(crate) commits: Option<Arc<dyn CommitCalls>>,
+    pub(crate) direct: Arc<Direct>,
     pub(crate) accepts_inline: bool,
     pub(crate) omits_generations: bool,
     pub(crate) pages_by_name: bool,
@@ -109,19 +106,6 @@ impl Client {
         Self { extensions: Arc::new(extensions), ..self.clone() }
     }
 
-    /// Returns a client that sends its most frequent calls directly to `objects`. It must be the object
-    /// service that [`Client::over`] was given, or an equivalent one.
-    #[must_use]
-    pub fn reading_from(self, objects: Arc<impl ObjectService>) -> Self {
-        Self { objects: Some(objects), ..self }
-    }
-
-    /// As [`reading_from`](Self::reading_from), for merges and pages of diffs.
-    #[must_use]
-    pub fn merging_by(self, commits: Arc<impl CommitService>) -> Self {
-        Self { commits: Some(commits), ..self }
-    }
-
     /// Returns a client for a caller that transfers data only with [`put`](Self::put) and [`get`](Self::get).
     /// Its uploads and downloads of [inline objects](braid_types::inline) have no URL, and need no request to
     /// the object store.
@@ -165,8 +149,7 @@ impl Client {
         Ok(Self {
             shared: Arc::new(shared),
             extensions: Arc::default(),
-            objects: None,
-            commits: None,
+            direct: Arc::default(),
             accepts_inline: false,
             omits_generations: false,
             pages_by_name: false,

@@ -95,7 +95,7 @@ impl Client {
 
     /// Stages an uploaded object in a call of its own.
     pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
-        done(match &self.objects {
+        done(match &self.direct.objects {
             Some(objects) => {
                 within(self.timeouts().call, Call::Write, objects.link_upload(self.request(call.clone())))
                     .await?

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
 use braid_wire::rpc::object_service;
 use braid_wire::{
-    Apply, ApplyResult, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, DeletePrefix,
-    Download, EncodedListItem, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem,
-    ListObjects, MoveDirectory, MoveObject, Object, Page, PrefixUsage, SetObjectMetadata, StatObject,
-    StreamDownloads, StreamObjects, StreamUsage, Upload, UploadTarget, Usage, Warm, Warmed, proto,
+    Apply, ApplyResult, Call, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects,
+    DeletePrefix, Download, EncodedListItem, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload,
+    LinkUploads, ListItem, ListObjects, ListPage, MoveDirectory, MoveObject, Object, Page, PrefixUsage,
+    SetObjectMetadata, StatObject, StreamDownloads, StreamObjects, StreamUsage, Upload, UploadTarget, Usage,
+    Warm, Warmed, page_items, proto,
 };
 
 use crate::call::{Entries, answer, as_many, done};
@@ -44,6 +45,26 @@ impl Client {
     /// As [`list_objects`](Self::list_objects), for a caller that needs no copies of the items.
     pub async fn list_encoded_objects(&self, request: ListObjects) -> Result<Page<EncodedListItem>, Error> {
         answer(self.page_of_objects(request).await?)
+    }
+
+    /// Lists a whole page, for a caller that reads each item once and continues with `after`. In the server's process, the items are
+    /// not even encoded.
+    pub async fn list_objects_in_place(&self, mut request: ListObjects) -> Result<ListPage, Error> {
+        let client = self.paging_by_name();
+        if let Some(lists) = &self.direct.lists {
+            let call = |request| lists.list_in_place(request);
+            return client.call_direct(request.into(), Call::Read, self.timeouts().call, call).await;
+        }
+        let (wanted, mut items) = (page_items(request.page_size), Vec::new());
+        loop {
+            let page = client.list_encoded_objects(request.clone()).await?;
+            items.extend(page.items);
+            if page.next_page_token.is_none() || items.len() >= wanted {
+                return Ok(ListPage { items: Box::new(items), has_more: page.next_page_token.is_some() });
+            }
+            request.page_size = u32::try_from(wanted - items.len()).ok();
+            request.page_token = page.next_page_token;
+        }
     }
 
     async fn page_of_objects(&self, request: ListObjects) -> Result<proto::ListObjectsResponse, Error> {

@@ -10,6 +10,7 @@ mod commit;
 mod commit_set;
 mod conflicts;
 mod diff;
+mod direct_lists;
 mod feed;
 mod field;
 mod fsck;
@@ -65,6 +66,7 @@ pub use conflicts::{
     MergeWithChoices, PickOptions, RevertWithOptions,
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
+pub use direct_lists::{DiffSummary, DirectLists, ListItems, ListPage};
 pub use feed::{
     CreateWebhook, DeleteConsumer, DeleteWebhook, Event, GetWebhookSecret, ListConsumers, ListWebhooks,
     ReadDeadLetters, SetConsumer, Watch, WebhookSecret,

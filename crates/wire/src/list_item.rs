@@ -33,6 +33,16 @@ pub enum ListItemView<'a> {
     CommonPrefix(&'a str),
 }
 
+impl<'a> ListItemView<'a> {
+    /// Returns the object's path, or the common prefix.
+    pub fn name(&self) -> &'a str {
+        match self {
+            Self::Object(object) => object.path,
+            Self::CommonPrefix(prefix) => prefix,
+        }
+    }
+}
+
 impl EncodedListItem {
     /// Encodes a common prefix.
     pub fn common_prefix(prefix: String) -> Self {

@@ -141,14 +141,18 @@ pub(crate) fn diff_entry(
 ) -> wire::DiffEntry {
     wire::DiffEntry {
         path: side.path,
-        kind: match side.kind {
-            DifferenceKind::Added => wire::DiffKind::Added,
-            DifferenceKind::Removed => wire::DiffKind::Removed,
-            DifferenceKind::Changed => wire::DiffKind::Changed,
-        },
+        kind: diff_kind(side.kind),
         left: side.left.map(&object),
         right: side.right.map(object),
         conflict: side.conflict,
+    }
+}
+
+pub(crate) fn diff_kind(kind: DifferenceKind) -> wire::DiffKind {
+    match kind {
+        DifferenceKind::Added => wire::DiffKind::Added,
+        DifferenceKind::Removed => wire::DiffKind::Removed,
+        DifferenceKind::Changed => wire::DiffKind::Changed,
     }
 }
 

@@ -31,6 +31,7 @@ mod refs_dump;
 mod serve;
 mod service;
 mod store_error;
+mod stored_items;
 mod stream;
 mod uploads;
 mod webhooks;

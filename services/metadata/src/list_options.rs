@@ -1,13 +1,12 @@
 //! Work that a caller of a list or a diff can do without, as its headers say.
 
-use std::collections::BTreeMap;
-
-use braid_catalog::{Changed, ListingView, PageRequest};
-use braid_types::Error;
-use braid_wire::{self as wire, EncodedListItem, ListItemEncoder, ObjectView, proto};
+use braid_catalog::{Changed, DiffRequest, PageRequest, StoredListings};
+use braid_types::RepositoryName;
+use braid_wire::{self as wire, proto};
 use tonic::Request;
 
 use crate::convert;
+use crate::stored_items::StoredItems;
 
 /// The options of one call.
 #[derive(Debug, Clone, Copy)]
@@ -26,32 +25,14 @@ impl ListOptions {
         PageRequest { unpinned: self.pages_by_name, ..convert::page_request(size, token) }
     }
 
-    /// Returns a function that encodes the items of a listing.
-    pub(crate) fn list_encoder(self) -> impl FnMut(ListingView<'_>) -> Result<EncodedListItem, Error> + Send {
-        let (mut encoder, mut resolved) = (ListItemEncoder::default(), String::new());
-        move |listing| {
-            let (path, entry, namespace) = match listing {
-                ListingView::Object { path, entry, namespace } => (path, entry, namespace),
-                ListingView::CommonPrefix(prefix) => return Ok(EncodedListItem::common_prefix(prefix)),
-            };
-            resolved.clear();
-            if !entry.address_type.is_whole(entry.address) {
-                resolved.extend([namespace.trim_end_matches('/'), "/"]);
-            }
-            resolved.push_str(entry.address);
-            let mut object = ObjectView {
-                path,
-                physical_address: &resolved,
-                size: entry.size,
-                checksum: entry.checksum,
-                content_type: entry.content_type,
-                metadata: BTreeMap::new(),
-                mtime: entry.mtime,
-                generation: if self.omits_generations { 0 } else { entry.to_entry().generation() },
-            };
-            object.metadata.extend(entry.metadata.iter());
-            Ok(encoder.object(&object))
-        }
+    pub(crate) fn diff_request(self, asked: wire::ListDiff) -> (RepositoryName, DiffRequest, PageRequest) {
+        let query = convert::diff_query(asked.prefix, asked.delimiter, asked.after);
+        let diff = DiffRequest { left: asked.left, right: asked.right, mode: asked.mode, query };
+        (asked.repository, diff, self.page_request(asked.page_size, asked.page_token))
+    }
+
+    pub(crate) fn list_items(self, stored: StoredListings) -> StoredItems {
+        StoredItems { stored, omits_generations: self.omits_generations }
     }
 
     pub(crate) fn diff_item(self, changed: Changed) -> wire::DiffItem {

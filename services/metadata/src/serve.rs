@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
+use braid_wire::DirectLists;
 use braid_wire::proto::attribute_service_server::AttributeServiceServer;
 use braid_wire::proto::auth_service_server::AuthServiceServer;
 use braid_wire::proto::cluster_service_server::ClusterServiceServer;
@@ -17,7 +18,7 @@ use braid_wire::proto::import_service_server::ImportServiceServer;
 use braid_wire::proto::multipart_service_server::MultipartServiceServer;
 use braid_wire::proto::object_service_server::{ObjectService, ObjectServiceServer};
 use braid_wire::proto::pull_request_service_server::PullRequestServiceServer;
-use braid_wire::proto::ref_service_server::RefServiceServer;
+use braid_wire::proto::ref_service_server::{RefService, RefServiceServer};
 use braid_wire::proto::repository_service_server::RepositoryServiceServer;
 use braid_wire::proto::search_service_server::SearchServiceServer;
 use braid_wire::proto::server_service_server::ServerServiceServer;
@@ -102,13 +103,8 @@ impl Metadata {
         InProcess::new(self.services().routes())
     }
 
-    /// Returns the bare object service, for calls that need no principal.
-    pub fn objects(&self) -> Arc<impl ObjectService> {
-        Arc::clone(&self.core)
-    }
-
-    /// Returns the bare commit service. Its writes need a principal.
-    pub fn commits(&self) -> Arc<impl CommitService> {
+    /// Returns the bare services that in-process callers use most. Their writes need a principal.
+    pub fn direct(&self) -> Arc<impl ObjectService + CommitService + RefService + DirectLists> {
         Arc::clone(&self.core)
     }
 

@@ -148,7 +148,8 @@ impl LakeFs {
 }
 
 fn read<'a, T: Deserialize<'a>>(body: &'a Bytes) -> Result<T, Failure> {
-    serde_json::from_slice(body).map_err(|error| Failure::Wrong(format!("{error} in {body:?}")))
+    let wrong = |error: &dyn std::error::Error| Failure::Wrong(format!("{error} in {body:?}"));
+    serde_json::from_str(str::from_utf8(body).map_err(|error| wrong(&error))?).map_err(|error| wrong(&error))
 }
 
 /// Returns the body of a successful response.

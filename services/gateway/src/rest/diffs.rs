@@ -101,11 +101,14 @@ async fn page(
         page_token: None,
     };
     let client = &caller.client.without_generations().paging_by_name();
-    let page = |size, page_token| {
-        let request = ListDiff { page_size: Some(size), page_token, ..request.clone() };
-        async move { client.list_diff(request).await }
+    let page = |size, page_token| ListDiff { page_size: Some(size), page_token, ..request.clone() };
+    let (shown, more) = if right_stats {
+        let (found, more) = gather(amount, |size, token| client.list_diff(page(size, token))).await?;
+        (found.into_iter().map(DiffView::with_right).collect(), more)
+    } else {
+        let (found, more) =
+            gather(amount, |size, token| client.list_diff_summaries(page(size, token))).await?;
+        (found.into_iter().map(DiffView::of).collect(), more)
     };
-    let (found, more) = gather(amount, page).await?;
-    let shown = found.into_iter().map(|item| DiffView::of(item, right_stats)).collect();
     Ok(Listed::new(shown, more, |item: &DiffView| item.path.clone()))
 }

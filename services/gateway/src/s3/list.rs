@@ -1,16 +1,15 @@
 //! Listing, in both versions of the protocol: branches as the directories of a bucket, and paths below them.
 
-use braid_client::{Client, ListItem, ListObjects, Object as Found};
+use braid_client::{Client, ListItemView, ListObjects, ListPage};
 use braid_objects::protocol::{Lines, Names, from_token, listed_object, page_limit};
-use braid_types::{Code, PathPrefix, RefExpression, RepositoryName};
+use braid_types::{Code, Error, PathPrefix, RefExpression, RepositoryName};
 use futures::{StreamExt, TryStreamExt};
-use s3s::dto::{ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output, Object};
+use s3s::dto::{ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output};
 use s3s::{S3Request, S3Response, S3Result};
 
 use super::LakeS3;
 use super::address::{ListAddress, list_address, repository};
 use super::error::s3_error;
-use super::read::signed;
 
 /// A list request of either version.
 struct Query {
@@ -134,22 +133,28 @@ async fn paths(
         page_size: u32::try_from(query.limit).ok(),
         page_token: None,
     };
-    let page = match client.without_generations().paging_by_name().list_objects(request).await {
+    let page = match client.without_generations().list_objects_in_place(request).await {
         Ok(page) => page,
         // In S3, a prefix that matches nothing is an empty listing.
         Err(error) if is_no_ref(error.code()) => return Ok(Lines::default()),
         Err(error) => return Err(s3_error(&error)),
     };
-    let mut lines = Lines::default();
-    let more = page.next_page_token.is_some();
-    lines.next = page.items.last().filter(|_| more).map(|last| format!("{root}{}", name(last)));
-    for item in page.items {
-        let key = names.write(format!("{root}{}", name(&item)));
+    listed(&page, &root, names).map_err(|error| s3_error(&error))
+}
+
+/// Converts a page of the paths at a ref, whose keys begin with `root`.
+fn listed(page: &ListPage, root: &str, names: Names) -> Result<Lines, Error> {
+    let mut lines = Lines { next: page.next_after()?.map(|last| [root, &last].concat()), ..Lines::default() };
+    page.items.visit(0..page.items.count(), &mut |item| {
+        let key = names.write([root, item.name()].concat());
         match item {
-            ListItem::Object(object) => lines.contents.push(listed(key, &object)?),
-            ListItem::CommonPrefix(_) => lines.push_prefix(key),
+            ListItemView::Object(object) => {
+                let size = i64::try_from(object.size).unwrap_or(i64::MAX);
+                lines.contents.push(listed_object(key, size, object.checksum, object.mtime.seconds));
+            }
+            ListItemView::CommonPrefix(_) => lines.push_prefix(key),
         }
-    }
+    })?;
     Ok(lines)
 }
 
@@ -168,18 +173,6 @@ fn start(root: &str, after: Option<&str>) -> S3Result<Start> {
         return PathPrefix::new(path).map(Start::After).map_err(|error| s3_error(&error));
     }
     Ok(if after < root { Start::Everywhere } else { Start::Nowhere })
-}
-
-fn name(item: &ListItem) -> &str {
-    match item {
-        ListItem::Object(object) => object.path.as_str(),
-        ListItem::CommonPrefix(prefix) => prefix.as_str(),
-    }
-}
-
-fn listed(key: String, object: &Found) -> S3Result<Object> {
-    let entry = &object.entry;
-    Ok(listed_object(key, signed(entry.size)?, &entry.checksum, entry.mtime.seconds))
 }
 
 #[cfg(test)]

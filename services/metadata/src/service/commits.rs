@@ -223,14 +223,8 @@ impl Core {
         asked: wire::ListDiff,
         options: ListOptions,
     ) -> Result<wire::Page<wire::DiffItem>, Error> {
-        let diff = DiffRequest {
-            left: asked.left,
-            right: asked.right,
-            mode: asked.mode,
-            query: convert::diff_query(asked.prefix, asked.delimiter, asked.after),
-        };
-        let request = options.page_request(asked.page_size, asked.page_token);
-        let (catalog, repository, diff) = (&self.catalog, &asked.repository, &diff);
+        let (repository, diff, request) = options.diff_request(asked);
+        let (catalog, repository, diff) = (&self.catalog, &repository, &diff);
         let read = |request| async move {
             let page = catalog.list_diff(repository, diff, &request).await?;
             convert::page(page, |changed| Ok(options.diff_item(changed)))

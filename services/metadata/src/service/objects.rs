@@ -1,7 +1,7 @@
 //! Objects: reading, uploading, downloading, deleting.
 
 use braid_catalog::{
-    Applied, Condition, DirectoryUsages, ListRequest, MoveDirectory, PrefixUsage, RequestContext,
+    Applied, Condition, DirectoryUsages, ListRequest, MoveDirectory, Page, PrefixUsage, RequestContext,
     StagedOperation,
 };
 use braid_types::{BranchName, Error, PathPrefix, RepositoryName, limits};
@@ -64,7 +64,7 @@ impl ObjectService for Core {
             let list = list_request(asked.prefix, asked.delimiter, asked.after);
             let cursor = self.catalog.object_cursor(&asked.repository, &asked.reference, &list).await?;
             let pages = items_of(cursor, move |mut cursor| async move {
-                let items = cursor.map_next_items(READ_ITEMS, options.list_encoder()).await?;
+                let items = options.list_items(cursor.next_stored(READ_ITEMS).await?).encode()?;
                 Ok((!items.is_empty()).then_some((items, cursor)))
             });
             Ok(pages.map_ok(|items| stream::iter(split(items)).map(Ok)).try_flatten())
@@ -292,9 +292,9 @@ impl Core {
         let (catalog, repository, reference, list) =
             (&self.catalog, &asked.repository, &asked.reference, &list);
         let read = |request| async move {
-            let page =
-                catalog.map_objects(repository, reference, list, &request, options.list_encoder()).await?;
-            convert::page(page, Ok)
+            let (stored, next_token) =
+                catalog.list_stored_objects(repository, reference, list, &request).await?;
+            convert::page(Page { items: options.list_items(stored).encode()?, next_token }, Ok)
         };
         size_limited_page(request, read).await
     }
@@ -321,7 +321,11 @@ fn prefixes(usages: DirectoryUsages) -> impl Stream<Item = Result<wire::PrefixUs
     batches.map_ok(move |items| stream::iter(items.into_iter().map(one))).try_flatten()
 }
 
-fn list_request(prefix: PathPrefix, delimiter: Option<String>, after: Option<PathPrefix>) -> ListRequest {
+pub(super) fn list_request(
+    prefix: PathPrefix,
+    delimiter: Option<String>,
+    after: Option<PathPrefix>,
+) -> ListRequest {
     ListRequest {
         prefix,
         delimiter: delimiter.unwrap_or_default(),

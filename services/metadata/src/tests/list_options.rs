@@ -1,10 +1,15 @@
 //! Lists and diffs without generations, and without a snapshot for their next page.
 
-use braid_client::{Client, DiffMode, ListDiff, ListItem, ListObjects, StreamObjects};
+use braid_auth::Principal;
+use braid_client::{
+    Client, ClientConfig, DiffKind, DiffMode, DiffSummary, ListDiff, ListItem, ListItemView, ListObjects,
+    StreamObjects,
+};
 use braid_types::Code;
 use futures::TryStreamExt;
 
 use super::support::*;
+use crate::Settings;
 
 fn list(page_size: u32, page_token: Option<String>) -> ListObjects {
     let (repository, reference, page_size) = (lake(), reference("main"), Some(page_size));
@@ -76,4 +81,66 @@ async fn paging_by_name_keeps_a_snapshot_only_for_the_rest_of_a_shortened_page()
     assert!(shortened.items.len() < HEAVY as usize);
     node.write(&client, &main_branch(), "latest", "data").await;
     assert_eq!(by_name.list_objects(list(1, shortened.next_page_token)).await.unwrap().items.len(), 1);
+
+    let whole = client.list_objects_in_place(list(HEAVY, None)).await.unwrap();
+    assert_eq!((whole.items.count(), whole.next_after().unwrap().as_deref()), (HEAVY as usize, Some("99")));
+}
+
+#[tokio::test]
+async fn direct_lists_have_the_items_of_encoded_ones() {
+    let installation = Installation::new();
+    let node = installation.start(Settings::default()).await;
+    create_lake(&node.client()).await;
+    for name in ["a", "b/1", "b/2", "c"] {
+        node.write(&node.client(), &main_branch(), name, "data").await;
+    }
+    let metadata = metadata(&installation, Settings::default()).await;
+    let (random, clock) = (installation.random.clone(), installation.clock.clone());
+    let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock).unwrap();
+    let client = client.with_extension(Principal { user: "ada".into(), key_id: "K".into() });
+    let direct = client.clone().calling_directly(metadata.direct());
+    for (size, after) in [(2, Some("b/")), (3, None)] {
+        let request = ListObjects { delimiter: Some("/".to_owned()), ..list(size, None) };
+        let encoded = client.list_encoded_objects(request.clone()).await.unwrap().items;
+        for client in [&client, &direct] {
+            let (page, mut expected) =
+                (client.list_objects_in_place(request.clone()).await.unwrap(), encoded.iter());
+            let mut check =
+                |item: &ListItemView<'_>| assert_eq!(*item, expected.next().unwrap().view().unwrap());
+            page.items.visit(0..page.items.count(), &mut check).unwrap();
+            assert_eq!((page.items.count(), page.next_after().unwrap().as_deref()), (size as usize, after));
+        }
+    }
+    commit(&client, &main_branch(), "first").await.unwrap();
+    client.delete_object(&lake(), &main_branch(), &path("a")).await.unwrap();
+    for name in ["b/3", "c", "d"] {
+        node.write(&node.client(), &main_branch(), name, "more data").await;
+    }
+    let diff = ListDiff {
+        repository: lake(),
+        left: reference("main@"),
+        right: reference("main$"),
+        mode: DiffMode::TwoDot,
+        prefix: prefix(""),
+        delimiter: Some("/".to_owned()),
+        after: None,
+        page_size: Some(3),
+        page_token: None,
+    };
+    let entry =
+        |name, kind, size| DiffSummary::Entry { path: path(name), kind, conflict: false, size: Some(size) };
+    for client in [&client, &direct] {
+        let first = client.list_diff_summaries(diff.clone()).await.unwrap();
+        let expected = [
+            entry("a", DiffKind::Removed, 4),
+            DiffSummary::CommonPrefix(prefix("b/")),
+            entry("c", DiffKind::Changed, 9),
+        ];
+        assert_eq!(first.items, expected);
+        let rest = client.list_diff_summaries(ListDiff { page_token: first.next_page_token, ..diff.clone() });
+        assert_eq!(rest.await.unwrap().items, [entry("d", DiffKind::Added, 9)]);
+    }
+
+    let missing = ListObjects { reference: reference("none"), ..list(1, None) };
+    assert_eq!(code(direct.list_objects_in_place(missing).await), Code::RefNotFound);
 }

@@ -1,6 +1,6 @@
 //! Read requests.
 
-use braid_client::{Diff, DiffItem, EncodedListItem, ListItemView, ListObjects, Log, StreamObjects};
+use braid_client::{Diff, DiffItem, EncodedListItem, ListObjects, Log, StreamObjects};
 use braid_types::{DiffMode, ObjectPath, PathPrefix, RefExpression};
 use futures::TryStreamExt;
 
@@ -88,8 +88,5 @@ impl Grpc {
 
 /// Reads all fields of an item, and returns its name.
 fn name(item: &EncodedListItem) -> Result<&str, Failure> {
-    Ok(match item.view()? {
-        ListItemView::Object(object) => object.path,
-        ListItemView::CommonPrefix(prefix) => prefix,
-    })
+    Ok(item.view()?.name())
 }

@@ -7,7 +7,7 @@ use braid_tree::{DirectoryQuery, TreeId};
 use braid_types::{BranchName, DiffMode, RefExpression, RepositoryName, Result, View as RefView};
 use bytes::Bytes;
 
-use super::differences::{Changed, DiffQuery, Differences, Source};
+use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Differences, Source};
 use super::staged_diff::StagedDiff;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
@@ -43,6 +43,25 @@ impl Context {
         request: &DiffRequest,
         page: &PageRequest,
     ) -> Result<Page<Changed>> {
+        self.page_of_diff(repository, request, page).await
+    }
+
+    /// As [`list_diff`](Self::list_diff), for a caller that needs no objects.
+    pub async fn list_diff_summaries(
+        &self,
+        repository: &RepositoryName,
+        request: &DiffRequest,
+        page: &PageRequest,
+    ) -> Result<Page<ChangeSummary>> {
+        self.page_of_diff(repository, request, page).await
+    }
+
+    async fn page_of_diff<T: DiffItem>(
+        &self,
+        repository: &RepositoryName,
+        request: &DiffRequest,
+        page: &PageRequest,
+    ) -> Result<Page<T>> {
         let DiffQuery { prefix, delimiter, after } = &request.query;
         let (left, right, mode) = (request.left.text(), request.right.text(), mode_name(request.mode));
         let scope = ["diff", repository.as_str(), left, right, mode, prefix.as_str(), delimiter, after];
@@ -57,7 +76,7 @@ impl Context {
         }
         let mut items = Vec::new();
         while items.len() < page.limit() {
-            let Some(item) = differences.next().await? else {
+            let Some(item) = differences.next_as::<T>().await? else {
                 return Ok(Page { items, next_token: String::new() });
             };
             items.push(item);

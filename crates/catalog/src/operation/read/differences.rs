@@ -45,6 +45,31 @@ pub struct Side {
     pub right: Option<Object>,
 }
 
+/// One item of a diff, without its objects.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ChangeSummary {
+    /// A path that differs.
+    Path {
+        /// The path.
+        path: ObjectPath,
+        /// As [`Side::kind`].
+        kind: DifferenceKind,
+        /// As [`Side::conflict`].
+        conflict: bool,
+        /// The size of the right object, or else of the left one.
+        size: Option<u64>,
+    },
+    /// A prefix that differing paths share.
+    CommonPrefix(PathPrefix),
+}
+
+/// A form in which the items of a diff are returned.
+pub(super) trait DiffItem: Sized {
+    fn of(changed: braid_tree::Changed, namespace: &Arc<str>) -> Result<Self>;
+
+    fn name(&self) -> &str;
+}
+
 /// A cursor over all differences, in order.
 pub struct Differences {
     pub(crate) source: Source,
@@ -61,11 +86,15 @@ pub(crate) enum Source {
 impl Differences {
     /// Returns the next item. Do not call again after an error.
     pub async fn next(&mut self) -> Result<Option<Changed>> {
+        self.next_as().await
+    }
+
+    pub(super) async fn next_as<T: DiffItem>(&mut self) -> Result<Option<T>> {
         let next = match &mut self.source {
             Source::Trees(diff) => diff.next().await?,
             Source::Staged(diff) => diff.next().await?,
         };
-        next.map(|changed| item(changed, &self.namespace)).transpose()
+        next.map(|changed| T::of(changed, &self.namespace)).transpose()
     }
 }
 
@@ -79,16 +108,43 @@ impl Changed {
     }
 }
 
-fn item(changed: braid_tree::Changed, namespace: &Arc<str>) -> Result<Changed> {
-    match changed {
-        braid_tree::Changed::Path(difference) => side(&difference, namespace).map(Changed::Path),
-        braid_tree::Changed::CommonPrefix(changes) => Ok(Changed::CommonPrefix(PrefixChanges {
-            prefix: common_prefix(&changes.prefix)?,
-            added: changes.added,
-            removed: changes.removed,
-            changed: changes.changed,
-            conflicts: changes.conflicts,
-        })),
+impl DiffItem for Changed {
+    fn of(changed: braid_tree::Changed, namespace: &Arc<str>) -> Result<Self> {
+        match changed {
+            braid_tree::Changed::Path(difference) => side(&difference, namespace).map(Self::Path),
+            braid_tree::Changed::CommonPrefix(changes) => Ok(Self::CommonPrefix(PrefixChanges {
+                prefix: common_prefix(&changes.prefix)?,
+                added: changes.added,
+                removed: changes.removed,
+                changed: changes.changed,
+                conflicts: changes.conflicts,
+            })),
+        }
+    }
+
+    fn name(&self) -> &str {
+        self.name()
+    }
+}
+
+impl DiffItem for ChangeSummary {
+    fn of(changed: braid_tree::Changed, _: &Arc<str>) -> Result<Self> {
+        Ok(match changed {
+            braid_tree::Changed::Path(Difference { key, kind, conflict, left, right }) => Self::Path {
+                path: ObjectPath::from_key(&key)?,
+                kind,
+                conflict,
+                size: right.or(left).map(|record| record.entry_view().map(|entry| entry.size)).transpose()?,
+            },
+            braid_tree::Changed::CommonPrefix(changes) => Self::CommonPrefix(common_prefix(&changes.prefix)?),
+        })
+    }
+
+    fn name(&self) -> &str {
+        match self {
+            Self::Path { path, .. } => path.as_str(),
+            Self::CommonPrefix(prefix) => prefix.as_str(),
+        }
     }
 }
 

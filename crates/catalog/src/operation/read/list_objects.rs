@@ -58,28 +58,52 @@ pub struct ObjectCursor {
     _snapshot: Arc<dyn Snapshot>,
 }
 
+/// Consecutive items of a listing, in their stored form.
+#[derive(Debug)]
+pub struct StoredListings {
+    items: Vec<Listed>,
+    namespace: Arc<str>,
+}
+
+impl StoredListings {
+    /// Returns the number of items.
+    pub fn count(&self) -> usize {
+        self.items.len()
+    }
+
+    /// Reads an item in place. `index` must be less than [`count`](Self::count).
+    #[inline]
+    pub fn view(&self, index: usize) -> Result<ListingView<'_>> {
+        Ok(match &self.items[index] {
+            Listed::Record(record) => ListingView::Object {
+                path: ObjectPath::text_of_key(&record.key)?,
+                entry: record.entry_view()?,
+                namespace: &self.namespace,
+            },
+            Listed::CommonPrefix(prefix) => ListingView::CommonPrefix(common_prefix(prefix)),
+        })
+    }
+
+    fn decode(&self) -> Result<Vec<Listing>> {
+        let listing = |listed: &Listed| match listed {
+            Listed::Record(record) => Object::from_record(record, &self.namespace).map(Listing::Object),
+            Listed::CommonPrefix(prefix) => Ok(Listing::CommonPrefix(common_prefix(prefix))),
+        };
+        self.items.iter().map(listing).collect()
+    }
+}
+
 impl ObjectCursor {
     /// Returns at most `limit` further items; empty at the end.
     pub async fn next_items(&mut self, limit: usize) -> Result<Vec<Listing>> {
-        self.next_converted(limit, listing).await
+        self.next_stored(limit).await?.decode()
     }
 
     /// As [`next_items`](Self::next_items), for a caller that needs no copies of them.
-    pub async fn map_next_items<T>(
-        &mut self,
-        limit: usize,
-        mut convert: impl FnMut(ListingView<'_>) -> Result<T>,
-    ) -> Result<Vec<T>> {
-        self.next_converted(limit, |listed, namespace| convert(view(listed, namespace)?)).await
-    }
-
-    async fn next_converted<T>(
-        &mut self,
-        limit: usize,
-        mut convert: impl FnMut(&Listed, &Arc<str>) -> Result<T>,
-    ) -> Result<Vec<T>> {
+    pub async fn next_stored(&mut self, limit: usize) -> Result<StoredListings> {
+        let namespace = Arc::clone(&self.namespace);
         if self.done {
-            return Ok(Vec::new());
+            return Ok(StoredListings { items: Vec::new(), namespace });
         }
         self.query.limit = limit;
         let page = list_page(&mut *self.cursor, &self.query).await?;
@@ -87,11 +111,7 @@ impl ObjectCursor {
             Some(after) => self.query.after = Some(after),
             None => self.done = true,
         }
-        let mut items = Vec::with_capacity(page.items.len());
-        for listed in &page.items {
-            items.push(convert(listed, &self.namespace)?);
-        }
-        Ok(items)
+        Ok(StoredListings { items: page.items, namespace })
     }
 }
 
@@ -104,32 +124,18 @@ impl Context {
         list: &ListRequest,
         page: &PageRequest,
     ) -> Result<Page<Listing>> {
-        self.converted_page(repository, reference, list, page, listing).await
+        let (items, next_token) = self.list_stored_objects(repository, reference, list, page).await?;
+        Ok(Page { items: items.decode()?, next_token })
     }
 
-    /// As [`list_objects`](Self::list_objects), for a caller that needs no copies of the items.
-    pub async fn map_objects<T>(
+    /// As [`list_objects`](Self::list_objects), for a caller that needs no copies. Returns the items and [`Page::next_token`].
+    pub async fn list_stored_objects(
         &self,
         repository: &RepositoryName,
         reference: &RefExpression,
         list: &ListRequest,
         page: &PageRequest,
-        mut convert: impl FnMut(ListingView<'_>) -> Result<T>,
-    ) -> Result<Page<T>> {
-        self.converted_page(repository, reference, list, page, |listed, namespace| {
-            convert(view(listed, namespace)?)
-        })
-        .await
-    }
-
-    async fn converted_page<T>(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-        page: &PageRequest,
-        convert: impl FnMut(&Listed, &Arc<str>) -> Result<T>,
-    ) -> Result<Page<T>> {
+    ) -> Result<(StoredListings, String)> {
         let scope = [
             "objects",
             repository.as_str(),
@@ -143,12 +149,12 @@ impl Context {
         if let Some(after) = &start.after {
             cursor.query.after = Some(Bytes::copy_from_slice(after));
         }
-        let items = cursor.next_converted(page.limit(), convert).await?;
+        let items = cursor.next_stored(page.limit()).await?;
         let next_token = match &cursor.query.after {
             Some(after) if !cursor.done => start.token_after(after),
             _ => String::new(),
         };
-        Ok(Page { items, next_token })
+        Ok((items, next_token))
     }
 
     /// Returns a cursor over all objects at `reference`, from one snapshot.
@@ -181,25 +187,6 @@ impl Context {
         let namespace = repository.storage_namespace;
         Ok(ObjectCursor { cursor, query, namespace, done: false, _snapshot: snapshot })
     }
-}
-
-fn listing(listed: &Listed, namespace: &Arc<str>) -> Result<Listing> {
-    match listed {
-        Listed::Record(record) => Object::from_record(record, namespace).map(Listing::Object),
-        Listed::CommonPrefix(prefix) => Ok(Listing::CommonPrefix(common_prefix(prefix))),
-    }
-}
-
-#[inline]
-fn view<'a>(listed: &'a Listed, namespace: &'a str) -> Result<ListingView<'a>> {
-    Ok(match listed {
-        Listed::Record(record) => ListingView::Object {
-            path: ObjectPath::text_of_key(&record.key)?,
-            entry: record.entry_view()?,
-            namespace,
-        },
-        Listed::CommonPrefix(prefix) => ListingView::CommonPrefix(common_prefix(prefix)),
-    })
 }
 
 /// A common prefix ends at a delimiter, which is UTF-8 between whole characters of a path.

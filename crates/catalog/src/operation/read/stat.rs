@@ -97,8 +97,12 @@ impl Context {
         reference: &RefExpression,
     ) -> Result<View> {
         let resolved = resolve(self, snapshot, repository, reference).await?;
-        if let Some((name, branch)) = &resolved.branch {
-            self.hints().note(repository, name, branch);
+        match &resolved.branch {
+            Some((name, branch)) if self.parts.kv.is_remote() => {
+                self.hints().note(repository, name, branch);
+            }
+            Some((name, branch)) => self.hints().note_layers(repository, name, branch),
+            None => {}
         }
         let ranges = self.ranges(repository).await?;
         match resolved.staged_branch() {

@@ -38,9 +38,7 @@ pub(crate) async fn list(
     let client = &caller.client.without_generations().paging_by_name();
     let page = |size, page_token| ListObjects { page_size: Some(size), page_token, ..request.clone() };
     if !presign {
-        let (items, more) =
-            gather(amount, |size, token| client.list_encoded_objects(page(size, token))).await?;
-        return Ok(object_list(&items, more, shown)?);
+        return Ok(object_list(&client.list_objects_in_place(page(amount, None)).await?, shown)?);
     }
     let (items, more) = gather(amount, |size, token| client.list_objects(page(size, token))).await?;
     let mut results = Vec::with_capacity(items.len());

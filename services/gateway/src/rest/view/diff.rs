@@ -1,6 +1,6 @@
 //! Differences.
 
-use braid_client::{DiffEntry, DiffItem, DiffKind, Object};
+use braid_client::{DiffItem, DiffKind, DiffSummary};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -39,31 +39,28 @@ enum DiffKindView {
 pub(crate) type DiffList = Listed<DiffView>;
 
 impl DiffView {
-    /// Converts a difference. `right` includes the full details of the right side.
-    pub(crate) fn of(item: DiffItem, right: bool) -> Self {
-        match item {
-            DiffItem::Entry(entry) => Self::entry(entry, right),
-            DiffItem::CommonPrefix(changes) => Self {
-                kind: DiffKindView::PrefixChanged,
-                path: changes.prefix.to_string(),
-                path_type: PathType::CommonPrefix,
-                size_bytes: None,
-                right: None,
-            },
-        }
+    pub(crate) fn of(summary: DiffSummary) -> Self {
+        let (kind, path, path_type, size_bytes) = match summary {
+            DiffSummary::Entry { path, kind, conflict, size } => {
+                let kind = match kind {
+                    _ if conflict => DiffKindView::Conflict,
+                    DiffKind::Added => DiffKindView::Added,
+                    DiffKind::Removed => DiffKindView::Removed,
+                    DiffKind::Changed => DiffKindView::Changed,
+                };
+                (kind, path.into(), PathType::Object, size)
+            }
+            DiffSummary::CommonPrefix(prefix) => {
+                (DiffKindView::PrefixChanged, prefix.to_string(), PathType::CommonPrefix, None)
+            }
+        };
+        Self { kind, path, path_type, size_bytes, right: None }
     }
 
-    fn entry(entry: DiffEntry, right: bool) -> Self {
-        let kind = match entry.kind {
-            _ if entry.conflict => DiffKindView::Conflict,
-            DiffKind::Added => DiffKindView::Added,
-            DiffKind::Removed => DiffKindView::Removed,
-            DiffKind::Changed => DiffKindView::Changed,
-        };
-        let size = |object: &Object| object.entry.size;
-        let size_bytes = entry.right.as_ref().or(entry.left.as_ref()).map(size);
-        let shown = Shown { metadata: true };
-        let right = entry.right.filter(|_| right).map(|object| ObjectStats::of(object, shown));
-        Self { kind, path: entry.path.into(), path_type: PathType::Object, size_bytes, right }
+    /// Converts a difference with the full details of its right side.
+    pub(crate) fn with_right(item: DiffItem) -> Self {
+        let view = Self::of(DiffSummary::from(&item));
+        let DiffItem::Entry(entry) = item else { return view };
+        Self { right: entry.right.map(|object| ObjectStats::of(object, Shown { metadata: true })), ..view }
     }
 }

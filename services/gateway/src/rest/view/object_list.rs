@@ -1,8 +1,8 @@
-//! A page of objects, written as JSON straight from its encoded items. That is several times as fast as
+//! A page of objects, written as JSON straight from its items. That is several times as fast as
 //! serializing an [`ObjectList`](super::ObjectList), and gives the same bytes.
 
 use axum::response::{IntoResponse, Response};
-use braid_client::{EncodedListItem, ListItemView, ObjectView};
+use braid_client::{ListItemView, ListPage, ObjectView};
 use braid_types::Error;
 use http::header::CONTENT_TYPE;
 use serde::Serialize;
@@ -11,30 +11,25 @@ use super::Shown;
 use super::object::DEFAULT_CONTENT_TYPE;
 use super::page::Pagination;
 
-/// Approximate number of bytes that JSON adds to an item.
-const ITEM_OVERHEAD: usize = 180;
+/// Approximate size of an item in bytes.
+const ITEM_BYTES: usize = 400;
 
-/// Returns a page of items; `has_more` is set if more follow.
-pub(crate) fn object_list(
-    items: &[EncodedListItem],
-    has_more: bool,
-    shown: Shown,
-) -> Result<Response, Error> {
-    let last = items.last().map(EncodedListItem::view).transpose()?.map(|last| match last {
-        ListItemView::Object(object) => object.path.to_owned(),
-        ListItemView::CommonPrefix(prefix) => prefix.to_owned(),
-    });
-    let mut json = Json(Vec::with_capacity(items.iter().map(|item| item.bytes() + ITEM_OVERHEAD).sum()));
-    json.raw(r#"{"pagination":"#).value(&Pagination::new(items.len(), has_more, last)).raw(r#","results":["#);
-    for (number, item) in items.iter().enumerate() {
-        json.raw(if number == 0 { r#"{"path":"# } else { r#",{"path":"# });
-        match item.view()? {
-            ListItemView::Object(object) => json.object(&object, shown),
-            ListItemView::CommonPrefix(prefix) => json
-                .text(prefix)
-                .raw(r#","path_type":"common_prefix","physical_address":"","checksum":"","mtime":0}"#),
+/// Returns the response with a page.
+pub(crate) fn object_list(page: &ListPage, shown: Shown) -> Result<Response, Error> {
+    let count = page.items.count();
+    let pagination = Pagination::new(count, page.has_more, page.next_after()?);
+    let mut json = Json(Vec::with_capacity((count + 1) * ITEM_BYTES));
+    json.raw(r#"{"pagination":"#).value(&pagination).raw(r#","results":["#);
+    page.items.visit(0..count, &mut |item| {
+        json.raw(r#"{"path":"#).text(item.name());
+        match item {
+            ListItemView::Object(object) => json.object(object, shown),
+            ListItemView::CommonPrefix(_) => {
+                json.raw(r#","path_type":"common_prefix","physical_address":"","checksum":"","mtime":0},"#)
+            }
         };
-    }
+    })?;
+    json.0.pop_if(|last| *last == b',');
     json.raw("]}");
     Ok(([(CONTENT_TYPE, "application/json")], json.0).into_response())
 }
@@ -42,19 +37,19 @@ pub(crate) fn object_list(
 struct Json(Vec<u8>);
 
 impl Json {
-    /// Writes an object from the value of its path on.
+    /// Writes an object from after its path, and a comma.
     fn object(&mut self, object: &ObjectView<'_>, shown: Shown) -> &mut Self {
-        self.text(object.path)
-            .raw(r#","path_type":"object","physical_address":"#)
-            .text(object.physical_address);
+        self.raw(r#","path_type":"object","physical_address":"#).text(object.physical_address);
         self.raw(r#","checksum":"#).text(object.checksum);
         self.raw(r#","size_bytes":"#).value(&object.size).raw(r#","mtime":"#).value(&object.mtime.seconds);
-        if shown.metadata {
+        if shown.metadata && object.metadata.is_empty() {
+            self.raw(r#","metadata":{}"#);
+        } else if shown.metadata {
             self.raw(r#","metadata":"#).value(&object.metadata);
         }
         let content_type =
             if object.content_type.is_empty() { DEFAULT_CONTENT_TYPE } else { object.content_type };
-        self.raw(r#","content_type":"#).text(content_type).raw("}")
+        self.raw(r#","content_type":"#).text(content_type).raw("},")
     }
 
     #[inline]
@@ -64,11 +59,9 @@ impl Json {
     }
 
     fn text(&mut self, text: &str) -> &mut Self {
-        // Without an early exit, this compiles to vector instructions.
-        let is_special = |byte: u8| u8::from(byte < 0x20) | u8::from(byte == b'"') | u8::from(byte == b'\\');
-        match text.bytes().fold(0, |any, byte| any | is_special(byte)) {
-            0 => self.raw("\"").raw(text).raw("\""),
-            _ => self.value(&text),
+        match needs_escapes(text.as_bytes()) {
+            false => self.raw("\"").raw(text).raw("\""),
+            true => self.value(&text),
         }
     }
 
@@ -78,12 +71,22 @@ impl Json {
     }
 }
 
+/// Looks at 16 bytes at once: without an early exit, that compiles to vector instructions.
+fn needs_escapes(text: &[u8]) -> bool {
+    let is_special = |byte: &u8| u8::from(*byte < 0x20) | u8::from(*byte == b'"') | u8::from(*byte == b'\\');
+    let has_special = |chunk: &[u8; 16]| chunk.iter().fold(0, |any, byte| any | is_special(byte)) != 0;
+    match text.last_chunk() {
+        Some(last) => has_special(last) || text.as_chunks().0.iter().any(has_special),
+        None => text.iter().any(|byte| is_special(byte) != 0),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
 
     use axum::body::to_bytes;
-    use braid_client::{ListItemEncoder, ObjectView};
+    use braid_client::{EncodedListItem, ListItemEncoder, ObjectView};
     use braid_types::Time;
 
     use super::super::{Listed, ObjectStats};
@@ -94,6 +97,7 @@ mod tests {
         let mut texts: Vec<_> =
             (0..=0x80).map(|byte| format!("a longer text than one vector {}", char::from(byte))).collect();
         texts.extend(["é\u{2028}😀".to_owned(), "\"".to_owned()]);
+        texts.extend((0..40).map(|at| format!("{}\\{}", "a".repeat(at), "b".repeat(39 - at))));
         let (mut encoder, mut items, mut objects) = (ListItemEncoder::default(), Vec::new(), Vec::new());
         for (number, text) in texts.iter().map(String::as_str).enumerate() {
             let mut object =
@@ -113,10 +117,8 @@ mod tests {
                 [ObjectStats::of(object, shown), ObjectStats::common_prefix(prefix.to_owned())]
             });
             let expected = Listed::new(views.take(count).collect(), has_more, |item| item.path.clone());
-            let written =
-                to_bytes(object_list(&items[..count], has_more, shown).unwrap().into_body(), usize::MAX)
-                    .await
-                    .unwrap();
+            let page = ListPage { items: Box::new(items[..count].to_vec()), has_more };
+            let written = to_bytes(object_list(&page, shown).unwrap().into_body(), usize::MAX).await.unwrap();
             assert_eq!(str::from_utf8(&written).unwrap(), serde_json::to_string(&expected).unwrap());
         }
     }
