@@ -107,6 +107,30 @@ async fn a_presigned_url_works_for_a_client_that_shows_its_key_as_well() {
 }
 
 #[tokio::test]
+async fn every_response_has_a_request_id_of_its_own() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let url = |path: &str| format!("http://{}{path}", served.server.http_address());
+    let mut ids = std::collections::BTreeSet::new();
+    for (request, status) in [
+        (served.get("/user"), 200),
+        (served.anonymous("/user"), 401),
+        (served.anonymous("/healthcheck"), 204),
+        (served.anonymous("/nothing"), 404),
+        (served.http.patch(url("/api/v1/user")), 405),
+        (served.http.get(url("/_health")), 200),
+        (served.http.get(url("/_health/nothing")), 404),
+        (served.http.post(url("/openapi.json")), 405),
+    ] {
+        let response = request.send().await.unwrap();
+        assert_eq!(response.status(), status, "{}", response.url());
+        assert_eq!(response.headers()["x-content-type-options"], "nosniff");
+        assert!(ids.insert(response.headers()["x-request-id"].clone()), "{}", response.url());
+    }
+    served.server.stop().await.unwrap();
+}
+
+#[tokio::test]
 async fn nothing_is_told_without_a_key() {
     let folder = tempfile::tempdir().unwrap();
     let served = serve(folder.path()).await;

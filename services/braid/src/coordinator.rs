@@ -86,8 +86,8 @@ impl CoordinatorNode {
         println!("  HTTP     http://{}", reachable(web.local_addr()?));
         println!("  address  {address}");
         println!("  data     {data}");
-        let router = http::health().fallback_service(Dispatch::new(None, None));
-        let web = tokio::spawn(http::serve(web, router, stop.clone()));
+        let dispatch = Dispatch::new(http::health(), None, None);
+        let web = tokio::spawn(http::serve(web, dispatch, stop.clone()));
         let served = coordinator.serve(grpc, shutdown::told()).await;
         stop.cancel();
         web.await.context("the HTTP server panicked")??;

@@ -4,9 +4,9 @@ use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
-use axum::body::Body;
-use axum::http::header::{AUTHORIZATION, CONTENT_TYPE};
-use axum::http::{HeaderMap, Request, Response, StatusCode, Uri};
+use axum::body::{Body, HttpBody};
+use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use axum::{Json, Router};
 use braid_gateway::{Gateway, S3Gateway};
@@ -20,6 +20,9 @@ use crate::{http_span, metrics};
 
 /// Paths of the REST API, and related paths that its clients use.
 const API: [&str; 3] = ["/api/v1", "/_health", "/openapi.json"];
+
+/// Paths of the health and readiness checks.
+const CHECKS: [&str; 2] = ["/healthz", "/readyz"];
 
 /// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,14 +71,15 @@ impl GatewaySlot {
 /// Routes each request to its service.
 #[derive(Clone)]
 pub(crate) struct Dispatch {
+    checks: Router,
     store: Option<Arc<ServedStore>>,
     gateway: Option<GatewaySlot>,
 }
 
 impl Dispatch {
     /// Creates a router for these services. Requests for any other service get a 404.
-    pub(crate) fn new(store: Option<ServedStore>, gateway: Option<GatewaySlot>) -> Self {
-        Self { store: store.map(Arc::new), gateway }
+    pub(crate) fn new(checks: Router, store: Option<ServedStore>, gateway: Option<GatewaySlot>) -> Self {
+        Self { checks, store: store.map(Arc::new), gateway }
     }
 
     async fn answer(self, mut request: Request<Body>) -> Response<Body> {
@@ -84,6 +88,7 @@ impl Dispatch {
         let by_host = || self.gateway.as_ref().is_some_and(|gateway| gateway.has_host(headers));
         let destination = destination(uri, headers, key_id, self.gateway.is_some(), by_host);
         let span = if destination == Destination::Meters { Span::none() } else { http_span::begin(&request) };
+        let is_head = request.method() == Method::HEAD;
         let answering = async {
             match destination {
                 Destination::Api => self.api(request).await,
@@ -100,7 +105,7 @@ impl Dispatch {
         };
         let response = answering.instrument(span.clone()).await;
         http_span::finish(&span, response.status());
-        response
+        if is_head { without_body(response) } else { response }
     }
 
     async fn api(self, request: Request<Body>) -> Response<Body> {
@@ -133,9 +138,21 @@ impl Service<Request<Body>> for Dispatch {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
+        if CHECKS.contains(&request.uri().path()) {
+            return Box::pin(self.checks.call(request));
+        }
         let dispatch = self.clone();
         Box::pin(async move { Ok(dispatch.answer(request).await) })
     }
+}
+
+/// Drops the body of a response to HEAD, which HTTP/2 would send.
+fn without_body(response: Response<Body>) -> Response<Body> {
+    let (mut parts, body) = response.into_parts();
+    if let Some(length) = body.size_hint().exact() {
+        parts.headers.entry(CONTENT_LENGTH).or_insert(length.into());
+    }
+    Response::from_parts(parts, Body::empty())
 }
 
 fn answered(result: Result<Response<Body>, Infallible>) -> Response<Body> {
@@ -210,6 +227,18 @@ mod tests {
             headers.insert(AUTHORIZATION, value.parse().unwrap());
         }
         destination(&uri.parse().unwrap(), &headers, Some("BRDI1"), true, || false)
+    }
+
+    #[tokio::test]
+    async fn a_response_to_head_has_the_length_of_its_body_but_not_the_body() {
+        let mut starting = Dispatch::new(Router::new(), None, Some(GatewaySlot::default()));
+        let mut ask = |method| {
+            starting.call(Request::builder().method(method).uri(API[0]).body(Body::empty()).unwrap())
+        };
+        let (get, head) = (answered(ask(Method::GET).await), answered(ask(Method::HEAD).await));
+        let length = get.body().size_hint().exact().filter(|length| *length > 0).unwrap();
+        assert_eq!(head.headers()[CONTENT_LENGTH], length.to_string());
+        assert_eq!(head.body().size_hint().exact(), Some(0));
     }
 
     #[test]

@@ -67,6 +67,7 @@ mod tests {
     use tokio_util::sync::CancellationToken;
 
     use super::*;
+    use crate::dispatch::Dispatch;
     use crate::http;
 
     /// Starts a server that is healthy but not ready, and returns its port.
@@ -75,7 +76,7 @@ mod tests {
         let port = listener.local_addr().unwrap().port();
         let unready = get(|| async { (StatusCode::SERVICE_UNAVAILABLE, "no store") });
         let router = http::health().merge(Router::new().route("/readyz", unready));
-        tokio::spawn(http::serve(listener, router, stop.clone()));
+        tokio::spawn(http::serve(listener, Dispatch::new(router, None, None), stop.clone()));
         port
     }
 

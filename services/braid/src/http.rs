@@ -1,4 +1,4 @@
-//! The HTTP port: health and readiness checks. [`dispatch`](crate::dispatch) routes everything else.
+//! The HTTP port: its listener, and health and readiness checks.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -8,12 +8,12 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::serve::ListenerExt;
-use axum::{Json, Router};
+use axum::{Json, Router, ServiceExt};
 use braid_objects::{InternalKey, LocalStore, s3_endpoint};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-use crate::dispatch::ServedStore;
+use crate::dispatch::{Dispatch, ServedStore};
 use crate::readiness::Readiness;
 use crate::storage::LOCAL_BUCKET;
 
@@ -59,10 +59,10 @@ pub(crate) fn served(store: Arc<LocalStore>, key: &InternalKey) -> ServedStore {
 /// Serves until `stop`, then waits for transfers in flight.
 pub(crate) async fn serve(
     listener: TcpListener,
-    router: Router,
+    dispatch: Dispatch,
     stop: CancellationToken,
 ) -> std::io::Result<()> {
     // The connection still works if the option cannot be set.
     let listener = listener.tap_io(|connection| drop(connection.set_nodelay(true)));
-    axum::serve(listener, router).with_graceful_shutdown(stop.cancelled_owned()).await
+    axum::serve(listener, dispatch.into_make_service()).with_graceful_shutdown(stop.cancelled_owned()).await
 }

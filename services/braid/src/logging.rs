@@ -1,13 +1,14 @@
 //! Logs of this process, on standard error.
 
 mod json;
+#[cfg(test)]
+mod testing;
 mod text;
 
 use std::io::IsTerminal;
 use std::str::FromStr;
 
 use tracing::Subscriber;
-use tracing_subscriber::fmt::format::JsonFields;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
@@ -75,8 +76,6 @@ where
     let lines = fmt::layer().with_writer(std::io::stderr);
     match format {
         Format::Text => lines.with_ansi(std::io::stderr().is_terminal()).fmt_fields(text::Fields).boxed(),
-        Format::Json => {
-            lines.with_ansi(false).fmt_fields(JsonFields::new()).event_format(json::Lines).boxed()
-        }
+        Format::Json => lines.with_ansi(false).fmt_fields(json::Fields).event_format(json::Lines).boxed(),
     }
 }

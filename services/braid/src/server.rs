@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use axum::Router;
 use braid_auth::{DerivedKeys, Keys, NewKey, Sessions};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_client::{Client, ClientConfig};
@@ -85,9 +84,9 @@ impl Server {
         let storage = stores.open(&config.storage.default_prefix())?;
         let readiness = Arc::new(Readiness::new(storage, stop.clone()));
         let gateway = config.gateway.then(GatewaySlot::default);
-        let router = router(&readiness, local, gateway.clone());
+        let dispatch = dispatch(&readiness, local, gateway.clone());
         tokio::spawn(metrics::keep_up(http_stop.clone()));
-        let http = spawn_http(http, router, http_stop.clone(), stop.clone());
+        let http = spawn_http(http, dispatch, http_stop.clone(), stop.clone());
 
         let place = bootstrap.kv_place();
         readiness.kv_is_missing(format!("being opened: {place}"));
@@ -285,10 +284,14 @@ fn over(
     Ok(Gateway::new(braid_gateway::Parts { client, keys, sessions, stores, clock, random }, settings))
 }
 
-fn router(readiness: &Arc<Readiness>, local: Option<LocalEndpoint>, gateway: Option<GatewaySlot>) -> Router {
-    let router = http::health().merge(http::ready(Arc::clone(readiness)));
+fn dispatch(
+    readiness: &Arc<Readiness>,
+    local: Option<LocalEndpoint>,
+    gateway: Option<GatewaySlot>,
+) -> Dispatch {
+    let checks = http::health().merge(http::ready(Arc::clone(readiness)));
     let store = local.map(|local| http::served(local.store, &local.key));
-    router.fallback_service(Dispatch::new(store, gateway))
+    Dispatch::new(checks, store, gateway)
 }
 
 fn spawn_metadata(
@@ -311,13 +314,13 @@ fn spawn_metadata(
 
 fn spawn_http(
     listener: TcpListener,
-    router: Router,
+    dispatch: Dispatch,
     stop: CancellationToken,
     server: CancellationToken,
 ) -> JoinHandle<anyhow::Result<()>> {
     tokio::spawn(async move {
         let _ended = server.drop_guard();
-        http::serve(listener, router, stop).await.context("the HTTP server failed")
+        http::serve(listener, dispatch, stop).await.context("the HTTP server failed")
     })
 }
 

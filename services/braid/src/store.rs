@@ -54,9 +54,8 @@ impl StoreServer {
         let listener = http::bind(address, "HTTP").await?;
         let address = listener.local_addr()?;
         let stop = CancellationToken::new();
-        let store = Dispatch::new(Some(http::served(store, &key)), None);
-        let router = http::health().fallback_service(store);
-        let task = tokio::spawn(http::serve(listener, router, stop.clone()));
+        let dispatch = Dispatch::new(http::health(), Some(http::served(store, &key)), None);
+        let task = tokio::spawn(http::serve(listener, dispatch, stop.clone()));
         Ok(Self { address, key, stop, task, _folder: folder })
     }
 

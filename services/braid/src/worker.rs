@@ -103,8 +103,8 @@ impl WorkerNode {
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     http://{}", reachable(web.local_addr()?));
         println!("  storage  {}", self.storage);
-        let router = http::health().fallback_service(Dispatch::new(None, None));
-        let web = tokio::spawn(http::serve(web, router, stop.clone()));
+        let dispatch = Dispatch::new(http::health(), None, None);
+        let web = tokio::spawn(http::serve(web, dispatch, stop.clone()));
         let told = async {
             tokio::select! {
                 () = shutdown::told() => {}

@@ -42,8 +42,9 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request, State};
+use axum::handler::Handler;
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use braid_meters::Operations;
 use http::StatusCode;
@@ -52,6 +53,7 @@ use utoipa_axum::routes;
 
 use crate::gateway::Shared;
 use error::ApiError;
+use headers::RequestIds;
 
 /// Maximum body size of a request other than an upload, in bytes.
 const BODY_BYTES: usize = 16 << 20;
@@ -65,26 +67,53 @@ pub(crate) fn router(shared: &App) -> Router {
     let (closed, described_closed) = closed().split_for_parts();
     let mut description = openapi::description(described_open, described_closed);
     let operations = counting::operations(&mut description);
-    let api = open.merge(closed.layer(from_fn_with_state(Arc::clone(shared), caller::authenticate)));
-    let api = api.fallback(no_endpoint).method_not_allowed_fallback(no_method);
+    let (app, request_ids) = (Arc::clone(shared), RequestIds::new(&*shared.parts.random));
+    let front = Arc::new(Front { app, operations, request_ids });
+    let layer = |access| from_fn_with_state((Arc::clone(&front), access), around);
+    let api = open.layer(layer(Access::Open)).merge(closed.layer(layer(Access::Authenticated)));
+    let api = api
+        .fallback(no_endpoint.layer(layer(Access::Open)))
+        .method_not_allowed_fallback(no_method.layer(layer(Access::Open)));
     Router::new()
-        .nest("/api/v1", api)
         .route("/_health", get(|| async { "alive!" }))
         .merge(openapi::routes(&description))
-        .layer(from_fn_with_state((Arc::clone(shared), operations), around))
+        .layer(layer(Access::Open))
+        .nest("/api/v1", api)
         .with_state(Arc::clone(shared))
 }
 
-/// Middleware for every request. It is a single layer, because each layer clones all inner layers per
-/// request.
+/// The state of the middleware.
+struct Front {
+    app: App,
+    operations: Operations,
+    request_ids: RequestIds,
+}
+
+/// The callers of a route.
+#[derive(Clone, Copy)]
+enum Access {
+    Open,
+    Authenticated,
+}
+
+/// The only middleware of a route, because each layer clones all inner layers per request.
 async fn around(
-    State((app, operations)): State<(App, Operations)>,
+    State((front, access)): State<(Arc<Front>, Access)>,
     mut request: Request,
     next: Next,
 ) -> Response {
-    let waiting = operations.begin(&counting::key_of(&request));
+    let waiting = front.operations.begin(&counting::key_of(&request));
+    let id = headers::request_id(&front.request_ids, &request);
     DefaultBodyLimit::max(BODY_BYTES).apply(&mut request);
-    let response = headers::common(&app, request, next).await;
+    let admitted = match access {
+        Access::Open => Ok(request),
+        Access::Authenticated => caller::authenticate(&front.app, request).await,
+    };
+    let mut response = match admitted {
+        Ok(request) => next.run(request).await,
+        Err(error) => error.into_response(),
+    };
+    headers::add_common(response.headers_mut(), id);
     waiting.answered().ended(response.status().as_u16());
     response
 }

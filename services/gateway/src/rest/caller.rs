@@ -1,8 +1,6 @@
 //! Authentication of callers.
 
-use axum::extract::{Request, State};
-use axum::middleware::Next;
-use axum::response::{IntoResponse, Response};
+use axum::extract::Request;
 use braid_auth::{Principal, basic_credentials};
 use braid_client::Client;
 use braid_types::{Code, Error};
@@ -24,16 +22,12 @@ pub(crate) struct Caller {
     pub(crate) client: Client,
 }
 
-/// Passes on authenticated requests, with a [`Caller`] in their extensions.
-pub(crate) async fn authenticate(State(app): State<App>, mut request: Request, next: Next) -> Response {
-    match principal(&app, request.headers()).await {
-        Ok(principal) => {
-            let client = app.client_for(&principal);
-            request.extensions_mut().insert(Caller { principal, client });
-            next.run(request).await
-        }
-        Err(error) => ApiError::from(error).into_response(),
-    }
+/// Returns an authenticated request, with a [`Caller`] in its extensions.
+pub(crate) async fn authenticate(app: &App, mut request: Request) -> Result<Request, ApiError> {
+    let principal = principal(app, request.headers()).await?;
+    let client = app.client_for(&principal);
+    request.extensions_mut().insert(Caller { principal, client });
+    Ok(request)
 }
 
 /// Tries the credentials in lakeFS's order: token, key, session cookie.
