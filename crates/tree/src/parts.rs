@@ -3,7 +3,8 @@
 //! [`fold_part`] and [`merge_part`] compute the keys within given bounds and write their ranges. [`assemble`]
 //! joins the parts into the same tree that [`fold()`](crate::fold()) or [`merge()`](crate::merge()) would
 //! produce from all keys. The result does not depend on where the keys were split, or on how often a part was
-//! computed.
+//! computed. There is one exception: a range of another format that directly follows new keys is kept or rewritten depending on
+//! the split. The records are the same either way.
 
 mod cuts;
 mod stored;
