@@ -34,6 +34,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use braid_types::{Clock, Random};
+use bytes::Bytes;
 use durable::Durable;
 use job::{CommitJob, DestroyJob, Job, Reply};
 use parking_lot::Mutex;
@@ -224,8 +225,8 @@ impl Engine for Inner {
         self.shared.limits()
     }
 
-    async fn settled(self: Arc<Self>, key: &[u8]) -> Result<Arc<dyn Snapshot>, KvError> {
-        self.shared.settled(key).await
+    async fn settled(self: Arc<Self>, keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.shared.settled(keys).await
     }
 
     async fn commit(&self, writes: Writes, owner: Owner, open: Open) -> Outcome {

@@ -5,9 +5,9 @@
 //!
 //! * a writer passes through one lane ([`Fence::shared`]): it reads the stripe at its snapshot and writes it
 //!   back with the counter advanced. Writers in different lanes never conflict;
-//! * a sealer locks every stripe ([`Fence::exclusive`]) and then **writes** every one ([`Held::seal`] or
-//!   [`Held::keep_open`]). That write outlives the lock: a writer that read the stripe before it and commits
-//!   after it, however late, conflicts; one that reads the stripe afterwards finds it sealed.
+//! * a sealer holds every stripe ([`Fence::exclusive`]) and then **writes or marks** every one ([`Held::seal`]
+//!   or [`Held::keep_open`]). That outlives the hold: a writer that read the stripe before it and commits after
+//!   it, however late, conflicts; one that reads a sealed stripe afterwards is rejected.
 //!
 //! The sequence numbers of a lane have no gaps: a number either belongs to a committed transaction or is
 //! assigned again.
@@ -148,16 +148,18 @@ impl Fence {
         let keys: Vec<Bytes> = (0..self.lanes).map(|lane| self.key(lane)).collect();
         let values = txn.lock_all_for_update(&keys, wait).await?;
         let stripes = keys.iter().zip(values).map(|(key, value)| decode(key, value));
-        Ok(Held { fence: self.clone(), stripes: stripes.collect::<Result<_, _>>()? })
+        Ok(Held { fence: self.clone(), stripes: stripes.collect::<Result<_, _>>()?, advanced: Vec::new() })
     }
 }
 
 /// Every stripe of a fence, held by one transaction.
 #[derive(Debug)]
-#[must_use = "the stripes must be put again, or a writer that read them before may still commit"]
+#[must_use = "the fence must be sealed or kept open, or a writer that passed it before may still commit"]
 pub struct Held {
     fence: Fence,
     stripes: Vec<Stripe>,
+    /// The lanes whose numbers the transaction has taken.
+    advanced: Vec<u16>,
 }
 
 impl Held {
@@ -180,23 +182,25 @@ impl Held {
         let stripe = &mut self.stripes[usize::from(lane)];
         let number = stripe.next;
         stripe.next += count;
+        self.advanced.push(lane);
         Pass { lane, number }
     }
 
     /// Seals the fence permanently.
     pub fn seal(self, txn: &mut dyn Transaction) {
-        self.put_all(txn, |stripe| Stripe { sealed: true, ..stripe });
+        for (lane, stripe) in (0..).zip(self.stripes) {
+            txn.put(self.fence.key(lane), Stripe { sealed: true, ..stripe }.encode());
+        }
     }
 
-    /// Rewrites every stripe without sealing it, so that a paused writer that read one before this
-    /// transaction conflicts. The lanes' counters are unchanged, so the numbers still have no gaps.
+    /// Leaves the fence open, and makes a paused writer conflict that passed it before this transaction. A stripe that has not
+    /// changed is only [locked](Transaction::lock), which the embedded store does not write to its disk.
     pub fn keep_open(self, txn: &mut dyn Transaction) {
-        self.put_all(txn, |stripe| Stripe { epoch: stripe.epoch + 1, ..stripe });
-    }
-
-    fn put_all(self, txn: &mut dyn Transaction, change: impl Fn(Stripe) -> Stripe) {
-        for (lane, stripe) in (0..self.fence.lanes).zip(self.stripes) {
-            txn.put(self.fence.key(lane), change(stripe).encode());
+        for (lane, stripe) in (0..).zip(self.stripes) {
+            match self.advanced.contains(&lane) {
+                true => txn.put(self.fence.key(lane), stripe.encode()),
+                false => txn.lock(self.fence.key(lane)),
+            }
         }
     }
 }

@@ -12,7 +12,10 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{sync::oneshot, time::timeout};
+use tokio::{
+    sync::oneshot,
+    time::{Instant, timeout},
+};
 
 /// Identifies a transaction in the table.
 pub(crate) type OwnerId = u64;
@@ -73,8 +76,18 @@ impl LockTable {
 }
 
 impl Owner {
+    /// Locks `keys` in their order, all within `wait`.
+    pub(crate) async fn hold_all(&self, keys: &[Bytes], wait: Duration) -> Result<(), KvError> {
+        let (begun, mut left) = (Instant::now(), wait);
+        for key in keys {
+            self.hold(key, left).await?;
+            left = wait.saturating_sub(begun.elapsed());
+        }
+        Ok(())
+    }
+
     /// Locks `key`, waiting up to `wait` for its release. Succeeds at once if this owner already holds it.
-    pub(crate) async fn hold(&self, key: &[u8], wait: Duration) -> Result<(), KvError> {
+    async fn hold(&self, key: &[u8], wait: Duration) -> Result<(), KvError> {
         let key = Bytes::copy_from_slice(key);
         let attempt = self.table.0.lock().attempt(self.id, &key);
         let passed_on = match attempt {

@@ -155,7 +155,7 @@ impl Engine for Shared {
         &self.settings.limits
     }
 
-    async fn settled(self: Arc<Self>, _key: &[u8]) -> Result<Arc<dyn Snapshot>, KvError> {
+    async fn settled(self: Arc<Self>, _keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError> {
         self.newest()
     }
 

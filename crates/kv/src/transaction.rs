@@ -27,8 +27,8 @@ pub(crate) trait Engine: Send + Sync + 'static {
     /// Returns the transaction limits.
     fn limits(&self) -> &Limits;
 
-    /// Returns the newest state once no commit of `key` is in progress. The caller holds the key.
-    async fn settled(self: Arc<Self>, key: &[u8]) -> Result<Arc<dyn Snapshot>, KvError>;
+    /// Returns the newest state once no commit of any of `keys` is in progress. The caller holds the keys.
+    async fn settled(self: Arc<Self>, keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError>;
 
     /// Applies the writes unless they conflict, then drops `owner` and `open`. Runs to completion if dropped
     /// after its first poll.
@@ -111,10 +111,19 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
     }
 
     async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError> {
+        let mut values = self.lock_all_for_update(&[Bytes::copy_from_slice(key)], wait).await?;
+        Ok(values.pop().flatten())
+    }
+
+    async fn lock_all_for_update(
+        &mut self,
+        keys: &[Bytes],
+        wait: Duration,
+    ) -> Result<Vec<Option<Bytes>>, KvError> {
         assert_eq!(self.mode, Mode::Pessimistic, "only a pessimistic transaction locks for update");
-        self.owner.hold(key, wait).await?;
-        self.state = Arc::clone(&self.engine).settled(key).await?;
-        self.state.get(key).await
+        self.owner.hold_all(keys, wait).await?;
+        self.state = Arc::clone(&self.engine).settled(keys).await?;
+        self.state.get_many(keys).await
     }
 
     async fn commit(self: Box<Self>) -> Outcome {

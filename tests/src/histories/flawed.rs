@@ -149,7 +149,8 @@ impl Transaction for FlawedTransaction {
     }
 
     fn lock(&mut self, key: Bytes) {
-        if self.flaw != Flaw::Locks {
+        let is_left_out = if is_stripe(&key) { self.leaves_out(&key) } else { self.flaw == Flaw::Locks };
+        if !is_left_out {
             self.inner.lock(key);
         }
     }

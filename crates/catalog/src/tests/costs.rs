@@ -176,13 +176,13 @@ async fn uncommitted_differences_by_directory_read_only_what_is_staged() {
     assert!(cost.ranges <= 4, "an index and a block for each staged path: {}", cost.ranges);
 }
 
-/// A structural change writes every stripe of the fence, the branch, one row of the log and the result.
+/// A structural change writes the branch, one row of the log and the result; and the fence's stripes if it seals staged entries.
 #[tokio::test]
 async fn a_structural_change_writes_as_much_whatever_it_covers() {
     for count in [33, 1000] {
         let lake = Lake::new().await;
-        let few = 3 + u64::from(lake.record_of("main").await.open.lanes);
-        assert!(few < 12);
+        let (few, stripes) = (3, u64::from(lake.record_of("main").await.open.lanes));
+        assert!(stripes <= 8);
         for is_committed in [true, false] {
             lake.fill("main", "a/", count).await;
             if is_committed {
@@ -190,7 +190,8 @@ async fn a_structural_change_writes_as_much_whatever_it_covers() {
             }
             take(&lake);
             lake.rename("main", "a/", "b/").await;
-            assert_eq!(take(&lake).mutations, few, "{count} moved");
+            let sealed = if is_committed { 0 } else { stripes };
+            assert_eq!(take(&lake).mutations, few + sealed, "{count} moved");
             lake.erase("main", "b/").await;
             assert_eq!(take(&lake).mutations, few, "{count} deleted");
             lake.reset("main", ResetScope::Prefix(prefix("a/"))).await;

@@ -18,7 +18,7 @@ async fn two(count: usize) -> Lake {
     lake
 }
 
-/// Removing the exclusive fence, or putting its stripes, lets the writer in.
+/// Removing the exclusive fence, or the marks on its stripes, lets the writer in.
 #[tokio::test]
 async fn a_paused_writer_cannot_commit_across_a_structural_change() {
     for count in [3, 50] {

@@ -125,6 +125,8 @@ pub async fn a_fence_kept_open_stops_paused_writers_only(subject: Subject) {
     commit(early).await;
     let mut paused = optimistic(kv).await;
     fence().shared(&mut *paused, 1).await.unwrap();
+    let mut first_of_its_lane = optimistic(kv).await;
+    fence().shared(&mut *first_of_its_lane, 0).await.unwrap();
 
     let mut exclusive = pessimistic(kv).await;
     let held = fence().exclusive(&mut *exclusive, LONG).await.unwrap();
@@ -133,6 +135,9 @@ pub async fn a_fence_kept_open_stops_paused_writers_only(subject: Subject) {
     commit(exclusive).await;
 
     assert_eq!(conflict(paused).await.0, fence().key(1));
+    assert_eq!(conflict(first_of_its_lane).await.0, fence().key(0));
+    let stored = fence().numbers_by_lane(&*kv.snapshot().await.unwrap()).await;
+    assert_eq!(stored, Ok(vec![(1, 1)]), "unused lanes have no rows");
     let mut next = optimistic(kv).await;
     assert_eq!(fence().shared(&mut *next, 1).await.unwrap().number, 1);
     commit(next).await;

@@ -76,9 +76,10 @@ impl History {
         self.forget();
     }
 
-    /// Returns whether a commit of the key has a timestamp but is not yet applied.
-    pub(super) fn is_under_way(&self, key: &[u8]) -> bool {
-        self.keys.get(key).is_some_and(|committed| *committed > self.applied)
+    /// Returns whether a commit of one of the keys has a timestamp but is not yet applied.
+    pub(super) fn is_any_under_way(&self, keys: &[Bytes]) -> bool {
+        let is_under_way = |key| self.keys.get(key).is_some_and(|committed| *committed > self.applied);
+        self.given > self.applied && keys.iter().any(is_under_way)
     }
 
     fn forget(&mut self) {
@@ -135,9 +136,10 @@ mod tests {
         history.open(7.into());
         history.give(&write("a", 7));
         history.close(7.into());
-        assert!(history.is_under_way(b"a"));
+        assert!(history.is_any_under_way(&["b".into(), "a".into()]));
+        assert!(!history.is_any_under_way(&["b".into()]));
         history.apply();
-        assert!(!history.is_under_way(b"a"));
+        assert!(!history.is_any_under_way(&["a".into()]));
         assert!(history.keys.is_empty());
     }
 

@@ -12,6 +12,7 @@ use crate::{
     writes::Writes,
 };
 use braid_types::{Clock, Time};
+use bytes::Bytes;
 use parking_lot::Mutex;
 use std::{
     cell::LazyCell,
@@ -134,12 +135,12 @@ impl Shared {
         Ok((self.snapshot(view, self.clock.now()), open))
     }
 
-    /// Returns the newest state once no commit of the key is in progress.
-    pub(super) async fn settled(self: &Arc<Self>, key: &[u8]) -> Result<Arc<dyn Snapshot>, KvError> {
+    /// Returns the newest state once no commit of any of the keys is in progress.
+    pub(super) async fn settled(self: &Arc<Self>, keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError> {
         let mut ended = self.ended.subscribe();
         loop {
             self.writable()?;
-            if !self.state.lock().history.is_under_way(key) {
+            if !self.state.lock().history.is_any_under_way(keys) {
                 return self.newest();
             }
             ended.changed().await.expect("the sender is in `self`");

@@ -1,4 +1,4 @@
-//! The stored form of a stripe: `version (1) | sealed (0 or 1) | next (8, big endian) | epoch (8, big endian)`.
+//! The stored form of a stripe: `version (1) | sealed (0 or 1) | next (8, big endian) | ignored (8)`.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 
@@ -12,8 +12,6 @@ pub(super) struct Stripe {
     pub(super) sealed: bool,
     /// The number for the next writer.
     pub(super) next: u64,
-    /// Number of times the fence was held and left open.
-    pub(super) epoch: u64,
 }
 
 impl Stripe {
@@ -22,7 +20,7 @@ impl Stripe {
         out.put_u8(VERSION);
         out.put_u8(u8::from(self.sealed));
         out.put_u64(self.next);
-        out.put_u64(self.epoch);
+        out.put_u64(0);
         out.freeze()
     }
 
@@ -36,7 +34,7 @@ impl Stripe {
             1 => true,
             _ => return None,
         };
-        Some(Self { sealed, next: bytes.get_u64(), epoch: bytes.get_u64() })
+        Some(Self { sealed, next: bytes.get_u64() })
     }
 }
 
@@ -47,8 +45,10 @@ mod tests {
 
     #[test]
     fn the_stored_form_is_fixed() {
-        let stripe = Stripe { sealed: true, next: 0x0102, epoch: 3 };
-        assert_eq!(&stripe.encode()[..], b"\x01\x01\0\0\0\0\0\0\x01\x02\0\0\0\0\0\0\0\x03");
+        let stripe = Stripe { sealed: true, next: 0x0102 };
+        assert_eq!(&stripe.encode()[..], b"\x01\x01\0\0\0\0\0\0\x01\x02\0\0\0\0\0\0\0\0");
+        let with_a_counter_at_the_end = b"\x01\x01\0\0\0\0\0\0\x01\x02\0\0\0\0\0\0\0\x03";
+        assert_eq!(Stripe::decode(with_a_counter_at_the_end), Some(stripe));
     }
 
     #[test]
@@ -64,8 +64,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn encoding_round_trips(sealed: bool, next: u64, epoch: u64) {
-            let stripe = Stripe { sealed, next, epoch };
+        fn encoding_round_trips(sealed: bool, next: u64) {
+            let stripe = Stripe { sealed, next };
             prop_assert_eq!(Stripe::decode(&stripe.encode()), Some(stripe));
         }
     }
