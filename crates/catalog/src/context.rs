@@ -24,7 +24,7 @@ use crate::storage::{Folder, Storage};
 use crate::tails::Tails;
 
 /// Number of lanes in a branch's fence. A few are enough: each node batches its writes to a branch into one
-/// transaction, and a seal or structural change must write every lane.
+/// transaction, and a seal or structural change must lock every lane.
 const BRANCH_LANES: u16 = 8;
 
 /// Memory for search indexes.
@@ -257,6 +257,7 @@ impl Context {
         &self.hints
     }
 
+    /// Returns the cache of commits. It also has planned ones, so a hit does not show that a commit exists.
     pub(crate) fn cached_commits(&self) -> &Cache<(RepositoryId, CommitId), Arc<Commit>> {
         &self.commits
     }

@@ -49,7 +49,7 @@ async fn operations_wait_for_few_calls_in_sequence() {
         ("put again", put("a", "d/2"), 5),
         ("read", Ask::Get { branch: "a".into(), of: Of::Working, path: "d/1".into() }, 2),
         ("commit", Ask::Commit { branch: "a".into() }, 15),
-        ("merge", Ask::Merge { source: "a".into(), destination: main() }, 13),
+        ("merge", Ask::Merge { source: "a".into(), destination: main() }, 12),
         ("rename a directory", Ask::Move { branch: main(), from: "d/".into(), to: "e/".into() }, 11),
         ("commit it", Ask::Commit { branch: main() }, 15),
     ];

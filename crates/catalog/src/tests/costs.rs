@@ -78,6 +78,18 @@ async fn a_put_opens_no_range_and_scans_nothing() {
 }
 
 #[tokio::test]
+async fn a_new_commit_is_returned_without_a_read() {
+    let lake = filled().await;
+    lake.put("main", "new", "1").await;
+    let id = lake.commit("main").await;
+    take(&lake);
+    let cached = lake.catalog.created_commit(&repo(), id).await.unwrap();
+    let cost = take(&lake);
+    assert_eq!((cost.gets, cost.scans), (0, 0));
+    assert_eq!(cached, lake.restarted().catalog.created_commit(&repo(), id).await.unwrap());
+}
+
+#[tokio::test]
 async fn a_batch_reads_once_however_many_of_its_operations_look_first() {
     let lake = filled().await;
     lake.stage("main", &[put("a/1", "1"), put("a/2", "1")]).await.unwrap();

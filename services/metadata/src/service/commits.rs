@@ -234,9 +234,8 @@ impl Core {
 
     /// Reads a commit that was just created.
     async fn made(&self, repository: &RepositoryName, id: CommitId) -> Result<wire::CommitInfo, Error> {
-        let reference = RefExpression::parse(&id.to_hex())?;
-        let (id, commit) =
-            self.catalog.commit_at(repository, &reference).await.map_err(Error::that_may_have_happened)?;
+        let commit =
+            self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened)?;
         Ok(convert::commit(id, &commit))
     }
 }

@@ -278,13 +278,15 @@ impl<'a> Plan<'a> {
         self.draft.put(key.clone(), row.clone());
         let update = self.updates.get_mut(&record::branch::key(&step.repository.id, name));
         let update = update.expect("its course was begun");
-        update.made.push((id, commit.metarange));
+        let tree = commit.metarange;
+        update.made.push((id, tree));
+        self.context.cached_commits().insert((step.repository.id, id), Arc::new(commit));
         if let Some(reached) = &mut update.reached {
             let commits = RepositoryCommits::new(self.context, &self.draft, step.repository.id);
             reached.advance(&commits, id).await?;
         }
         self.commits.push((key, row));
-        self.set_head(step, name, id, commit.metarange, view);
+        self.set_head(step, name, id, tree, view);
         Ok(id)
     }
 

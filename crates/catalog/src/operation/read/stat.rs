@@ -26,7 +26,7 @@ impl Context {
         path: &ObjectPath,
     ) -> Result<Object> {
         let mut snapshot = self.snapshot().await?;
-        if self.parts.kv.is_remote()
+        if snapshot.is_remote()
             && let Some(keys) = self.hints().reads(repository, reference, path)
         {
             snapshot = prefetch_snapshot(snapshot, &keys).await?;
@@ -69,6 +69,15 @@ impl Context {
         Ok((id, self.load_commit(&snapshot, &repository, &id).await?))
     }
 
+    /// Returns a commit that a request has just created or named. One that this process created costs no read.
+    pub async fn created_commit(&self, repository: &RepositoryName, id: CommitId) -> Result<Arc<Commit>> {
+        let known = self.known_repository(repository);
+        match known.and_then(|known| self.cached_commits().get(&(known.id, id))) {
+            Some(commit) => Ok(commit),
+            None => Ok(self.commit_at(repository, &RefExpression::parse(&id.to_hex())?).await?.1),
+        }
+    }
+
     /// Resolves `reference`.
     pub async fn resolve_ref(
         &self,
@@ -98,7 +107,7 @@ impl Context {
     ) -> Result<View> {
         let resolved = resolve(self, snapshot, repository, reference).await?;
         match &resolved.branch {
-            Some((name, branch)) if self.parts.kv.is_remote() => {
+            Some((name, branch)) if snapshot.is_remote() => {
                 self.hints().note(repository, name, branch);
             }
             Some((name, branch)) => self.hints().note_layers(repository, name, branch),
