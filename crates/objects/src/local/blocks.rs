@@ -76,17 +76,13 @@ impl BlockWriter {
 /// [`io::ErrorKind::InvalidData`] with a [`DamagedBlock`] if a block is corrupt.
 pub(super) fn read(file: &dyn ReadFile, size: u64, range: Range<u64>, out: &mut Vec<u8>) -> io::Result<()> {
     assert!(range.start < range.end && range.end <= size, "a range within the content");
-    let blocks = range.start / BLOCK..(range.end - 1) / BLOCK + 1;
-    let start = blocks.start * BLOCK;
-    let end = (blocks.end * BLOCK).min(size);
-    let mut stored = vec![0; length(end - start + (blocks.end - blocks.start) * SUM)];
-    file.read_at(&mut stored, blocks.start * (BLOCK + SUM))?;
-    for (number, block) in blocks.zip(stored.chunks(length(BLOCK + SUM))) {
-        let block = checked(block, number)?;
+    let mut stored = vec![0; length(BLOCK.min(size) + SUM)];
+    for number in range.start / BLOCK..=(range.end - 1) / BLOCK {
         let at = number * BLOCK;
-        let from = range.start.saturating_sub(at);
-        let to = (range.end - at).min(block.len() as u64);
-        out.extend_from_slice(&block[length(from)..length(to)]);
+        let stored = &mut stored[..length(BLOCK.min(size - at) + SUM)];
+        file.read_at(stored, number * (BLOCK + SUM))?;
+        let (from, to) = (range.start.saturating_sub(at), BLOCK.min(range.end - at));
+        out.extend_from_slice(&checked(stored, number)?[length(from)..length(to)]);
     }
     Ok(())
 }

@@ -13,8 +13,8 @@ use super::record::{Segment, StoredObject};
 use super::upload::on_disk;
 use crate::{ByteRange, ObjectError};
 
-/// Number of bytes read at a time.
-const CHUNK: u64 = 1 << 20;
+/// Number of bytes read at a time. Every download holds a few chunks.
+const CHUNK: u64 = 256 << 10;
 
 /// A snapshot of an object. Its content stays readable while this value lives, even if the object is replaced
 /// or deleted.
@@ -95,8 +95,9 @@ impl Content {
                 return Ok(Some((small, (key, reader, pieces, None))));
             }
             let Some(piece) = pieces.next() else { return Ok(None) };
+            // Allocated here, because the allocator keeps freed memory for the thread that allocated it.
+            let mut bytes = Vec::with_capacity(in_memory(piece.1.end - piece.1.start));
             let work = move || {
-                let mut bytes = Vec::new();
                 reader.append(piece, &mut bytes)?;
                 Ok((Bytes::from(bytes), reader))
             };

@@ -80,7 +80,7 @@ pub(crate) struct StoredObject {
     pub(super) is_small: bool,
 }
 
-/// The fields of a [`StoredObject`] that a listing shows. They are read twice as fast as all.
+/// The fields of a [`StoredObject`] that a listing shows.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(crate) struct ListedObject {
     pub(crate) size: u64,
