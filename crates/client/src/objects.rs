@@ -15,6 +15,7 @@ use braid_wire::{
 use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
 use crate::direct::ObjectCalls;
+use crate::pages::gather_pages;
 
 impl Client {
     /// Returns the object at a path.
@@ -55,16 +56,14 @@ impl Client {
             let call = |request| lists.list_in_place(request);
             return client.call_direct(request.into(), Call::Read, self.timeouts().call, call).await;
         }
-        let (wanted, mut items) = (page_items(request.page_size), Vec::new());
-        loop {
-            let page = client.list_encoded_objects(request.clone()).await?;
-            items.extend(page.items);
-            if page.next_page_token.is_none() || items.len() >= wanted {
-                return Ok(ListPage { items: Box::new(items), has_more: page.next_page_token.is_some() });
-            }
-            request.page_size = u32::try_from(wanted - items.len()).ok();
-            request.page_token = page.next_page_token;
-        }
+        let amount = u32::try_from(page_items(request.page_size)).unwrap_or(u32::MAX);
+        let mut first_token = request.page_token.take();
+        let page = |size, token: Option<String>| {
+            let page_token = token.or_else(|| first_token.take());
+            client.list_encoded_objects(ListObjects { page_size: Some(size), page_token, ..request.clone() })
+        };
+        let (items, has_more) = gather_pages(amount, page).await?;
+        Ok(ListPage { items: Box::new(items), has_more })
     }
 
     async fn page_of_objects(&self, request: ListObjects) -> Result<proto::ListObjectsResponse, Error> {

@@ -14,7 +14,6 @@ mod diffs;
 mod dumps;
 mod error;
 mod events;
-mod gather;
 mod gc;
 mod headers;
 mod imports;

@@ -1,7 +1,7 @@
 //! Diffs.
 
 use axum::extract::Extension;
-use braid_client::{DiffMode, ListDiff};
+use braid_client::{DiffMode, ListDiff, gather_pages};
 use braid_types::{BranchName, RefExpression, RepositoryName};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -11,7 +11,6 @@ use utoipa_axum::routes;
 use super::App;
 use super::caller::Caller;
 use super::error::ApiError;
-use super::gather::gather;
 use super::names::{PathsQuery, branch_on};
 use super::openapi::Reading;
 use super::query::Query;
@@ -103,11 +102,11 @@ async fn page(
     let client = &caller.client.without_generations().paging_by_name();
     let page = |size, page_token| ListDiff { page_size: Some(size), page_token, ..request.clone() };
     let (shown, more) = if right_stats {
-        let (found, more) = gather(amount, |size, token| client.list_diff(page(size, token))).await?;
+        let (found, more) = gather_pages(amount, |size, token| client.list_diff(page(size, token))).await?;
         (found.into_iter().map(DiffView::with_right).collect(), more)
     } else {
         let (found, more) =
-            gather(amount, |size, token| client.list_diff_summaries(page(size, token))).await?;
+            gather_pages(amount, |size, token| client.list_diff_summaries(page(size, token))).await?;
         (found.into_iter().map(DiffView::of).collect(), more)
     };
     Ok(Listed::new(shown, more, |item: &DiffView| item.path.clone()))

@@ -2,7 +2,7 @@
 
 use braid_client::{Client, ListItemView, ListObjects, ListPage};
 use braid_objects::protocol::{Lines, Names, from_token, listed_object, page_limit};
-use braid_types::{Code, Error, PathPrefix, RefExpression, RepositoryName};
+use braid_types::{Code, PathPrefix, RefExpression, RepositoryName};
 use futures::{StreamExt, TryStreamExt};
 use s3s::dto::{ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output};
 use s3s::{S3Request, S3Response, S3Result};
@@ -10,6 +10,7 @@ use s3s::{S3Request, S3Response, S3Result};
 use super::LakeS3;
 use super::address::{ListAddress, list_address, repository};
 use super::error::s3_error;
+use super::read::signed;
 
 /// A list request of either version.
 struct Query {
@@ -139,23 +140,27 @@ async fn paths(
         Err(error) if is_no_ref(error.code()) => return Ok(Lines::default()),
         Err(error) => return Err(s3_error(&error)),
     };
-    listed(&page, &root, names).map_err(|error| s3_error(&error))
+    listed(&page, &root, names)
 }
 
 /// Converts a page of the paths at a ref, whose keys begin with `root`.
-fn listed(page: &ListPage, root: &str, names: Names) -> Result<Lines, Error> {
-    let mut lines = Lines { next: page.next_after()?.map(|last| [root, &last].concat()), ..Lines::default() };
-    page.items.visit(0..page.items.count(), &mut |item| {
+fn listed(page: &ListPage, root: &str, names: Names) -> S3Result<Lines> {
+    let next = page.next_after().map_err(|error| s3_error(&error))?.map(|last| [root, &last].concat());
+    let (mut lines, mut refusal) = (Lines { next, ..Lines::default() }, None);
+    let visited = page.items.visit(0..page.items.count(), &mut |item| {
         let key = names.write([root, item.name()].concat());
         match item {
-            ListItemView::Object(object) => {
-                let size = i64::try_from(object.size).unwrap_or(i64::MAX);
-                lines.contents.push(listed_object(key, size, object.checksum, object.mtime.seconds));
-            }
+            ListItemView::Object(object) => match signed(object.size) {
+                Ok(size) => {
+                    lines.contents.push(listed_object(key, size, object.checksum, object.mtime.seconds));
+                }
+                Err(error) => refusal = Some(error),
+            },
             ListItemView::CommonPrefix(_) => lines.push_prefix(key),
         }
-    })?;
-    Ok(lines)
+    });
+    visited.map_err(|error| s3_error(&error))?;
+    refusal.map_or(Ok(lines), Err)
 }
 
 fn is_no_ref(code: Code) -> bool {

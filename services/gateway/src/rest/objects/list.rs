@@ -2,7 +2,7 @@
 
 use axum::extract::{Extension, State};
 use axum::response::{IntoResponse, Response};
-use braid_client::{ListItem, ListObjects, Object};
+use braid_client::{ListItem, ListObjects, Object, gather_pages};
 use braid_objects::PresignGetOptions;
 use braid_types::{Code, Time};
 
@@ -10,7 +10,6 @@ use crate::data::{Place, URL_LIFETIME};
 use crate::rest::App;
 use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
-use crate::rest::gather::gather;
 use crate::rest::names::{PathsQuery, ref_at};
 use crate::rest::openapi::Reading;
 use crate::rest::query::Query;
@@ -40,7 +39,7 @@ pub(crate) async fn list(
     if !presign {
         return Ok(object_list(&client.list_objects_in_place(page(amount, None)).await?, shown)?);
     }
-    let (items, more) = gather(amount, |size, token| client.list_objects(page(size, token))).await?;
+    let (items, more) = gather_pages(amount, |size, token| client.list_objects(page(size, token))).await?;
     let mut results = Vec::with_capacity(items.len());
     for item in items {
         results.push(match item {

@@ -1,11 +1,14 @@
 //! Pages of the requested length, assembled from the services' pages, which may be shorter.
 
-use braid_client::Page;
 use braid_types::Error;
+use braid_wire::Page;
 
 /// Calls `page` with a size and a page token until there are `amount` items or no more. Also returns whether
 /// more follow.
-pub(crate) async fn gather<T, F>(
+///
+/// # Errors
+/// The first error of `page`.
+pub async fn gather_pages<T, F>(
     amount: u32,
     mut page: impl FnMut(u32, Option<String>) -> F,
 ) -> Result<(Vec<T>, bool), Error>
@@ -41,8 +44,8 @@ mod tests {
 
     #[tokio::test]
     async fn short_pages_are_put_together() {
-        assert_eq!(gather(5, numbers).await.unwrap(), ((0..5).collect(), true));
-        assert_eq!(gather(10, numbers).await.unwrap(), ((0..10).collect(), false));
-        assert_eq!(gather(100, numbers).await.unwrap(), ((0..10).collect(), false));
+        assert_eq!(gather_pages(5, numbers).await.unwrap(), ((0..5).collect(), true));
+        assert_eq!(gather_pages(10, numbers).await.unwrap(), ((0..10).collect(), false));
+        assert_eq!(gather_pages(100, numbers).await.unwrap(), ((0..10).collect(), false));
     }
 }
