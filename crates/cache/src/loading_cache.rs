@@ -82,6 +82,21 @@ where
         Ok(thing)
     }
 
+    /// Returns the cached value, or computes and caches it. Counts a hit or a miss.
+    pub(crate) fn get_or_compute(
+        &self,
+        key: K,
+        compute: impl FnOnce() -> Result<V, TreeError>,
+    ) -> Result<V, TreeError> {
+        if let Some(kept) = self.hit(&key) {
+            return Ok(kept);
+        }
+        let computed = compute()?;
+        self.insert(key, computed.clone());
+        self.counters.answered(1, true);
+        Ok(computed)
+    }
+
     pub(crate) fn insert(&self, key: K, thing: V) {
         self.kept.insert(key, thing);
     }

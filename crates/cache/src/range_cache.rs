@@ -142,7 +142,7 @@ impl RangeCache {
             let index = read.source().index(&id, &self.memory.indexes.counters).await;
             if let Some(index) = read.accept(index) {
                 let (index, tail) = index?;
-                self.keep_blocks_of(&id, &index, &tail);
+                self.keep_tail(&id, &index, &tail);
                 return Ok(Arc::new(index));
             }
         }
@@ -150,7 +150,7 @@ impl RangeCache {
 
     /// Caches the blocks that were read with the index. A corrupt block is skipped; a reader that needs it
     /// detects the error itself.
-    fn keep_blocks_of(&self, id: &RangeId, index: &TableIndex, tail: &Bytes) {
+    fn keep_tail(&self, id: &RangeId, index: &TableIndex, tail: &Bytes) {
         let start = index.file_len() - tail.len() as u64;
         let came = (0..index.blocks()).rev().take_while(|&block| index.handle(block).offset >= start);
         for block in came {
@@ -227,13 +227,7 @@ impl RangeStore for RangeCache {
         if !file.note_read() || self.memory.options().decoded_bytes == 0 {
             return file.table(id);
         }
-        if let Some(table) = self.memory.decoded.hit(&key) {
-            return Ok(table);
-        }
-        let table = file.table(id)?.keeping_blocks();
-        self.memory.decoded.insert(key, table.clone());
-        self.memory.decoded.counters.answered(1, true);
-        Ok(table)
+        self.memory.decoded.get_or_compute(key, || Ok(file.table(id)?.keeping_blocks()))
     }
 
     async fn index(&self, id: &RangeId) -> Result<Arc<TableIndex>, TreeError> {

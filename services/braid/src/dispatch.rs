@@ -16,13 +16,11 @@ use serde_json::json;
 use tower::Service;
 use tracing::{Instrument, Span};
 
+use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
 
 /// Paths of the REST API, and related paths that its clients use.
 const API: [&str; 3] = ["/api/v1", "/_health", "/openapi.json"];
-
-/// Paths of the health and readiness checks.
-const CHECKS: [&str; 2] = ["/healthz", "/readyz"];
 
 /// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -138,7 +136,7 @@ impl Service<Request<Body>> for Dispatch {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        if CHECKS.contains(&request.uri().path()) {
+        if [HEALTH_PATH, READY_PATH].contains(&request.uri().path()) {
             return Box::pin(self.checks.call(request));
         }
         let dispatch = self.clone();

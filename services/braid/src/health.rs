@@ -34,7 +34,7 @@ pub struct Health {
 impl Health {
     /// Runs the command.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
-        let path = if self.ready { "/readyz" } else { "/healthz" };
+        let path = if self.ready { crate::http::READY_PATH } else { crate::http::HEALTH_PATH };
         // The variable may hold the wildcard address that the server listens on.
         let address =
             self.http.parse().map_or(self.http, |address: SocketAddr| reachable(address).to_string());

@@ -17,6 +17,9 @@ use crate::dispatch::{Dispatch, ServedStore};
 use crate::readiness::Readiness;
 use crate::storage::LOCAL_BUCKET;
 
+pub(crate) const HEALTH_PATH: &str = "/healthz";
+pub(crate) const READY_PATH: &str = "/readyz";
+
 /// Binds a listener to `address`.
 pub(crate) async fn bind(address: SocketAddr, what: &str) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address).await.map_err(|error| {
@@ -32,7 +35,7 @@ pub(crate) async fn bind(address: SocketAddr, what: &str) -> anyhow::Result<TcpL
 
 /// Serves `/healthz`: the process is running.
 pub(crate) fn health() -> Router {
-    Router::new().route("/healthz", get(|| async { "ok\n" }))
+    Router::new().route(HEALTH_PATH, get(|| async { "ok\n" }))
 }
 
 /// Serves `/readyz`: whether the process's dependencies are available, and which are missing.
@@ -41,7 +44,7 @@ pub(crate) fn ready(readiness: Arc<Readiness>) -> Router {
         let readiness = Arc::clone(&readiness);
         async move { say(&readiness).await }
     };
-    Router::new().route("/readyz", get(answer))
+    Router::new().route(READY_PATH, get(answer))
 }
 
 async fn say(readiness: &Readiness) -> Response {

@@ -57,6 +57,12 @@ struct Due {
     keys: Vec<Bytes>,
 }
 
+impl Due {
+    fn last_key(&self) -> &Bytes {
+        self.keys.last().expect("a segment has a batch")
+    }
+}
+
 fn joined(mut events: Batch, rows: Vec<Bytes>) -> Result<Batch> {
     for row in rows {
         events.append(Batch::from_row(&row)?);
@@ -103,23 +109,22 @@ impl Sealer<'_> {
         let intended_last = intent.map(|intent| FeedKey::Batch.key(id, "", intent.end));
         let is_due =
             intended_last.is_some() || self.context.now().since(first.time()) >= settings.segment_age;
-        let mut last = FeedKey::Batch.key(id, "", first.end());
-        let (mut due, mut bytes) = (Due { first, rows: Vec::new(), keys: vec![last.clone()] }, 0);
+        let keys = vec![FeedKey::Batch.key(id, "", first.end())];
+        let (mut due, mut bytes) = (Due { first, rows: Vec::new(), keys }, 0);
         loop {
-            let rows =
-                snapshot.scan(&FeedKey::Batch.range(id).after(&last), ScanOptions::first(BATCHES)).await?;
+            let later = FeedKey::Batch.range(id).after(due.last_key());
+            let rows = snapshot.scan(&later, ScanOptions::first(BATCHES)).await?;
             if rows.is_empty() {
                 return Ok(is_due.then_some(due));
             }
             for (key, row) in rows {
                 bytes += row.len();
                 let is_full = bytes > settings.segment_bytes || due.keys.len() == DELETED_ROWS;
-                if intended_last.as_ref().map_or(is_full, |intended| *intended == last) {
+                if intended_last.as_ref().map_or(is_full, |intended| intended == due.last_key()) {
                     return Ok(Some(due));
                 }
                 due.rows.push(row);
-                due.keys.push(key.clone());
-                last = key;
+                due.keys.push(key);
             }
             yield_now().await;
         }
