@@ -3,14 +3,14 @@
 //!
 //! Paths are 46 bytes long and numbered in order. Each directory has [`PARTS_A_DAY`] of them.
 
-mod dice;
+mod rng;
 mod uploads;
 
 use std::ops::Range;
 
 use braid_tree::{Change, Record};
 
-use dice::SplitMix64;
+use rng::SplitMix64;
 pub(crate) use uploads::{Addresses, Uploads};
 
 /// Incremented whenever the generator's output changes.
@@ -63,8 +63,8 @@ pub(crate) fn rewritten(seed: u64, indexes: impl IntoIterator<Item = usize>) -> 
 
 /// Returns `len` pseudorandom bytes.
 pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
-    let mut dice = SplitMix64::new(seed);
-    let mut bytes: Vec<u8> = (0..len.div_ceil(8)).flat_map(|_| dice.roll().to_le_bytes()).collect();
+    let mut rng = SplitMix64::new(seed);
+    let mut bytes: Vec<u8> = (0..len.div_ceil(8)).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
     bytes.truncate(len);
     bytes
 }
@@ -72,8 +72,8 @@ pub(crate) fn noise(seed: u64, len: usize) -> Vec<u8> {
 /// Returns `count` indexes spread evenly below `among`, one chosen at random from each interval.
 pub(crate) fn spread(seed: u64, count: usize, among: usize) -> impl Iterator<Item = usize> {
     let stride = among / count;
-    let mut dice = SplitMix64::new(seed);
-    (0..count).map(move |number| number * stride + dice.below(stride))
+    let mut rng = SplitMix64::new(seed);
+    (0..count).map(move |number| number * stride + rng.below(stride))
 }
 
 /// Returns the indexes of the paths at `parts` in `count` directories spread evenly over the first `among`

@@ -59,7 +59,7 @@ fn shared(one: &[u8], other: &[u8]) -> usize {
 /// A compressor that reuses its buffers.
 pub(crate) struct Packer {
     kind: Kind,
-    room: Vec<u8>,
+    env: Vec<u8>,
 }
 
 enum Kind {
@@ -75,7 +75,7 @@ impl Packer {
             Compression::Snappy => Kind::Snappy(Box::new(Encoder::new())),
             Compression::Zstd { level } => Kind::Zstd(zstd::bulk::Compressor::new(level)?),
         };
-        Ok(Self { kind, room: Vec::new() })
+        Ok(Self { kind, env: Vec::new() })
     }
 
     /// Compresses and checksums a block.
@@ -83,9 +83,9 @@ impl Packer {
         let compressed = match &mut self.kind {
             Kind::None => block.to_vec(),
             Kind::Snappy(encoder) => {
-                self.room.resize(self.room.len().max(max_compress_len(block.len())), 0);
-                let len = encoder.compress(block, &mut self.room)?;
-                self.room[..len].to_vec()
+                self.env.resize(self.env.len().max(max_compress_len(block.len())), 0);
+                let len = encoder.compress(block, &mut self.env)?;
+                self.env[..len].to_vec()
             }
             Kind::Zstd(compressor) => compressor.compress(block)?,
         };
@@ -96,12 +96,12 @@ impl Packer {
 /// Checks and decompresses blocks that were packed with snappy.
 pub(crate) fn unpack(blocks: &[Block]) -> anyhow::Result<()> {
     let mut decoder = Decoder::new();
-    let mut room = Vec::new();
+    let mut env = Vec::new();
     for Block { compressed, checksum } in blocks {
         anyhow::ensure!(crc32c::crc32c(compressed) == *checksum, "memory changed");
-        room.resize(room.len().max(decompress_len(compressed)?), 0);
-        decoder.decompress(compressed, &mut room)?;
-        std::hint::black_box(&room);
+        env.resize(env.len().max(decompress_len(compressed)?), 0);
+        decoder.decompress(compressed, &mut env)?;
+        std::hint::black_box(&env);
     }
     Ok(())
 }

@@ -10,6 +10,7 @@
 
 mod build;
 mod diff;
+mod env;
 mod fold;
 mod fold_scattered;
 mod generator;
@@ -18,7 +19,6 @@ mod lookup;
 mod merge;
 mod parts;
 mod resident;
-mod room;
 mod scan;
 mod settings;
 mod size;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{AddressType, Entry, Time};
 
-use super::dice::SplitMix64;
+use super::rng::SplitMix64;
 
 /// Addresses per partition, as in the service.
 const BATCH_ADDRESSES: u32 = 50_000;
@@ -28,7 +28,7 @@ pub(crate) enum Addresses {
 
 /// An infinite sequence of entries, determined by the seed.
 pub(crate) struct Uploads {
-    dice: SplitMix64,
+    rng: SplitMix64,
     addresses: Addresses,
     partition: [u8; 12],
     /// Distinguishes batches in the second part of the address too.
@@ -38,7 +38,7 @@ pub(crate) struct Uploads {
 
 impl Uploads {
     pub(crate) fn new(seed: u64, addresses: Addresses) -> Self {
-        Self { dice: SplitMix64::new(seed), addresses, partition: [0; 12], mark: [0; 5], done: 0 }
+        Self { rng: SplitMix64::new(seed), addresses, partition: [0; 12], mark: [0; 5], done: 0 }
     }
 
     pub(crate) fn next_entry(&mut self) -> Entry {
@@ -48,8 +48,8 @@ impl Uploads {
         Entry {
             address,
             address_type: AddressType::Relative,
-            size: self.dice.roll() % (64 << 20),
-            checksum: format!("{:016x}{:016x}", self.dice.roll(), self.dice.roll()),
+            size: self.rng.next_u64() % (64 << 20),
+            checksum: format!("{:016x}{:016x}", self.rng.next_u64(), self.rng.next_u64()),
             content_type: "application/vnd.apache.parquet".to_owned(),
             metadata: BTreeMap::new(),
             mtime,
@@ -82,7 +82,7 @@ impl Uploads {
     }
 
     fn random<const N: usize>(&mut self) -> [u8; N] {
-        let rolls = [self.dice.roll().to_be_bytes(), self.dice.roll().to_be_bytes()];
+        let rolls = [self.rng.next_u64().to_be_bytes(), self.rng.next_u64().to_be_bytes()];
         std::array::from_fn(|index| rolls[index / 8][index % 8])
     }
 }

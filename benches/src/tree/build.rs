@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use braid_sstable::{Compression, WriterOptions};
 use braid_tree::{Folded, Summary, build};
 
+use super::env::{BenchEnv, Cores, format, small_cache};
 use super::generator::Generator;
-use super::room::{BenchEnv, Cores, format, small_cache};
 use super::settings::Settings;
 use crate::data::{self, Addresses};
 use crate::figures::Figures;
@@ -29,12 +29,12 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     let mut peak = 0;
     let mut storing = Vec::new();
     let built = median_of(ROUNDS, |round| {
-        let room = BenchEnv::empty(settings, Cores::One)?;
+        let env = BenchEnv::empty(settings, Cores::One)?;
         machine::forget_peak()?;
-        let (took, folded) = build_once(&room, settings.entries, round as u64)?;
+        let (took, folded) = build_once(&env, settings.entries, round as u64)?;
         peak = peak.max(machine::peak_bytes()?);
         summary = folded.summary;
-        storing.push(room.storing(None, folded.tree)?);
+        storing.push(env.storing(None, folded.tree)?);
         Ok(took)
     })?;
     let rate = figures.rate("build_entries_per_s", settings.entries, built, "entries/s")?;
@@ -46,12 +46,12 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 }
 
 /// Measures a build, minus the time spent generating records on the same core.
-fn build_once(room: &BenchEnv, entries: usize, seed: u64) -> anyhow::Result<(Duration, Folded)> {
-    let store = room.store(small_cache());
+fn build_once(env: &BenchEnv, entries: usize, seed: u64) -> anyhow::Result<(Duration, Folded)> {
+    let store = env.store(small_cache());
     let records = Generator::new(data::records(seed, entries, Addresses::Batched));
     let cost = records.cost();
     let started = Instant::now();
-    let folded = room.runtime.block_on(build(&store, &room.pool, &room.format, records))?;
+    let folded = env.runtime.block_on(build(&store, &env.pool, &env.format, records))?;
     Ok((started.elapsed().saturating_sub(cost.time()), folded))
 }
 

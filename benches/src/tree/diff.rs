@@ -6,8 +6,8 @@ use std::time::Duration;
 use braid_cache::CacheOptions;
 use braid_tree::{Change, Diff, RangeStore, TreeId};
 
+use super::env::{BenchEnv, Cores, small_cache};
 use super::lake::Lake;
-use super::room::{BenchEnv, Cores, small_cache};
 use super::scan::scan;
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
@@ -25,7 +25,7 @@ const LONG_ROUNDS: usize = 3;
 
 /// Two trees and the environment in which they are compared.
 struct Bench {
-    room: BenchEnv,
+    env: BenchEnv,
     store: Arc<dyn RangeStore>,
     left: TreeId,
     right: TreeId,
@@ -77,21 +77,21 @@ impl Bench {
         cache: CacheOptions,
         changes: Vec<Change>,
     ) -> anyhow::Result<Self> {
-        let room = BenchEnv::over(lake, settings, Cores::Both)?;
-        let store = room.store(cache);
+        let env = BenchEnv::over(lake, settings, Cores::Both)?;
+        let store = env.store(cache);
         let differences = changes.len();
-        let right = room.fold(&store, lake.tree, changes)?.tree;
-        Ok(Self { room, store, left: lake.tree, right, differences })
+        let right = env.fold(&store, lake.tree, changes)?.tree;
+        Ok(Self { env, store, left: lake.tree, right, differences })
     }
 
     fn diff(&self) -> Diff {
-        Diff::new(Arc::clone(&self.store), &self.room.pool, self.left, self.right)
+        Diff::new(Arc::clone(&self.store), &self.env.pool, self.left, self.right)
     }
 
     /// Measures the time to report every difference.
     fn all(&self) -> anyhow::Result<Duration> {
         let (took, found) = timed(|| {
-            self.room.runtime.block_on(async {
+            self.env.runtime.block_on(async {
                 let mut diff = self.diff();
                 let mut count = 0;
                 while let Some(difference) = diff.next().await? {
@@ -107,7 +107,7 @@ impl Bench {
 
     /// Measures the time to report the first difference.
     fn first(&self) -> anyhow::Result<Duration> {
-        let (took, found) = timed(|| Ok(self.room.runtime.block_on(self.diff().next())?))?;
+        let (took, found) = timed(|| Ok(self.env.runtime.block_on(self.diff().next())?))?;
         anyhow::ensure!(found.is_some(), "paths differ");
         Ok(took)
     }
@@ -116,9 +116,9 @@ impl Bench {
     fn scan_both(&self) -> anyhow::Result<()> {
         let scans = [self.left, self.right].map(|tree| {
             let store = Arc::clone(&self.store);
-            self.room.runtime.spawn(async move { scan(&store, tree, usize::MAX).await })
+            self.env.runtime.spawn(async move { scan(&store, tree, usize::MAX).await })
         });
-        self.room.runtime.block_on(async {
+        self.env.runtime.block_on(async {
             for scan in scans {
                 scan.await??;
             }

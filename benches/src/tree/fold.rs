@@ -6,8 +6,8 @@ use std::time::Duration;
 use braid_cache::CacheOptions;
 use braid_tree::{Folded, RangeStore, TreeId};
 
+use super::env::{BenchEnv, Cores};
 use super::lake::Lake;
-use super::room::{BenchEnv, Cores};
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
 use crate::figures::Figures;
@@ -16,23 +16,23 @@ use crate::timing::{ROUNDS, median_of, timed};
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = BenchEnv::over(&lake, settings, Cores::Both)?;
-    let store = room.store(CacheOptions::default());
+    let env = BenchEnv::over(&lake, settings, Cores::Both)?;
+    let store = env.store(CacheOptions::default());
     // Brings the metarange and the directory's ranges into memory.
-    fold(&room, &store, &lake, 0)?;
+    fold(&env, &store, &lake, 0)?;
     machine::forget_peak()?;
     let mut last = None;
     let large = median_of(ROUNDS, |round| {
-        let (took, folded) = fold(&room, &store, &lake, 1 + round)?;
+        let (took, folded) = fold(&env, &store, &lake, 1 + round)?;
         last = Some(folded);
         Ok(took)
     })?;
     let peak = machine::peak_bytes()?;
     figures.time("fold_clustered_ms", large)?;
     let folded = last.expect("there are rounds");
-    let storing = median_of(ROUNDS, |_| room.storing(lake.tree, folded.tree))?;
+    let storing = median_of(ROUNDS, |_| env.storing(lake.tree, folded.tree))?;
     figures.time("fold_clustered_floor_storing_ms", storing)?;
-    let far = median_of(ROUNDS, |round| Ok(fold(&room, &room.far_store().0, &lake, 10 + round)?.0))?;
+    let far = median_of(ROUNDS, |round| Ok(fold(&env, &env.far_store().0, &lake, 10 + round)?.0))?;
     figures.time("fold_clustered_5ms_store_ms", far)?;
     let small = small(settings)?;
     figures.time("fold_clustered_small_ms", small)?;
@@ -48,16 +48,16 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 /// Measures the same fold on the small lake.
 fn small(settings: &Settings) -> anyhow::Result<Duration> {
     let lake = Lake::open_small(settings)?;
-    let room = BenchEnv::over(&lake, settings, Cores::Both)?;
-    let store = room.store(CacheOptions::default());
-    fold(&room, &store, &lake, 0)?;
-    median_of(ROUNDS, |round| Ok(fold(&room, &store, &lake, 1 + round)?.0))
+    let env = BenchEnv::over(&lake, settings, Cores::Both)?;
+    let store = env.store(CacheOptions::default());
+    fold(&env, &store, &lake, 0)?;
+    median_of(ROUNDS, |round| Ok(fold(&env, &store, &lake, 1 + round)?.0))
 }
 
 /// Changes the directory in the middle of the lake. Each seed produces a different tree, so no written file
 /// exists already.
 fn fold(
-    room: &BenchEnv,
+    env: &BenchEnv,
     store: &Arc<dyn RangeStore>,
     lake: &Lake,
     seed: usize,
@@ -65,5 +65,5 @@ fn fold(
     let indexes = data::in_directories(1, lake.entries, 0..PARTS_A_DAY);
     let changes = data::mixed(1000 + seed as u64, indexes);
     let base: TreeId = lake.tree;
-    timed(|| room.fold(store, base, changes))
+    timed(|| env.fold(store, base, changes))
 }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use braid_tree::{RangeStore, TreeId};
 
+use super::env::{BenchEnv, Cores, new_ranges, small_cache};
 use super::lake::Lake;
-use super::room::{BenchEnv, Cores, new_ranges, small_cache};
 use super::settings::Settings;
 use crate::data;
 use crate::figures::Figures;
@@ -20,15 +20,15 @@ const ONE_IN: usize = 100;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = BenchEnv::over(&lake, settings, Cores::Both)?;
-    let store = room.store(small_cache());
+    let env = BenchEnv::over(&lake, settings, Cores::Both)?;
+    let store = env.store(small_cache());
     let (mut rewritten, mut bytes) = (0, 0);
     machine::forget_peak()?;
     let took = median_of(ROUNDS, |round| {
         let seed = 2000 + round as u64;
         let changes = data::mixed(seed, data::spread(seed, lake.entries / ONE_IN, lake.entries));
-        let (took, folded) = timed(|| room.fold(&store, lake.tree, changes))?;
-        rewritten = rewritten_entries(&room, &store, lake.tree, folded.tree)?;
+        let (took, folded) = timed(|| env.fold(&store, lake.tree, changes))?;
+        rewritten = rewritten_entries(&env, &store, lake.tree, folded.tree)?;
         bytes = folded.summary.bytes_written;
         Ok(took)
     })?;
@@ -43,11 +43,11 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 
 /// Counts the entries in the ranges of `new` that are not in `base`.
 fn rewritten_entries(
-    room: &BenchEnv,
+    env: &BenchEnv,
     store: &Arc<dyn RangeStore>,
     base: TreeId,
     new: TreeId,
 ) -> anyhow::Result<usize> {
-    let written = room.runtime.block_on(new_ranges(&**store, base, new))?;
+    let written = env.runtime.block_on(new_ranges(&**store, base, new))?;
     Ok(usize::try_from(written.iter().map(|range| range.count).sum::<u64>())?)
 }

@@ -9,8 +9,8 @@ use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{FileId, RangeStore, TreeId, build, open_tree};
 use futures::executor::block_on;
 
+use super::env::{Cores, cached, format, local_store, pool, runtime, small_cache};
 use super::generator::Generator;
-use super::room::{Cores, cached, format, local_store, pool, runtime, small_cache};
 use super::settings::Settings;
 use crate::data::{self, Addresses, GENERATOR_VERSION};
 

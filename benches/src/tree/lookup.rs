@@ -7,8 +7,8 @@ use braid_cache::CacheOptions;
 use braid_objects::Counts;
 use braid_tree::{EntryView, RangeStore, TreeId, lookup, open_tree};
 
+use super::env::{BenchEnv, Cores};
 use super::lake::Lake;
-use super::room::{BenchEnv, Cores};
 use super::settings::Settings;
 use crate::data;
 use crate::figures::Figures;
@@ -31,21 +31,21 @@ struct Cold {
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = BenchEnv::over(&lake, settings, Cores::One)?;
+    let env = BenchEnv::over(&lake, settings, Cores::One)?;
     let paths = |seed, count| data::spread(seed, count, lake.entries).map(data::path).collect::<Vec<_>>();
-    let warm = warm(&room, lake.tree, &paths(1, WARM_PATHS))?;
+    let warm = warm(&env, lake.tree, &paths(1, WARM_PATHS))?;
     figures.short_time("lookup_warm_us", warm)?;
 
-    let resident = cold(&room, lake.tree, &paths(2, COLD_PATHS), true)?;
+    let resident = cold(&env, lake.tree, &paths(2, COLD_PATHS), true)?;
     resident.print(figures, "lookup_cold")?;
-    let nothing = cold(&room, lake.tree, &paths(3, COLD_PATHS), false)?;
+    let nothing = cold(&env, lake.tree, &paths(3, COLD_PATHS), false)?;
     nothing.print(figures, "lookup_nothing_resident")
 }
 
 /// Returns the median time of a repeated lookup.
-fn warm(room: &BenchEnv, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration> {
-    let store = room.store(CacheOptions::default());
-    room.runtime.block_on(async {
+fn warm(env: &BenchEnv, tree: TreeId, paths: &[String]) -> anyhow::Result<Duration> {
+    let store = env.store(CacheOptions::default());
+    env.runtime.block_on(async {
         let mut times = Vec::with_capacity(WARM_ROUNDS * paths.len());
         for round in 0..=WARM_ROUNDS {
             // A step coprime to the number of paths visits all of them, each far from the previous one.
@@ -62,11 +62,11 @@ fn warm(room: &BenchEnv, tree: TreeId, paths: &[String]) -> anyhow::Result<Durat
 }
 
 /// Looks up each path with empty caches, or with only the metarange cached.
-fn cold(room: &BenchEnv, tree: TreeId, paths: &[String], has_metarange: bool) -> anyhow::Result<Cold> {
+fn cold(env: &BenchEnv, tree: TreeId, paths: &[String], has_metarange: bool) -> anyhow::Result<Cold> {
     let mut cold = Cold { times: Vec::new(), most: Counts::default() };
     for path in paths {
-        let (store, counters) = room.far_store();
-        room.runtime.block_on(async {
+        let (store, counters) = env.far_store();
+        env.runtime.block_on(async {
             if has_metarange {
                 open_tree(&*store, tree).await?;
             }

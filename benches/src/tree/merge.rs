@@ -7,8 +7,8 @@ use std::time::Duration;
 use braid_cache::CacheOptions;
 use braid_tree::{Conflicts, Merge, MergeResult, RangeStore, Strategy, merge};
 
+use super::env::{BenchEnv, Cores, small_cache};
 use super::lake::Lake;
-use super::room::{BenchEnv, Cores, small_cache};
 use super::settings::Settings;
 use crate::data::{self, PARTS_A_DAY};
 use crate::figures::Figures;
@@ -27,7 +27,7 @@ const LONG_ROUNDS: usize = 3;
 
 /// A merge and the environment in which it runs.
 struct Bench {
-    room: BenchEnv,
+    env: BenchEnv,
     store: Arc<dyn RangeStore>,
     merge: Merge,
     /// Number of conflicts.
@@ -78,12 +78,12 @@ impl Bench {
         (source, dest): (impl Iterator<Item = usize>, impl Iterator<Item = usize>),
         conflicts: usize,
     ) -> anyhow::Result<Self> {
-        let room = BenchEnv::over(lake, settings, Cores::Both)?;
-        let store = room.store(cache);
+        let env = BenchEnv::over(lake, settings, Cores::Both)?;
+        let store = env.store(cache);
         let base = lake.tree;
-        let source = room.fold(&store, base, data::rewritten(3001, source))?.tree;
-        let dest = room.fold(&store, base, data::rewritten(3002, dest))?.tree;
-        Ok(Self { room, store, merge: Merge { base, source, dest, ..Merge::default() }, conflicts })
+        let source = env.fold(&store, base, data::rewritten(3001, source))?.tree;
+        let dest = env.fold(&store, base, data::rewritten(3002, dest))?.tree;
+        Ok(Self { env, store, merge: Merge { base, source, dest, ..Merge::default() }, conflicts })
     }
 
     /// Measures the time to report all conflicts.
@@ -106,8 +106,8 @@ impl Bench {
     fn first_conflict(&self) -> anyhow::Result<Duration> {
         let Merge { base, source, dest, .. } = self.merge;
         let first = || {
-            let mut conflicts = Conflicts::new(Arc::clone(&self.store), &self.room.pool, base, dest, source);
-            Ok(self.room.runtime.block_on(conflicts.next())?)
+            let mut conflicts = Conflicts::new(Arc::clone(&self.store), &self.env.pool, base, dest, source);
+            Ok(self.env.runtime.block_on(conflicts.next())?)
         };
         let (took, found) = timed(first)?;
         anyhow::ensure!(found.is_some(), "there are conflicts");
@@ -115,7 +115,7 @@ impl Bench {
     }
 
     fn run(&self, what: &Merge) -> anyhow::Result<MergeResult> {
-        let BenchEnv { runtime, pool, format, .. } = &self.room;
+        let BenchEnv { runtime, pool, format, .. } = &self.env;
         Ok(runtime.block_on(merge(&self.store, pool, format, what))?)
     }
 }

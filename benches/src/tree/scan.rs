@@ -6,8 +6,8 @@ use std::time::Duration;
 use braid_cache::CacheOptions;
 use braid_tree::{Cursor, EntryView, FileId, RangeStore, TreeCursor, TreeId, open_tree};
 
+use super::env::{BenchEnv, Cores, small_cache};
 use super::lake::Lake;
-use super::room::{BenchEnv, Cores, small_cache};
 use super::settings::Settings;
 use crate::figures::Figures;
 use crate::timing::{median, median_of, timed};
@@ -20,17 +20,17 @@ const IN_MEMORY: usize = 1_000_000;
 
 pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Result<()> {
     let lake = Lake::open(settings)?;
-    let room = BenchEnv::over(&lake, settings, Cores::One)?;
+    let env = BenchEnv::over(&lake, settings, Cores::One)?;
     let scan = |store: &Arc<dyn RangeStore>, most: usize| {
-        timed(|| room.runtime.block_on(scan(store, lake.tree, most)))
+        timed(|| env.runtime.block_on(scan(store, lake.tree, most)))
     };
 
-    let store = room.store(small_cache());
+    let store = env.store(small_cache());
     let mut reads = Vec::new();
     let scanned = median_of(ROUNDS, |_| {
         let (took, found) = scan(&store, usize::MAX)?;
         anyhow::ensure!(found == lake.entries, "{found} entries were scanned");
-        reads.push(timed(|| room.runtime.block_on(read(&store, lake.tree)))?.0);
+        reads.push(timed(|| env.runtime.block_on(read(&store, lake.tree)))?.0);
         Ok(took)
     })?;
     let rate = figures.rate("scan_entries_per_s", lake.entries, scanned, "entries/s")?;
@@ -38,7 +38,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
     let floor = figures.rate("scan_floor_read_entries_per_s", lake.entries, read, "entries/s")?;
     figures.ratio("scan_of_read", rate, floor)?;
 
-    let store = room.store(CacheOptions::default());
+    let store = env.store(CacheOptions::default());
     let most = IN_MEMORY.min(lake.entries);
     scan(&store, most)?;
     let (scanned, _): (Duration, _) = median(|| scan(&store, most))?;

@@ -7,8 +7,8 @@ use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{Pool, RangeStore, TreeFormat, build};
 use futures::executor::block_on;
 
+use super::env::format;
 use super::generator::Generator;
-use super::room::format;
 use crate::data::{self, Addresses};
 use crate::figures::Figures;
 

@@ -54,8 +54,8 @@ impl Graph {
     }
 
     pub(crate) fn pick_two(&self, seed: u64) -> (CommitId, CommitId) {
-        let mut dice = Dice::new(seed ^ 0xace);
-        (self.ids[dice.below(self.ids.len())], self.ids[dice.below(self.ids.len())])
+        let mut rng = Rng::new(seed ^ 0xace);
+        (self.ids[rng.below(self.ids.len())], self.ids[rng.below(self.ids.len())])
     }
 
     /// Returns the commit and all its ancestors.
@@ -89,9 +89,9 @@ impl Commits for Graph {
 }
 
 /// Small random numbers from a seed.
-pub(crate) struct Dice(SeededRandom);
+pub(crate) struct Rng(SeededRandom);
 
-impl Dice {
+impl Rng {
     pub(crate) fn new(seed: u64) -> Self {
         Self(SeededRandom::new(seed))
     }
@@ -107,27 +107,27 @@ impl Dice {
 /// ones), occasional extra roots, and clock skew.
 pub(crate) fn random_graphs(count: u64) -> impl Iterator<Item = Graph> {
     (0..count).map(|seed| {
-        let mut dice = Dice::new(seed);
+        let mut rng = Rng::new(seed);
         let mut graph = Graph::new(&[]);
-        let size = 1 + dice.below(60);
+        let size = 1 + rng.below(60);
         for number in 0..size {
-            let parents = random_parents(&mut dice, number);
-            let time = dice.below(100) as i64;
+            let parents = random_parents(&mut rng, number);
+            let time = rng.below(100) as i64;
             graph.add(&parents, time);
         }
         graph
     })
 }
 
-fn random_parents(dice: &mut Dice, number: usize) -> Vec<usize> {
-    if number == 0 || dice.below(40) == 0 {
+fn random_parents(rng: &mut Rng, number: usize) -> Vec<usize> {
+    if number == 0 || rng.below(40) == 0 {
         return Vec::new();
     }
     // Nearby parents create long parallel lines, which lead to criss-cross merges.
-    let mut near = |reach: usize| number - 1 - dice.below(reach.min(number));
+    let mut near = |reach: usize| number - 1 - rng.below(reach.min(number));
     let mut parents = vec![near(4)];
     let second = near(6);
-    if second != parents[0] && dice.below(3) == 0 {
+    if second != parents[0] && rng.below(3) == 0 {
         parents.push(second);
     }
     parents

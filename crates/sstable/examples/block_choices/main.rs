@@ -14,7 +14,7 @@ use braid_sstable::{
     BlockEnds, Compression, RecordHasher, Table, TableIndex, Tail, Writer, WriterOptions, skip_equal_blocks,
 };
 use bytes::Bytes;
-use records::{Dice, PARTS_A_DAY, Records};
+use records::{PARTS_A_DAY, Records, Rng};
 
 /// Length of the path prefix that determines the range: the path up to its day.
 const RANGE_PREFIX: usize = "lake/events/day=2020-01-01/".len();
@@ -148,11 +148,11 @@ fn scan(tables: &[Table]) -> Result<usize> {
 
 /// Returns the mean time to decode a fetched block and look up a record in it.
 fn look_up(tables: &[Table], records: &Records) -> Result<Duration> {
-    let mut dice = Dice::new(7);
+    let mut rng = Rng::new(7);
     let keys: Vec<_> = records.keys().collect();
     let sought: Vec<_> = (0..LOOKUPS)
         .map(|_| {
-            let number = dice.roll() as usize % keys.len();
+            let number = rng.next_u64() as usize % keys.len();
             (&tables[number / PARTS_A_DAY as usize], keys[number])
         })
         .collect();

@@ -65,15 +65,14 @@ impl<S> FoldJobs<S> {
         let opening = self.opener.open([&self.base.ranges()[ranges.clone()]]);
         let has_last = ranges.end == self.base.ranges().len();
         // A job that runs inline holds up the cutting of later ones.
-        let is_first = !std::mem::replace(&mut self.has_begun, true) && self.cutter.is_none();
+        let is_only = !std::mem::replace(&mut self.has_begun, true) && self.cutter.is_none();
         let (pool, format, checkpoints) =
             (self.pool.clone(), self.format, Arc::clone(self.pool.checkpoints()));
         async move {
             let [opened] = opening.await?;
             let bytes = opened.iter().map(|opened| opened.range.size).sum();
             let unit = Unit { bounds, ranges: opened, has_last, changes };
-            let output =
-                pool.run_over(bytes, is_first, move || fold_unit(format, &checkpoints, unit)).await?;
+            let output = pool.run_over(bytes, is_only, move || fold_unit(format, &checkpoints, unit)).await?;
             let (pieces, effect) = (output.pieces, output.effect);
             Ok(Part::from(Segment { base: ranges, pieces, effect, conflicts: Vec::new() }))
         }

@@ -32,11 +32,11 @@ fn a_fold_reads_and_writes_the_ranges_it_touches_and_three_more_in_the_mean() {
     let (stored, format) = (Stored::new(), small_format());
     let tree = stored.build(&format, &numbered(2000));
     let metarange = ranges(&stored, tree);
-    let mut dice = Dice::new(2);
+    let mut rng = SeededRng::new(2);
     let (mut touched, mut read, mut written) = (0, 0, 0);
     const RUNS: u64 = 200;
     for _ in 0..RUNS {
-        let edits: Edits = (0..=dice.roll(10)).map(|_| edit(&mut dice)).collect();
+        let edits: Edits = (0..=rng.below(10)).map(|_| edit(&mut rng)).collect();
         let last = metarange.ranges().len() - 1;
         let positions: BTreeSet<_> = edits.keys().map(|key| metarange.position(key).min(last)).collect();
         touched += positions.len() as u64;
@@ -50,9 +50,9 @@ fn a_fold_reads_and_writes_the_ranges_it_touches_and_three_more_in_the_mean() {
     assert!(written <= touched + 3 * RUNS, "{written} files written for {touched} ranges in {RUNS} runs");
 }
 
-fn edit(dice: &mut Dice) -> (Bytes, Option<Item>) {
-    let number = dice.roll(2050);
-    match dice.roll(3) {
+fn edit(rng: &mut SeededRng) -> (Bytes, Option<Item>) {
+    let number = rng.below(2050);
+    match rng.below(3) {
         0 => (path(number), Some(FRESH)),
         1 => (format!("path/{number:06}x").into(), Some(FRESH)),
         _ => (path(number), None),

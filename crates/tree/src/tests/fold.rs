@@ -138,10 +138,10 @@ fn one_change_in_a_foreign_tree_does_not_rewrite_the_rest_of_it() {
 fn a_thousand_folds_of_one_key_leave_what_one_build_leaves() {
     let (stored, format) = (Stored::new(), small_format());
     let model = numbered(1000);
-    let mut dice = Dice::new(1);
+    let mut rng = SeededRng::new(1);
     let mut order: Vec<_> = model.iter().collect();
     for index in (1..order.len()).rev() {
-        order.swap(index, dice.roll(u32::try_from(index).unwrap() + 1) as usize);
+        order.swap(index, rng.below(u32::try_from(index).unwrap() + 1) as usize);
     }
     let mut tree = None;
     for (key, item) in order {

@@ -245,17 +245,17 @@ pub(crate) fn path(number: u32) -> Bytes {
 }
 
 /// A deterministic pseudo-random sequence.
-pub(crate) struct Dice(u64);
+pub(crate) struct SeededRng(u64);
 
-impl Dice {
+impl SeededRng {
     pub(crate) fn new(seed: u64) -> Self {
         Self(seed)
     }
 
-    /// Returns a number below `sides`.
-    pub(crate) fn roll(&mut self, sides: u32) -> u32 {
+    /// Returns a number below `bound`.
+    pub(crate) fn below(&mut self, bound: u32) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = xxhash_rust::xxh3::xxh3_64(&self.0.to_le_bytes());
-        u32::try_from(mixed % u64::from(sides)).expect("a remainder is below its divisor")
+        u32::try_from(mixed % u64::from(bound)).expect("a remainder is below its divisor")
     }
 }

@@ -9,7 +9,7 @@ impl SplitMix64 {
         Self(seed)
     }
 
-    pub(crate) fn roll(&mut self) -> u64 {
+    pub(crate) fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -17,8 +17,8 @@ impl SplitMix64 {
         mixed ^ (mixed >> 31)
     }
 
-    /// Returns a number below `sides`, which must not be zero.
-    pub(crate) fn below(&mut self, sides: usize) -> usize {
-        usize::try_from(self.roll() % sides as u64).expect("a remainder is below its divisor")
+    /// Returns a number below `bound`, which must not be zero.
+    pub(crate) fn below(&mut self, bound: usize) -> usize {
+        usize::try_from(self.next_u64() % bound as u64).expect("a remainder is below its divisor")
     }
 }
