@@ -106,7 +106,8 @@ pub(crate) struct Run {
     /// Source folder of the `import` workload
     #[arg(long, value_name = "s3://BUCKET/FOLDER/")]
     pub(crate) import_from: Option<String>,
-    /// A target's local process, whose CPU time and memory are reported; a target may have several
+    /// A target's local process, whose CPU time and memory are reported; a target may have several. Each turn waits up to 5
+    /// seconds for all of them to be idle
     #[arg(long = "process", value_name = "NAME=PID")]
     pub(crate) processes: Vec<ProcessFlag>,
     /// Random seed; the same seed produces the same calls

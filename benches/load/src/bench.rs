@@ -11,7 +11,7 @@ use crate::filling::fill;
 use crate::floor::syncs_per_s;
 use crate::key::{Key, Variables, key_of};
 use crate::lake::Lake;
-use crate::process::{processor_time, resident_bytes};
+use crate::process::{processor_time, resident_bytes, wait_until_idle};
 use crate::results::{Kind, Latency, Measured, Round, Series};
 use crate::target::{Api, Target};
 use crate::workload::{TurnParams, Workload, Written};
@@ -163,6 +163,10 @@ impl<'a> Bench<'a> {
             for step in plan.before {
                 preparing.each(step).await?;
             }
+        }
+        let processes: Vec<u32> = self.sides.iter().flat_map(|side| &side.processes).copied().collect();
+        if !processes.is_empty() {
+            wait_until_idle(|| computed(&processes)).await?;
         }
         let empty_per_s = match side.target.api {
             Api::S3 => None,

@@ -4,6 +4,12 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use anyhow::Context;
+use tokio::time::{Instant, sleep};
+
+/// Processes are idle if they use at most a tenth of a core for this long.
+const IDLE: Duration = Duration::from_millis(200);
+/// Maximum wait for idle processes.
+const IDLE_WAIT: Duration = Duration::from_secs(5);
 
 /// `NAME=PID`: a target's process on this machine. A target may have several.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +41,19 @@ pub fn processor_time(id: u32) -> anyhow::Result<Duration> {
     Ok(Duration::from_secs(ticks) / u32::try_from(rustix::param::clock_ticks_per_second())?)
 }
 
+/// Waits for the end of background work, so that it does not slow down the next turn. `used` returns the CPU time so far.
+pub(crate) async fn wait_until_idle(used: impl Fn() -> anyhow::Result<Duration>) -> anyhow::Result<()> {
+    let deadline = Instant::now() + IDLE_WAIT;
+    while Instant::now() < deadline {
+        let before = used()?;
+        sleep(IDLE).await;
+        if used()?.saturating_sub(before) <= IDLE / 10 {
+            break;
+        }
+    }
+    Ok(())
+}
+
 /// Returns the resident memory of a process, in bytes.
 pub(crate) fn resident_bytes(id: u32) -> anyhow::Result<u64> {
     let page = read(id, "status")?;
@@ -60,6 +79,16 @@ fn resident(page: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_wait_ends_with_the_background_work_or_at_its_limit() {
+        let second = Duration::from_secs(1);
+        for (busy, expected) in [(Duration::ZERO, IDLE), (second, second + IDLE), (60 * second, IDLE_WAIT)] {
+            let begun = Instant::now();
+            wait_until_idle(|| Ok(begun.elapsed().min(busy))).await.unwrap();
+            assert_eq!(begun.elapsed(), expected, "busy for {busy:?}");
+        }
+    }
 
     #[test]
     fn the_kernels_pages_are_read() {

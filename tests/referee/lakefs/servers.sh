@@ -53,13 +53,15 @@ port_of() {
 }
 
 # start_lakefs NAME BLOCKSTORE [RANGES]: with storage of that kind; lakectl talks to it from then on. Small ranges make trees of many from
-# few files.
+# few files. Its state is in its own local database, or in the one that $lakefs_database describes.
 start_lakefs() {
     local name=$1 ranges=${3-permanent: {range_raggedness_entries: 50\}} config=$work/$1.yaml port=
+    local database="{type: local, local: {path: $work/$name/kv}}"
+    database=${lakefs_database:-$database}
     export LAKECTL_CREDENTIALS_ACCESS_KEY_ID=AKIAJLAKEFSREFEREEQQ LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY=referee
     cat >"$config" <<END_OF_CONFIG
 listen_address: 127.0.0.1:0
-database: {type: local, local: {path: $work/$name/kv}}
+database: $database
 blockstore: $2
 committed: {local_cache: {dir: $work/$name/cache}, $ranges}
 auth: {encrypt: {secret_key: referee}}

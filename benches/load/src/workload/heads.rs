@@ -6,7 +6,7 @@ use crate::call::{Expected, Request};
 use crate::lake;
 
 /// Merges per client and turn.
-const MERGES: usize = 50;
+const MERGES: usize = 400;
 /// Commits per client and turn.
 const HEADS: usize = 5;
 /// Branches per client in a merge train.
