@@ -23,7 +23,7 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Measure workloads on each target in turn
     Run(Box<Run>),
-    /// Fill a repository with a lake, without transferring data. `run` also does this if there is no lake
+    /// Fill a repository with a lake, without transferring data unless the target is S3. `run` also does this if there is no lake
     Load(TargetOptions),
     /// Compare two runs saved with --json
     Compare {
@@ -55,8 +55,8 @@ pub(crate) enum Command {
 /// Options that select the servers and the repository.
 #[derive(Debug, Args)]
 pub(crate) struct TargetOptions {
-    /// A server: grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET. Several are measured in turn and compared
-    /// with the first
+    /// A server: grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET[/PREFIX], all without TLS. Several
+    /// are measured in turn and compared with the first. S3 takes only stat, put, cold and the lists
     #[arg(long = "target", value_name = "[NAME=]URL", required = true)]
     pub(crate) targets: Vec<Target>,
     /// A target's access key. Visible to other users of this machine: prefer NAME_ACCESS_KEY_ID and
@@ -91,7 +91,7 @@ pub(crate) struct Run {
     /// Number of rounds; each target has one turn per round
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub(crate) rounds: u32,
-    /// Duration of a turn, in seconds
+    /// Duration of a turn, in seconds. Turns of branch, commit, merge and merge-train end earlier, after a fixed number of calls
     #[arg(long, default_value = "5", value_parser = seconds)]
     pub(crate) seconds: Duration,
     /// Duration of the unmeasured turn before the first round, in seconds

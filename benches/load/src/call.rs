@@ -150,6 +150,9 @@ pub(crate) enum Failure {
     /// The call returned an error.
     #[error("{0}")]
     Error(String),
+    /// The server does not have what the call names.
+    #[error("{0}")]
+    NotFound(String),
     /// The response was wrong, which invalidates the measurement.
     #[error("wrong answer: {0}")]
     Wrong(String),

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context, ensure};
 
-use crate::results::{FORMAT, Measured, Results, Round, Series};
+use crate::results::{FORMAT, Measured, Results, Round, Series, Sizes};
 use crate::statistics::Spread;
 use crate::table::{aligned, millis, number};
 
@@ -29,8 +29,17 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Results> {
 /// Returns a table with a row for each target that both runs measured under the same conditions.
 ///
 /// # Errors
-/// If there is no such target.
+/// If there is no such target, or the runs differ in `--bytes` or `--changes`.
 pub(crate) fn compare(before: &Results, after: &Results) -> anyhow::Result<String> {
+    if let Some((before, after)) = before.sizes.zip(after.sizes) {
+        let options = |Sizes { bytes, changes }| format!("--bytes {bytes} --changes {changes}");
+        ensure!(
+            before == after,
+            "the runs cannot be compared: one had {}, the other {}",
+            options(before),
+            options(after)
+        );
+    }
     let mut rows = vec![HEADER.map(str::to_owned).to_vec()];
     let mut left_out = String::new();
     for measured in &after.workloads {
@@ -72,6 +81,7 @@ fn row(measured: &Measured, before: &Series, after: &Series) -> Option<Vec<Strin
     let (old, new) = (spread(before)?, spread(after)?);
     let better = if fixed { new.median < old.median } else { new.median > old.median };
     let verdict = match (old.meets(new), better) {
+        _ if before.rounds.len().min(after.rounds.len()) < 2 => "too few rounds",
         (true, _) => "noise",
         (false, true) => "faster",
         (false, false) => "slower",
@@ -100,6 +110,7 @@ mod tests {
             started_at: String::new(),
             cores: 2,
             objects: 1000,
+            sizes: Some(Sizes { bytes: 5, changes: 20 }),
             workloads: vec![measured],
         }
     }
@@ -116,6 +127,23 @@ mod tests {
             let row = text.lines().nth(1).unwrap();
             assert!(row.ends_with(verdict) && row.contains(change), "{row}");
         }
+    }
+
+    #[test]
+    fn one_round_tells_nothing_of_the_noise() {
+        let text = compare(&results(8, &[1000]), &results(8, &[2000, 2100])).unwrap();
+        assert!(text.lines().nth(1).unwrap().ends_with("too few rounds"), "{text}");
+    }
+
+    #[test]
+    fn other_sizes_are_refused_unless_an_earlier_release_left_them_out() {
+        let before = results(8, &[1]);
+        let larger = Results { sizes: Some(Sizes { bytes: 9, changes: 20 }), ..before.clone() };
+        let error = compare(&before, &larger).unwrap_err().to_string();
+        assert!(error.contains("--bytes 5 --changes 20, the other --bytes 9"), "{error}");
+        let mut earlier = serde_json::to_value(&before).unwrap();
+        earlier.as_object_mut().unwrap().remove("sizes");
+        compare(&serde_json::from_value(earlier).unwrap(), &larger).unwrap();
     }
 
     #[test]

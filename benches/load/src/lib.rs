@@ -38,7 +38,7 @@ use arguments::{Arguments, Command, Run};
 use bench::Bench;
 use key::Variables;
 pub use process::processor_time;
-use results::{FORMAT, Results};
+use results::{FORMAT, Results, Sizes};
 
 /// Runs `braid-bench` with these arguments, the first being the program name, and prints to `out`. Keys may
 /// come from environment variables.
@@ -88,6 +88,7 @@ async fn measure(arguments: &Run, variable: Variables<'_>, out: &mut dyn Write) 
         started_at: started_at.to_string(),
         cores: std::thread::available_parallelism()?.get(),
         objects: arguments.target_options.objects,
+        sizes: Some(Sizes { bytes: arguments.bytes, changes: arguments.changes }),
         workloads,
     };
     if let Some(file) = &arguments.json {

@@ -118,6 +118,7 @@ mod tests {
             started_at: "today".into(),
             cores: 2,
             objects: 10_000,
+            sizes: None,
             workloads: vec![measured],
         }
     }

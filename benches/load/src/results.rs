@@ -21,7 +21,16 @@ pub(crate) struct Results {
     /// Number of cores of the load generator's machine.
     pub(crate) cores: usize,
     pub(crate) objects: u64,
+    /// Absent in the files of earlier releases.
+    pub(crate) sizes: Option<Sizes>,
     pub(crate) workloads: Vec<Measured>,
+}
+
+/// The options `--bytes` and `--changes` of a run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Sizes {
+    pub(crate) bytes: usize,
+    pub(crate) changes: u64,
 }
 
 /// Results of a workload.

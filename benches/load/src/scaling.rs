@@ -84,7 +84,14 @@ mod tests {
         let series = Series { name: "braid".into(), url: url.into(), rounds: vec![round] };
         let (workload, targets) = ("stat".to_owned(), vec![series]);
         let measured = Measured { workload, clients: 8, rate: None, syncs_per_s: Vec::new(), targets };
-        Results { format: FORMAT, started_at: String::new(), cores: 2, objects: 1, workloads: vec![measured] }
+        Results {
+            format: FORMAT,
+            started_at: String::new(),
+            cores: 2,
+            objects: 1,
+            sizes: None,
+            workloads: vec![measured],
+        }
     }
 
     #[test]

@@ -11,7 +11,7 @@ use anyhow::Context;
 use braid_types::SystemClock;
 use bytes::Bytes;
 
-use crate::call::{Answer, Call, Failure, Request};
+use crate::call::{Answer, Call, Expected, Failure, Request};
 use crate::key::Key;
 use crate::target::{Api, Target};
 use grpc::Grpc;
@@ -59,8 +59,11 @@ impl Caller {
 
     /// Sends a request and checks the response.
     pub(crate) async fn call(&mut self, call: &Call) -> Result<Answer, Failure> {
-        let answer = self.ask(&call.request).await?;
-        call.expected.check(&answer).map(|()| answer)
+        match (self.ask(&call.request).await, &call.expected) {
+            (Ok(answer), expected) => expected.check(&answer).map(|()| answer),
+            (Err(Failure::NotFound(reason)), Expected::Object { .. }) => Err(Failure::Wrong(reason)),
+            (Err(failure), _) => Err(failure),
+        }
     }
 }
 

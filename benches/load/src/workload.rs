@@ -52,8 +52,7 @@ pub(crate) enum Workload {
     Cold,
     /// The mix of file system operations at Spotify, as reported in the HopsFS paper
     Spotify,
-    /// Random reads (90 %), random writes (9 %) and branch creations (1 %): the operations in lakeFS's sizing
-    /// guide
+    /// The three operations in lakeFS's sizing guide, mixed as 90 % random reads, 9 % random writes and 1 % branch creations
     Lakefs,
 }
 

@@ -47,7 +47,7 @@ async fn a_load_is_measured_by_every_api_and_compared() {
     let file = file.to_str().unwrap();
 
     let targets = ["--target", &grpc, "--target", &rest, "--json", file];
-    let workloads = "stat,stat-mixed,put,list,list-full,list-directories,branch,commit,merge,merge-train,diff,rename,log,spotify,lakefs";
+    let workloads = "stat,stat-staged,stat-mixed,put,put-presigned,list,list-full,list-directories,branch,commit,merge,merge-train,diff,rename,log,spotify,lakefs";
     let printed = bench(&key, &[&["run", workloads], &targets[..], &QUICK].concat()).await.unwrap();
     for part in
         ["stat: 2 clients, medians of 2 rounds", "braid", "rest", "times the calls of rest", "list directory"]
@@ -62,8 +62,43 @@ async fn a_load_is_measured_by_every_api_and_compared() {
     assert!(printed.contains("put: 2 clients") && !printed.contains("failed"), "{printed}");
 
     let compared = bench(&key, &["compare", file, file]).await.unwrap();
-    assert_eq!(compared.matches("noise").count(), 30, "{compared}");
+    assert_eq!(compared.matches("noise").count(), 34, "{compared}");
     assert!(bench(&key, &["report", file]).await.unwrap().contains("<svg"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lake_is_extended_and_measured_at_a_fixed_rate() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, key) = Server::first(data.path()).await;
+    let grpc = format!("grpc://{}", server.grpc);
+    let target = ["--target", &grpc, "--repository", "grown"];
+    for objects in ["100", "300"] {
+        bench(&key, &[&["load", "--objects", objects], &target[..]].concat()).await.unwrap();
+    }
+
+    let (page, process) = (data.path().join("page.html"), format!("braid={}", server.id()));
+    let options = ["--rate", "200", "--process", &process, "--html", page.to_str().unwrap()];
+    let printed =
+        bench(&key, &[&["run", "cold,list-full"], &target[..], &options, &QUICK].concat()).await.unwrap();
+    assert!(printed.contains(" MiB") && !printed.contains("failed"), "{printed}");
+    assert!(std::fs::read_to_string(page).unwrap().contains("<svg"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_missing_object_is_a_wrong_answer_by_every_api() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, key) = Server::first(data.path()).await;
+    let grpc = format!("grpc://{}", server.grpc);
+    bench(&key, &["load", "--target", &grpc, "--objects", "2"]).await.unwrap();
+    let (repository, branch) = (RepositoryName::new("bench-2").unwrap(), BranchName::new("main").unwrap());
+    let lost = ObjectPath::new("lake/region-0000/table-0/2024/01/01/part-000.parquet").unwrap();
+    key.client(&server).delete_object(&repository, &branch, &lost).await.unwrap();
+
+    let http = server.http;
+    for target in [grpc, format!("rest=lakefs+http://{http}"), format!("s3+http://{http}/bench-2/main")] {
+        let refused = bench(&key, &["run", "stat", "--target", &target, "--objects", "2"]).await.unwrap_err();
+        assert!(refused.contains("wrong answer") && refused.contains("stat"), "{target}: {refused}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

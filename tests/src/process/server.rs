@@ -166,8 +166,13 @@ impl Server {
         self.signal(Signal::CONT);
     }
 
+    /// Returns the id of its process.
+    pub(super) fn id(&self) -> u32 {
+        self.child.id().unwrap()
+    }
+
     fn signal(&self, signal: Signal) {
-        let id = self.child.id().unwrap().try_into().unwrap();
+        let id = self.id().try_into().unwrap();
         kill_process(Pid::from_raw(id).unwrap(), signal).unwrap();
     }
 

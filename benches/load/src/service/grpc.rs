@@ -20,7 +20,10 @@ pub(crate) struct Grpc {
 
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
-        Self::error(error)
+        match error.code() {
+            Code::ObjectNotFound => Self::NotFound(error.to_string()),
+            _ => Self::error(error),
+        }
     }
 }
 

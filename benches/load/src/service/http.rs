@@ -23,6 +23,17 @@ pub(super) struct Response {
     pub(super) body: Bytes,
 }
 
+impl Response {
+    /// Returns the failure that an unsuccessful response to a request for `path` stands for.
+    pub(super) fn failure(&self, path: &str) -> Failure {
+        let reason = format!("{path}: {}: {}", self.status, String::from_utf8_lossy(&self.body).trim());
+        match self.status {
+            StatusCode::NOT_FOUND => Failure::NotFound(reason),
+            _ => Failure::Error(reason),
+        }
+    }
+}
+
 impl Connection {
     pub(super) fn new(address: &str) -> Self {
         Self { address: address.to_owned(), sender: None }

@@ -157,7 +157,5 @@ fn succeeded(target: &str, answer: Response) -> Result<Bytes, Failure> {
     if answer.status.is_success() {
         return Ok(answer.body);
     }
-    let path = target.split('?').next().unwrap_or_default();
-    let said = String::from_utf8_lossy(&answer.body).trim().to_owned();
-    Err(Failure::Error(format!("{path}: {}: {said}", answer.status)))
+    Err(answer.failure(target.split('?').next().unwrap_or_default()))
 }

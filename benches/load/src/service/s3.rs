@@ -160,6 +160,5 @@ fn succeeded(target: &str, answer: Response) -> Result<Bytes, Failure> {
     if answer.status.is_success() {
         return Ok(answer.body);
     }
-    let said = String::from_utf8_lossy(&answer.body);
-    Err(Failure::Error(format!("{target}: {}: {said}", answer.status)))
+    Err(answer.failure(target))
 }
