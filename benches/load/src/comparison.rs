@@ -4,10 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, ensure};
+use clap::ValueEnum;
 
-use crate::results::{FORMAT, Measured, Results, Round, Series, Sizes};
+use crate::results::{FORMAT, Measured, Results, Round, Series};
 use crate::statistics::Spread;
 use crate::table::{aligned, millis, number};
+use crate::workload::Workload;
 
 /// Reads the results of a run.
 ///
@@ -29,17 +31,9 @@ pub(crate) fn read(file: &Path) -> anyhow::Result<Results> {
 /// Returns a table with a row for each target that both runs measured under the same conditions.
 ///
 /// # Errors
-/// If there is no such target, or the runs differ in `--bytes` or `--changes`.
+/// If there is no such target.
 pub(crate) fn compare(before: &Results, after: &Results) -> anyhow::Result<String> {
-    if let Some((before, after)) = before.sizes.zip(after.sizes) {
-        let options = |Sizes { bytes, changes }| format!("--bytes {bytes} --changes {changes}");
-        ensure!(
-            before == after,
-            "the runs cannot be compared: one had {}, the other {}",
-            options(before),
-            options(after)
-        );
-    }
+    let with_sizes = before.sizes.and(after.sizes).is_some();
     let mut rows = vec![HEADER.map(str::to_owned).to_vec()];
     let mut left_out = String::new();
     for measured in &after.workloads {
@@ -47,8 +41,9 @@ pub(crate) fn compare(before: &Results, after: &Results) -> anyhow::Result<Strin
         else {
             continue;
         };
-        if conditions(before, earlier) != conditions(after, measured) {
-            let (before, after) = (conditions(before, earlier), conditions(after, measured));
+        let (before, after) =
+            (conditions(before, earlier, with_sizes), conditions(after, measured, with_sizes));
+        if before != after {
             left_out.push_str(&format!(
                 "{}: not compared, as there were {before}, then {after}\n",
                 measured.workload
@@ -69,9 +64,15 @@ const HEADER: [&str; 6] = ["workload", "target", "before", "after", "change", "v
 const EXPLANATION: &str = "Before and after are medians, with the lowest and the highest round. Where these ranges meet, the change is \
     no larger than what differs from round to round.\n";
 
-fn conditions(results: &Results, measured: &Measured) -> String {
+fn conditions(results: &Results, measured: &Measured, with_sizes: bool) -> String {
     let rate = measured.rate.map_or_else(String::new, |rate| format!(", {} calls/s due", number(rate)));
-    format!("{} objects, {} clients{rate}", results.objects, measured.clients)
+    let workload = Workload::from_str(&measured.workload, false).ok();
+    let size = match workload.zip(results.sizes.filter(|_| with_sizes)) {
+        Some((workload, sizes)) if workload.uploads() => format!(", --bytes {}", sizes.bytes),
+        Some((workload, sizes)) if workload.uses_changes() => format!(", --changes {}", sizes.changes),
+        _ => String::new(),
+    };
+    format!("{} objects, {} clients{rate}{size}", results.objects, measured.clients)
 }
 
 fn row(measured: &Measured, before: &Series, after: &Series) -> Option<Vec<String>> {
@@ -98,6 +99,7 @@ fn row(measured: &Measured, before: &Series, after: &Series) -> Option<Vec<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::results::Sizes;
 
     fn results(clients: usize, calls: &[u64]) -> Results {
         let round = |calls: &u64| Round { seconds: 1.0, calls: *calls, ..Round::default() };
@@ -135,15 +137,29 @@ mod tests {
         assert!(text.lines().nth(1).unwrap().ends_with("too few rounds"), "{text}");
     }
 
+    fn with_sizes(workload: &str, bytes: usize, changes: u64) -> Results {
+        let mut results = Results { sizes: Some(Sizes { bytes, changes }), ..results(8, &[1]) };
+        workload.clone_into(&mut results.workloads[0].workload);
+        results
+    }
+
     #[test]
-    fn other_sizes_are_refused_unless_an_earlier_release_left_them_out() {
-        let before = results(8, &[1]);
-        let larger = Results { sizes: Some(Sizes { bytes: 9, changes: 20 }), ..before.clone() };
-        let error = compare(&before, &larger).unwrap_err().to_string();
-        assert!(error.contains("--bytes 5 --changes 20, the other --bytes 9"), "{error}");
-        let mut earlier = serde_json::to_value(&before).unwrap();
+    fn another_size_matters_only_to_workloads_that_use_it() {
+        let compared = |workload| compare(&with_sizes(workload, 5, 20), &with_sizes(workload, 9, 30));
+        compared("stat").unwrap();
+        for (workload, before, after) in
+            [("put", "--bytes 5", "--bytes 9"), ("diff", "--changes 20", "--changes 30")]
+        {
+            let error = compared(workload).unwrap_err().to_string();
+            assert!(error.contains(before) && error.contains(after), "{error}");
+        }
+    }
+
+    #[test]
+    fn results_of_an_earlier_release_without_sizes_are_compared() {
+        let mut earlier = serde_json::to_value(with_sizes("put", 5, 20)).unwrap();
         earlier.as_object_mut().unwrap().remove("sizes");
-        compare(&serde_json::from_value(earlier).unwrap(), &larger).unwrap();
+        compare(&serde_json::from_value(earlier).unwrap(), &with_sizes("put", 9, 20)).unwrap();
     }
 
     #[test]

@@ -102,6 +102,16 @@ impl Workload {
         self == Self::Cold
     }
 
+    /// Returns whether the workload uploads objects of `--bytes`.
+    pub(crate) fn uploads(self) -> bool {
+        matches!(self, Self::Put | Self::PutPresigned | Self::Spotify | Self::Lakefs)
+    }
+
+    /// Returns whether the workload depends on `--changes`.
+    pub(crate) fn uses_changes(self) -> bool {
+        matches!(self, Self::Commit | Self::Merge | Self::Diff)
+    }
+
     /// Returns whether this API supports all of the workload's requests.
     pub(crate) fn suits(self, api: Api) -> bool {
         let of_stores =

@@ -24,13 +24,17 @@ pub(super) struct Response {
 }
 
 impl Response {
-    /// Returns the failure that an unsuccessful response to a request for `path` stands for.
-    pub(super) fn failure(&self, path: &str) -> Failure {
+    /// Returns the body of a successful response to a request for `target`. A failure leaves out the query.
+    pub(super) fn into_body(self, target: &str) -> Result<Bytes, Failure> {
+        if self.status.is_success() {
+            return Ok(self.body);
+        }
+        let path = target.split('?').next().unwrap_or_default();
         let reason = format!("{path}: {}: {}", self.status, String::from_utf8_lossy(&self.body).trim());
-        match self.status {
+        Err(match self.status {
             StatusCode::NOT_FOUND => Failure::NotFound(reason),
             _ => Failure::Error(reason),
-        }
+        })
     }
 }
 

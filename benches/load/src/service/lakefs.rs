@@ -126,7 +126,7 @@ impl LakeFs {
     /// Sends a GET request and parses the JSON response.
     async fn get<T: for<'a> Deserialize<'a>>(&mut self, target: &str) -> Result<T, Failure> {
         let answer = self.send(Method::GET, target, None).await?;
-        read(&succeeded(target, answer)?)
+        read(&answer.into_body(target)?)
     }
 
     /// Sends JSON and parses the JSON response.
@@ -137,25 +137,17 @@ impl LakeFs {
         body: &Value,
     ) -> Result<T, Failure> {
         let answer = self.send(method, target, Some(body)).await?;
-        read(&succeeded(target, answer)?)
+        read(&answer.into_body(target)?)
     }
 
     /// Sends a request and ignores the response body.
     async fn done(&mut self, method: Method, target: &str, body: Option<&Value>) -> Result<Answer, Failure> {
         let answer = self.send(method, target, body).await?;
-        succeeded(target, answer).map(|_| Answer::items(1))
+        answer.into_body(target).map(|_| Answer::items(1))
     }
 }
 
 fn read<'a, T: Deserialize<'a>>(body: &'a Bytes) -> Result<T, Failure> {
     let wrong = |error: &dyn std::error::Error| Failure::Wrong(format!("{error} in {body:?}"));
     serde_json::from_str(str::from_utf8(body).map_err(|error| wrong(&error))?).map_err(|error| wrong(&error))
-}
-
-/// Returns the body of a successful response.
-fn succeeded(target: &str, answer: Response) -> Result<Bytes, Failure> {
-    if answer.status.is_success() {
-        return Ok(answer.body);
-    }
-    Err(answer.failure(target.split('?').next().unwrap_or_default()))
 }

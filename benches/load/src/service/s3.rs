@@ -47,7 +47,7 @@ impl S3 {
             return Ok(());
         }
         let answer = self.send(Method::PUT, &bucket, "", Bytes::new()).await?;
-        succeeded(&bucket, answer).map(drop)
+        answer.into_body(&bucket).map(drop)
     }
 
     pub(super) async fn ask(&mut self, request: &Request) -> Result<Answer, Failure> {
@@ -69,7 +69,7 @@ impl S3 {
         let target = self.target(path);
         let answer = self.send(Method::HEAD, &target, "", Bytes::new()).await?;
         let length = answer.headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
-        succeeded(&target, answer)?;
+        answer.into_body(&target)?;
         let length = length.ok_or_else(|| Failure::Wrong(format!("{target} has no length")))?;
         Ok(Answer::object(path.to_owned(), length))
     }
@@ -77,7 +77,7 @@ impl S3 {
     async fn put(&mut self, path: &str, data: Bytes) -> Result<Answer, Failure> {
         let (target, bytes) = (self.target(path), data.len() as u64);
         let answer = self.send(Method::PUT, &target, "", data).await?;
-        succeeded(&target, answer).map(|_| Answer::object(path.to_owned(), bytes))
+        answer.into_body(&target).map(|_| Answer::object(path.to_owned(), bytes))
     }
 
     /// Uploads the content again, since the seeds are small and known.
@@ -121,7 +121,7 @@ impl S3 {
         // Sorted by name, as signing requires.
         let query = format!("{delimiter}{marker}max-keys={amount}&prefix={}", encode(prefix));
         let answer = self.send(Method::GET, &bucket, &query, Bytes::new()).await?;
-        let text = succeeded(&bucket, answer)?;
+        let text = answer.into_body(&bucket)?;
         let text = std::str::from_utf8(&text).map_err(|error| Failure::Wrong(error.to_string()))?;
         Ok(listing::read(text, &self.place.prefix))
     }
@@ -154,11 +154,4 @@ impl S3 {
         let target = if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") };
         self.connection.send(method, &target, headers, body).await
     }
-}
-
-fn succeeded(target: &str, answer: Response) -> Result<Bytes, Failure> {
-    if answer.status.is_success() {
-        return Ok(answer.body);
-    }
-    Err(answer.failure(target))
 }

@@ -8,7 +8,7 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde_json::{Value, json};
 
 use super::views::{Id, Import, Location, Path, Stats};
-use super::{LakeFs, read, succeeded};
+use super::{LakeFs, read};
 use crate::call::{Answer, Failure};
 use crate::service::http::Connection;
 
@@ -23,7 +23,7 @@ impl LakeFs {
         headers.insert(AUTHORIZATION, self.authorization.clone());
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/octet-stream"));
         let answer = self.connection.send(Method::POST, &target, headers, data).await?;
-        let stored: Stats = read(&succeeded(&target, answer)?)?;
+        let stored: Stats = read(&answer.into_body(&target)?)?;
         Ok(Answer::object(stored.path, stored.size_bytes))
     }
 
@@ -60,7 +60,7 @@ impl LakeFs {
         let answer = store.send(Method::PUT, target, HeaderMap::new(), data).await?;
         let tag = answer.headers.get(ETAG).and_then(|tag| tag.to_str().ok()).unwrap_or_default();
         let tag = tag.trim_matches('"').to_owned();
-        succeeded(target, answer).map(|_| tag)
+        answer.into_body(target).map(|_| tag)
     }
 
     /// Sends one request per path, as the API has no batch copy.
@@ -98,7 +98,7 @@ impl LakeFs {
         let answer = self.send(Method::PUT, &target, Some(&body)).await?;
         self.stages = answer.status != StatusCode::BAD_REQUEST;
         if self.stages {
-            succeeded(&target, answer)?;
+            answer.into_body(&target)?;
         }
         Ok(self.stages)
     }
