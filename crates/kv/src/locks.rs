@@ -80,15 +80,14 @@ impl Owner {
     pub(crate) async fn hold_all(&self, keys: &[Bytes], wait: Duration) -> Result<(), KvError> {
         let (begun, mut left) = (Instant::now(), wait);
         for key in keys {
-            self.hold(key, left).await?;
+            self.hold(key.clone(), left).await?;
             left = wait.saturating_sub(begun.elapsed());
         }
         Ok(())
     }
 
     /// Locks `key`, waiting up to `wait` for its release. Succeeds at once if this owner already holds it.
-    async fn hold(&self, key: &[u8], wait: Duration) -> Result<(), KvError> {
-        let key = Bytes::copy_from_slice(key);
+    async fn hold(&self, key: Bytes, wait: Duration) -> Result<(), KvError> {
         let attempt = self.table.0.lock().attempt(self.id, &key);
         let passed_on = match attempt {
             Attempt::Held => return Ok(()),
@@ -200,10 +199,10 @@ mod tests {
     async fn a_key_passes_to_waiters_in_order() {
         let table = LockTable::default();
         let (a, b, c) = (table.owner(), table.owner(), table.owner());
-        a.hold(b"k", LONG).await.unwrap();
-        a.hold(b"k", LONG).await.unwrap();
-        let mut second = Box::pin(b.hold(b"k", LONG));
-        let mut third = Box::pin(c.hold(b"k", LONG));
+        a.hold("k".into(), LONG).await.unwrap();
+        a.hold("k".into(), LONG).await.unwrap();
+        let mut second = Box::pin(b.hold("k".into(), LONG));
+        let mut third = Box::pin(c.hold("k".into(), LONG));
         assert!(second.as_mut().now_or_never().is_none());
         assert!(third.as_mut().now_or_never().is_none());
         drop(a);
@@ -219,8 +218,8 @@ mod tests {
     async fn a_wait_ends() {
         let table = LockTable::default();
         let (a, b) = (table.owner(), table.owner());
-        a.hold(b"k", LONG).await.unwrap();
-        let refused = b.hold(b"k", LONG).await;
+        a.hold("k".into(), LONG).await.unwrap();
+        let refused = b.hold("k".into(), LONG).await;
         assert_eq!(refused, Err(KvError::LockTimeout { key: Bytes::from_static(b"k"), waited: LONG }));
         drop(a);
         assert_eq!(held(&table), 0, "nobody waits any more");
@@ -230,18 +229,18 @@ mod tests {
     async fn a_dropped_wait_leaves_nothing_behind() {
         let table = LockTable::default();
         let (a, b, c) = (table.owner(), table.owner(), table.owner());
-        a.hold(b"k", LONG).await.unwrap();
-        assert!(b.hold(b"k", LONG).now_or_never().is_none());
+        a.hold("k".into(), LONG).await.unwrap();
+        assert!(b.hold("k".into(), LONG).now_or_never().is_none());
         drop(a);
-        c.hold(b"k", LONG).now_or_never().expect("the key is free").unwrap();
+        c.hold("k".into(), LONG).now_or_never().expect("the key is free").unwrap();
     }
 
     #[tokio::test]
     async fn a_key_passed_to_a_wait_being_dropped_is_let_go_with_its_owner() {
         let table = LockTable::default();
         let (a, b) = (table.owner(), table.owner());
-        a.hold(b"k", LONG).await.unwrap();
-        let mut waiting = Box::pin(b.hold(b"k", LONG));
+        a.hold("k".into(), LONG).await.unwrap();
+        let mut waiting = Box::pin(b.hold("k".into(), LONG));
         assert!(waiting.as_mut().now_or_never().is_none());
         drop(a);
         drop(waiting);
@@ -254,14 +253,14 @@ mod tests {
     async fn a_circle_is_refused_to_whoever_closes_it() {
         let table = LockTable::default();
         let (a, b, c) = (table.owner(), table.owner(), table.owner());
-        for (owner, key) in [(&a, b"1"), (&b, b"2"), (&c, b"3")] {
-            owner.hold(key, LONG).await.unwrap();
+        for (owner, key) in [(&a, "1"), (&b, "2"), (&c, "3")] {
+            owner.hold(key.into(), LONG).await.unwrap();
         }
-        let mut first = Box::pin(a.hold(b"2", LONG));
-        let mut second = Box::pin(b.hold(b"3", LONG));
+        let mut first = Box::pin(a.hold("2".into(), LONG));
+        let mut second = Box::pin(b.hold("3".into(), LONG));
         assert!(first.as_mut().now_or_never().is_none());
         assert!(second.as_mut().now_or_never().is_none());
-        let closing = c.hold(b"1", LONG).await;
+        let closing = c.hold("1".into(), LONG).await;
         assert_eq!(closing, Err(KvError::Deadlock { key: Bytes::from_static(b"1") }));
         drop(c);
         second.await.unwrap();
@@ -272,7 +271,7 @@ mod tests {
         let table = LockTable::default();
         let (a, b) = (table.owner(), table.owner());
         let keys = [Bytes::from_static(b"j"), Bytes::from_static(b"k")];
-        a.hold(b"k", LONG).await.unwrap();
+        a.hold("k".into(), LONG).await.unwrap();
         assert_eq!(table.held_by_other(&a, &keys), None);
         assert_eq!(table.held_by_other(&b, &keys), Some(&keys[1]));
     }

@@ -24,6 +24,15 @@ impl AddressType {
             Self::ByPrefix => address.contains("://"),
         }
     }
+
+    /// Returns the parts whose concatenation is the full URI of an address of this type.
+    pub fn resolve<'a>(self, namespace: &'a str, address: &'a str) -> [&'a str; 3] {
+        if self.is_whole(address) {
+            ["", "", address]
+        } else {
+            [namespace.trim_end_matches('/'), "/", address]
+        }
+    }
 }
 
 /// An object's metadata: the address and the properties of its data.

@@ -30,10 +30,7 @@ impl Object {
 
     /// As [`resolved`](Self::resolved), with generation 0.
     pub fn without_generation(path: ObjectPath, entry: Entry, namespace: &str) -> Self {
-        let address = match entry.address_type.is_whole(&entry.address) {
-            true => entry.address,
-            false => [namespace.trim_end_matches('/'), "/", &entry.address].concat(),
-        };
+        let address = entry.address_type.resolve(namespace, &entry.address).concat();
         Self { path, entry: Entry { address, address_type: AddressType::Full, ..entry }, generation: 0 }
     }
 }

@@ -41,9 +41,11 @@ impl ListItems for StoredItems {
                     continue;
                 }
             };
+            resolved.clear();
+            resolved.extend(entry.address_type.resolve(namespace, entry.address));
             let mut object = ObjectView {
                 path,
-                physical_address: entry.address,
+                physical_address: &resolved,
                 size: entry.size,
                 checksum: entry.checksum,
                 content_type: entry.content_type,
@@ -51,11 +53,6 @@ impl ListItems for StoredItems {
                 mtime: entry.mtime,
                 generation: if self.omits_generations { 0 } else { entry.to_entry().generation() },
             };
-            if !entry.address_type.is_whole(entry.address) {
-                resolved.clear();
-                resolved.extend([namespace.trim_end_matches('/'), "/", entry.address]);
-                object.physical_address = &resolved;
-            }
             if !entry.metadata.is_empty() {
                 object.metadata.extend(entry.metadata.iter());
             }

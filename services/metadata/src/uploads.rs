@@ -7,9 +7,7 @@ use braid_catalog::{
     Condition, DirectChange, RepositoryRecord, RepositoryState, RequestContext, StagedChange, StagedOperation,
 };
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
-use braid_types::{
-    AddressType, BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits,
-};
+use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits};
 use braid_wire::{DirectUpload, Link, LinkUpload, Object, Upload, UploadTarget};
 use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
@@ -414,10 +412,7 @@ pub(crate) fn staged(operation: StagedOperation, namespace: &str) -> Option<Obje
 }
 
 pub(crate) fn whole_address(namespace: &str, address: &str) -> String {
-    if upload_address_type(address) == AddressType::Full {
-        return address.to_owned();
-    }
-    format!("{}/{address}", namespace.trim_end_matches('/'))
+    upload_address_type(address).resolve(namespace, address).concat()
 }
 
 pub(crate) fn check_count(what: &str, count: usize, most: usize) -> Result<(), Error> {

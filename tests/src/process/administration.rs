@@ -6,7 +6,6 @@ use serde_json::Value;
 
 use super::ground::ClusterFixture;
 use super::server::{Key, Server};
-use super::workers::counted;
 use crate::lake::{commit, create_lake, listing, write};
 
 /// Returns the workers, once one with access to the key-value store has registered.
@@ -74,10 +73,10 @@ async fn one_process_runs_all_roles_also_after_a_restart() {
     assert_eq!(status.code(), Some(0), "{log}");
 
     let server = Server::start_with(data.path(), &["--all-roles"], &[]).await;
-    while counted(&server, "braid_workers{state=\"used\"}").await == 0 {
+    while server.counter("braid_workers{state=\"used\"}").await == 0 {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert_eq!(workers(&key, &server).await.len(), 1);
     assert_eq!(listing(&key.client(&server), "main").await.len(), 1);
-    assert!(counted(&server, "braid_worker_files_total{from=\"store\"}").await > 0);
+    assert!(server.counter("braid_worker_files_total{from=\"store\"}").await > 0);
 }

@@ -2,7 +2,6 @@
 
 use super::binary::run;
 use super::ground::ClusterFixture;
-use super::workers::counted;
 use crate::lake::{commit, create_lake, listing, write};
 
 const FOUND: &str = "worker_reads_total{outcome=\"found\"}";
@@ -21,7 +20,7 @@ async fn nodes_find_registered_workers_and_keep_them_without_a_coordinator() {
     let mut coordinator = Some(coordinator);
     for wanted in [2, 4] {
         // The node may discover the worker late, and on a slow machine a read from the worker may time out.
-        while counted(&two, FOUND).await < wanted {
+        while two.counter(FOUND).await < wanted {
             write(&key.client(&one), "main", &written.to_string(), "text").await;
             commit(&key.client(&one), "main").await.unwrap();
             written += 1;

@@ -92,6 +92,15 @@ impl Server {
         server
     }
 
+    /// Returns the server's counter with this name and these labels.
+    pub(super) async fn counter(&self, name: &str) -> u64 {
+        let url = format!("http://{}/metrics", self.http);
+        let page = crate::http::client().get(url).send().await.unwrap().bytes().await.unwrap();
+        let page = String::from_utf8_lossy(&page);
+        let line = page.lines().find_map(|line| line.strip_prefix(name));
+        line.map_or(0, |value| value.trim().parse().unwrap())
+    }
+
     /// Starts a server and waits until it prints its addresses.
     async fn spawn(arguments: &[&str], environment: &[(&str, &str)]) -> Self {
         let home = tempfile::tempdir().unwrap();

@@ -8,7 +8,6 @@ use braid_types::{SystemClock, SystemRandom};
 use futures::future::join_all;
 
 use super::server::{Key, Server};
-use super::workers::counted;
 use crate::lake::{create_lake, read, set_inline_limit, write};
 
 async fn upload_by_rest(server: &Server, key: &Key, path: &str, text: &str) {
@@ -31,7 +30,7 @@ fn by_s3(server: &Server, key: &Key) -> Arc<dyn ObjectStore> {
 
 /// Returns the lowest number of key-value commits in several rounds of `work`. Background tasks add some to a few rounds.
 async fn fewest_commits(server: &Server, work: impl AsyncFn(u32)) -> u64 {
-    let commits = async || counted(server, "braid_kv_commits_total{outcome=\"committed\"}").await;
+    let commits = async || server.counter("braid_kv_commits_total{outcome=\"committed\"}").await;
     let mut fewest = u64::MAX;
     for round in 0..8 {
         let before = commits().await;

@@ -10,7 +10,6 @@ use braid_types::{SystemClock, SystemRandom};
 use super::binary::run;
 use super::ground::printed_key;
 use super::server::{Key, Server};
-use super::workers::counted;
 use crate::lake::{lake, patient};
 use crate::tcp_proxy::TcpProxy;
 use crate::traffic::Traffic;
@@ -126,7 +125,7 @@ async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
     frozen.resume();
 
     let replacement = installation.worker().await;
-    while counted(&replacement, "worker_files_total{from=\"memory\"}").await == 0 {
+    while replacement.counter("worker_files_total{from=\"memory\"}").await == 0 {
         work_while("cache_refills").await;
     }
 
@@ -152,7 +151,7 @@ async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
     second.resume();
     work_while("node_back").await;
 
-    assert!(counted(&last, "worker_files_total{from=\"memory\"}").await > 0);
+    assert!(last.counter("worker_files_total{from=\"memory\"}").await > 0);
     traffic.finish(&one).await;
 }
 

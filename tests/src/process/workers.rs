@@ -7,15 +7,6 @@ use super::ground::ClusterFixture;
 use super::server::{Key, Server};
 use crate::lake::{commit, create_lake, listing, write};
 
-/// Returns a process's counter with this name and these labels.
-pub(super) async fn counted(server: &Server, name: &str) -> u64 {
-    let url = format!("http://{}/metrics", server.http);
-    let page = crate::http::client().get(url).send().await.unwrap().bytes().await.unwrap();
-    let page = String::from_utf8_lossy(&page).into_owned();
-    let line = page.lines().find_map(|line| line.strip_prefix(name));
-    line.map_or(0, |value| value.trim().parse().unwrap())
-}
-
 async fn demo(key: &Key, nodes: &[&Server]) -> Ended {
     let folder = tempfile::tempdir().unwrap();
     for number in 0..12 {
@@ -63,7 +54,7 @@ async fn a_node_reads_from_a_worker_what_another_wrote_also_after_a_restart() {
     create_lake(&key.client(&one)).await;
     let mut written = 0;
     // On a slow machine a read from a worker may time out.
-    while counted(&two, "worker_reads_total{outcome=\"found\"}").await < 2 {
+    while two.counter("worker_reads_total{outcome=\"found\"}").await < 2 {
         write(&key.client(&one), "main", &written.to_string(), "text").await;
         commit(&key.client(&one), "main").await.unwrap();
         written += 1;
