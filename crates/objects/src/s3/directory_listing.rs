@@ -14,12 +14,13 @@ use crate::{ObjectError, ObjectMeta, Page};
 /// Time for which a listing stays cached after a page of it was requested.
 const KEPT: Duration = Duration::from_secs(60);
 
-/// Maximum number of objects listed. Each takes about 200 bytes of memory.
+/// Maximum number of objects listed, and cached in all. Each takes about 200 bytes of memory.
 const MOST: usize = 5_000_000;
 
-/// The most recently requested listing of a bucket.
+/// The recent listings of a bucket, the most recently requested first. Their prefixes do not overlap, so no page is
+/// older than its first page.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Kept(Arc<Mutex<Option<Listing>>>);
+pub(super) struct Kept(Arc<Mutex<Vec<Listing>>>);
 
 #[derive(Debug)]
 struct Listing {
@@ -31,7 +32,7 @@ struct Listing {
 
 impl Kept {
     /// Returns a page of the objects whose keys start with `prefix`. A request for the first page refreshes
-    /// the listing.
+    /// the listing. Other pages also come from the listing of a shorter prefix.
     pub(super) async fn page(
         &self,
         bucket: &S3Bucket,
@@ -40,30 +41,45 @@ impl Kept {
         limit: usize,
     ) -> Result<Page<ObjectMeta>, ObjectError> {
         let mut kept = self.0.lock().await;
-        let is_kept = kept.as_ref().is_some_and(|listing| listing.prefix == prefix);
-        if after.is_none() || !is_kept {
+        let position = kept.iter().position(|listing| prefix.starts_with(&listing.prefix));
+        if let Some(position) = position.filter(|_| after.is_some()) {
+            kept[..=position].rotate_right(1);
+        } else {
             let objects = all(bucket, prefix).await?;
-            if kept.is_none() {
+            if kept.is_empty() {
                 tokio::spawn(self.clone().drop_unused());
             }
-            *kept = Some(Listing { prefix: prefix.to_owned(), objects, used: Instant::now() });
+            insert(&mut kept, Listing { prefix: prefix.to_owned(), objects, used: Instant::now() }, MOST);
         }
-        let listing = kept.as_mut().expect("it was listed");
+        let listing = &mut kept[0];
         listing.used = Instant::now();
-        let from = after.map_or(0, |after| listing.objects.partition_point(|object| *object.key <= *after));
-        Ok(Page::of(listing.objects[from..].iter().cloned(), limit, |object| &object.key))
+        let from =
+            listing.objects.partition_point(|object| *object.key < *prefix || Some(&*object.key) <= after);
+        let objects = listing.objects[from..].iter().take_while(|object| object.key.starts_with(prefix));
+        Ok(Page::of(objects.cloned(), limit, |object| &object.key))
     }
 
     async fn drop_unused(self) {
         loop {
             tokio::time::sleep(KEPT).await;
             let mut kept = self.0.lock().await;
-            if kept.as_ref().is_none_or(|listing| listing.used.elapsed() >= KEPT) {
-                *kept = None;
+            kept.retain(|listing| listing.used.elapsed() < KEPT);
+            if kept.is_empty() {
                 return;
             }
         }
     }
+}
+
+/// Puts a listing first. Removes those that overlap it, and the last ones beyond `most` objects.
+fn insert(kept: &mut Vec<Listing>, new: Listing, most: usize) {
+    let mut objects = new.objects.len();
+    kept.retain(|old| !old.prefix.starts_with(&new.prefix) && !new.prefix.starts_with(&old.prefix));
+    kept.retain(|old| {
+        objects += old.objects.len();
+        objects <= most
+    });
+    kept.insert(0, new);
 }
 
 /// Returns all objects whose keys start with `prefix`, sorted by key.
@@ -88,6 +104,31 @@ async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectE
         if token.is_none() {
             objects.sort_unstable_by(|one, other| one.key.cmp(&other.key));
             return Ok(objects);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn listings_give_way_to_overlapping_and_to_newer_ones() {
+        let object = ObjectMeta {
+            key: String::new(),
+            size: 0,
+            etag: String::new(),
+            last_modified: 0,
+            content_type: None,
+        };
+        let mut kept = Vec::new();
+        for (prefix, objects, expected) in
+            [("a/", 2, "a/"), ("b/", 2, "b/ a/"), ("a/x/", 1, "a/x/ b/"), ("a", 1, "a b/"), ("c/", 3, "c/ a")]
+        {
+            let objects = vec![object.clone(); objects];
+            insert(&mut kept, Listing { prefix: prefix.to_owned(), objects, used: Instant::now() }, 5);
+            let prefixes: Vec<&str> = kept.iter().map(|listing| &*listing.prefix).collect();
+            assert_eq!(prefixes.join(" "), expected);
         }
     }
 }

@@ -87,6 +87,28 @@ async fn a_session_that_ends_early_fails_no_request() {
 }
 
 #[tokio::test]
+async fn later_pages_of_two_directories_and_of_their_parts_cost_no_request() {
+    let server = served(Settings::instant()).await;
+    let store = bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET);
+    for key in ["a/x/1", "a/y/1", "a/y/2", "a/z/1", "b/1", "b/2"] {
+        store.put(key, "body".into(), PutOptions::default()).await.unwrap();
+    }
+    let keys = async |prefix, after| -> Vec<String> {
+        store.list(prefix, after, 10).await.unwrap().items.into_iter().map(|object| object.key).collect()
+    };
+    assert_eq!((keys("a/", None).await.len(), keys("b/", None).await.len()), (4, 2));
+    server.reset_counts();
+    assert_eq!(keys("a/y/", Some("a/y/1")).await, ["a/y/2"]);
+    assert_eq!(keys("b/", Some("b/1")).await, ["b/2"]);
+    assert_eq!(keys("a/y/", Some("a")).await, ["a/y/1", "a/y/2"]);
+    assert_eq!(server.counts().requests(BucketKind::Directory, Operation::ListObjectsV2), 0);
+
+    store.delete("a/y/2").await.unwrap();
+    assert_eq!(keys("a/y/", None).await, ["a/y/1"]);
+    assert!(keys("a/y/", Some("a/y/1")).await.is_empty(), "no page is older than the first");
+}
+
+#[tokio::test]
 async fn what_gives_no_session_says_why() {
     let server = served(Settings::instant()).await;
     let refused = async |secret: &str, name: &str| {
