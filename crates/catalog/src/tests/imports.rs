@@ -58,10 +58,9 @@ impl ImportStore for Bucket {
     }
 
     async fn list(&self, uri: &str, after: Option<&str>) -> Result<Vec<Importable>> {
-        let after = after.unwrap_or_default().max(uri);
-        let inside =
-            self.objects.range(after.to_owned()..).take_while(|(address, _)| address.starts_with(uri));
-        let later = inside.filter(|(address, _)| address.as_str() > after || after == uri);
+        let start = after.unwrap_or_default().max(uri).to_owned();
+        let inside = self.objects.range(start..).take_while(|(address, _)| address.starts_with(uri));
+        let later = inside.filter(|(address, _)| Some(address.as_str()) > after);
         let found: Vec<_> = later.take(self.page).map(|(address, etag)| importable(address, etag)).collect();
         match found.is_empty() {
             false => self.pages.acquire().await.unwrap().forget(),

@@ -17,6 +17,7 @@
 //! written are not written again.
 
 mod gather;
+mod intervals;
 mod listing;
 mod publish;
 mod run;

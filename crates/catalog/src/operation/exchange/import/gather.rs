@@ -12,15 +12,15 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 
-use super::listing::{Page, pages};
+use super::intervals::Page;
+use super::listing::pages;
 use super::{ImportStore, Importable};
 use crate::record::ImportSource;
 
-/// Number of pages buffered for the reader, over all intervals of all sources.
+/// Number of pages buffered for the reader, over all sources.
 const PAGES: usize = 256;
-
-/// Number of intervals that each source lists concurrently.
-const STRETCHES: usize = 8;
+/// Number of pages buffered for one source, however many there are.
+const LEAST_PAGES: usize = 16;
 
 /// Number of concurrent object lookups and listing starts.
 const LOOKS: usize = 16;
@@ -93,11 +93,11 @@ pub(super) async fn gather(
     found: &Arc<AtomicU64>,
 ) -> Result<impl Stream<Item = Result<Record>> + Send + use<>> {
     let prefixes = sources.iter().filter(|source| source.directory().is_some()).count();
-    let ahead = PAGES / (STRETCHES * prefixes.max(1));
+    let buffer = (PAGES / prefixes.max(1)).max(LEAST_PAGES);
     let mut streams: Vec<(usize, Records)> = Vec::new();
     for (number, source) in sources.iter().enumerate() {
         if let ImportSource::Prefix { uri, destination } = source {
-            let listed = pages(Arc::clone(store), uri.clone(), ahead);
+            let listed = pages(Arc::clone(store), uri.clone(), buffer);
             streams.push((number, Box::pin(moved(Box::pin(listed), uri, destination, Arc::clone(found)))));
         }
     }
