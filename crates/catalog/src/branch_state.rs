@@ -1,7 +1,7 @@
 //! Checks and updates of a branch's record and layers.
 
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{BranchName, Code, Error, Result, StagingToken, Time};
+use braid_types::{BranchName, Code, Error, LayerId, Result, StagingToken, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -35,10 +35,28 @@ pub(crate) async fn is_clean(reads: &dyn Reads, record: &BranchRecord) -> Result
     Ok(record.sealed.is_empty() && is_empty(reads, &record.open).await?)
 }
 
-/// Returns whether `current` equals `found`, except for more layers sealed on top of the first `folded` ones.
-pub(crate) fn is_continued_by(found: &BranchRecord, folded: usize, current: &BranchRecord) -> bool {
-    (current.incarnation, current.head, current.base) == (found.incarnation, found.head, found.base)
-        && current.sealed.starts_with(&found.sealed[..folded])
+/// Removes the layers from `current` whose content was folded from the first `folded` layers of `found`, and
+/// returns them. `None` if the branch has changed in another way than by newer layers or by flattening older ones.
+///
+/// The content at a layer never changes while the layer and the base stay, so only the newest one must be there.
+pub(crate) fn take_folded(
+    found: &BranchRecord,
+    folded: usize,
+    current: &mut BranchRecord,
+) -> Option<Vec<SealedLayer>> {
+    if (current.incarnation, current.head, current.base) != (found.incarnation, found.head, found.base) {
+        return None;
+    }
+    let depth = depth(current, found.sealed[..folded].last().map(|layer| layer.id))?;
+    Some(current.sealed.drain(..depth).collect())
+}
+
+/// Returns the number of a branch's sealed layers up to and including this one.
+pub(crate) fn depth(record: &BranchRecord, newest: Option<LayerId>) -> Option<usize> {
+    match newest {
+        None => Some(0),
+        Some(id) => record.sealed.iter().position(|layer| layer.id == id).map(|at| at + 1),
+    }
 }
 
 /// Returns the error for a branch that must have no uncommitted changes.

@@ -117,7 +117,7 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let merge = lake.merge_request("side", on, braid_tree::Strategy::Refuse);
     let made = merge.plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    plan.publish(&[(by.of("merge", &[]), Answer::Commit(made))]).await.unwrap()
+    plan.publish(&[(by.of("merge", &[]), Answer::Commit(made))], false).await.unwrap()
 }
 
 /// Like `published_after`, for a commit of the staged changes of `on`.
@@ -133,7 +133,7 @@ pub(super) async fn committed_after(
     let context = StepContext { repository: &repository, by: &by };
     let made = lake.commit_request(on, "late").plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    plan.publish(&[(by.of("commit", &[]), Answer::Commit(made))]).await.unwrap()
+    plan.publish(&[(by.of("commit", &[]), Answer::Commit(made))], false).await.unwrap()
 }
 
 /// A lake whose branch `side` has one commit more than `main` and `other`.

@@ -1,6 +1,7 @@
 //! Structural layers of a branch: their logging, rejection and folding.
 
 use braid_types::Code;
+use futures::FutureExt;
 
 use super::lake::*;
 use crate::record::ref_change::RefEvent;
@@ -108,12 +109,13 @@ async fn a_stack_has_64_layers_at_most_and_is_folded_without_a_commit() {
     for at in 0..64 {
         lake.rename("main", names[at % 2], names[(at + 1) % 2]).await;
     }
+    lake.catalog.next_to_flatten().await;
     let full = lake.try_move("main", "a/", "b/").await.unwrap_err();
+    let next = lake.catalog.next_to_flatten().now_or_never().expect("a refusal queues the branch again");
     assert_eq!(full.code(), Code::Busy);
     assert!(full.is_retryable() && full.message().contains("64 uncommitted layers"), "{full}");
     lake.put("main", "a/x", "1").await;
     let before = lake.content("main").await;
-    let next = lake.catalog.next_to_flatten().await;
     assert!(lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap());
     assert!(!lake.catalog.fold_if_needed(&next.repository, &next.branch).await.unwrap(), "it is flat now");
     // A directory moved away and back equals the head, so no layers remain.

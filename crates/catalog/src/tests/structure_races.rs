@@ -1,11 +1,15 @@
 //! Structural changes with concurrent writers, step by step.
 
+use std::time::Duration;
+
 use braid_kv::Outcome;
 use braid_types::Code;
 use futures::future::join;
 
+use super::backend::Backend;
 use super::fences::{committed_after, paused_writer};
 use super::lake::*;
+use crate::branch_state::lock_branch;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::*;
 
@@ -132,4 +136,72 @@ async fn a_commit_does_not_take_a_later_deletion_for_the_one_that_it_folded() {
     assert!(!flat.unwrap());
     lake.commit("main").await;
     assert_eq!(lake.content("main@").await.len(), 50);
+}
+
+#[tokio::test]
+async fn flattening_and_commits_are_not_starved_by_a_branch_that_is_always_locked() {
+    if Backend::chosen() == Backend::Tikv {
+        // Its waiters are not served in order, so the time of this test would be left to chance.
+        return;
+    }
+    let lake = two(50).await;
+    lake.rename("main", "a/", "c/").await;
+    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let keep_locking = async || loop {
+        let mut txn = lake.catalog.begin_exclusive().await.unwrap();
+        lock_branch(&lake.catalog, &mut *txn, &repository, &branch("main")).await.unwrap();
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    };
+    let work = async {
+        assert!(lake.flatten("main").await);
+        lake.commit("main").await
+    };
+    let commit = tokio::select! {
+        biased;
+        _ = Box::pin(join(keep_locking(), keep_locking())) => unreachable!("they never end"),
+        commit = Box::pin(work) => commit,
+    };
+    assert_eq!(lake.branch_head("main").await, commit);
+}
+
+#[tokio::test]
+async fn a_commit_goes_on_when_its_older_layers_are_flattened() {
+    let lake = two(50).await;
+    lake.put("main", "x", "1").await;
+    lake.rename("main", "a/", "c/").await;
+    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    let (from, snapshot) = (lake.record_of("main").await, lake.catalog.snapshot().await.unwrap());
+    let ranges = lake.catalog.ranges(&repository).await.unwrap();
+    let tree = lake.catalog.fold_layers(&ranges, &repository, &from, &snapshot).await.unwrap().tree;
+    assert!(lake.erase("main", "b/").await);
+    let committed = lake.content("main").await;
+    let published = committed_after(&lake, "main", async |lake| {
+        assert!(lake.catalog.publish_flat(&repository, &branch("main"), &from, tree).await.unwrap());
+        lake.rename("main", "c/", "d/").await;
+    });
+    assert!(matches!(Box::pin(published).await, PublishOutcome::Published));
+    assert_eq!(lake.content("main@").await, committed);
+    let left = lake.record_of("main").await.sealed;
+    assert!(
+        matches!(&left[..], [only] if only.layer == Layer::Moved { from: prefix("c/"), to: prefix("d/") })
+    );
+    assert_eq!(lake.content("main").await.len(), 51);
+}
+
+#[tokio::test]
+async fn a_commit_of_many_layers_waits_for_the_lock_at_once() {
+    let lake = two(50).await;
+    for (from, to) in [("a/", "c/"), ("c/", "a/")].into_iter().cycle().take(9) {
+        lake.rename("main", from, to).await;
+    }
+    let published = committed_after(&lake, "main", async |lake| {
+        let repository = lake.catalog.repository(&repo()).await.unwrap();
+        let mut txn = lake.catalog.begin_exclusive().await.unwrap();
+        lock_branch(&lake.catalog, &mut *txn, &repository, &branch("main")).await.unwrap();
+        tokio::spawn(async move {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            drop(txn);
+        });
+    });
+    assert!(matches!(Box::pin(published).await, PublishOutcome::Published));
 }

@@ -10,14 +10,14 @@ use super::plan::{BranchUpdate, Plan, PlannedTag};
 use super::tags;
 use crate::attempt::{Attempt, finish, lost_race};
 use crate::branch_address::BranchAddress;
-use crate::branch_state::{drop_layers, is_clean, is_continued_by};
+use crate::branch_state::{drop_layers, is_clean, take_folded};
 use crate::context::Context;
 use crate::gc_guards::Admission;
 use crate::load::{load_branch, load_writable};
 use crate::record::gc::GcKey;
 use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, RepositoryRecord};
+use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::request::{Request, log_ref};
 
 /// Outcome of a publish that did not fail.
@@ -42,12 +42,20 @@ impl Plan<'_> {
     ///
     /// A branch whose own layers were committed looks unchanged to readers, so it needs no fence, and layers
     /// sealed since then stay. For every other branch the fence is taken once, however many steps there are.
-    pub(crate) async fn publish(&self, answers: &[(Request<'_>, Answer)]) -> Result<PublishOutcome> {
+    ///
+    /// A plan that `has_lost` a race always locks its branches: structural changes queue for that lock, and would win
+    /// every time.
+    pub(crate) async fn publish(
+        &self,
+        answers: &[(Request<'_>, Answer)],
+        has_lost: bool,
+    ) -> Result<PublishOutcome> {
         self.finish_uploads().await?;
         let lanes = self.tag_lanes().await;
         let mut keys: Vec<Bytes> = answers.iter().map(|(request, _)| request.key()).collect();
         keys.extend(self.updates.values().map(|update| record::repository::key(&update.repository.name)));
-        let mut txn = self.begin(&keys).await?;
+        let locks = has_lost || !self.is_compared_only();
+        let mut txn = self.begin(&keys, locks).await?;
         // Lock these before the branches: a later lock would advance the read timestamp past the branch
         // reads.
         let mut rows = Vec::with_capacity(self.rows.len());
@@ -60,8 +68,8 @@ impl Plan<'_> {
         }
         let mut records = Vec::with_capacity(self.updates.len());
         for update in self.updates.values() {
-            match update.enter(self.context, &mut txn, !self.is_compared_only()).await? {
-                BranchCheck::As(record) => records.push(record),
+            match update.enter(self.context, &mut txn, locks).await? {
+                BranchCheck::As(record, folded) => records.push((record, folded)),
                 BranchCheck::Another => return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str()))),
                 BranchCheck::Dirty => return Ok(PublishOutcome::Dirty(update.address())),
             }
@@ -101,17 +109,20 @@ impl Plan<'_> {
         })
     }
 
-    /// Begins the kind of transaction that the plan needs. A single branch without a fence is only compared.
-    async fn begin(&self, requests: &[Bytes]) -> Result<Box<dyn Transaction>> {
-        if self.is_compared_only() {
+    async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<Box<dyn Transaction>> {
+        if !locks {
             let keys: Vec<Bytes> = requests.iter().chain(self.updates.keys()).cloned().collect();
             return Ok(prefetch_transaction(self.context.begin().await?, &keys).await?);
         }
         self.context.begin_exclusive().await
     }
 
+    /// A single branch without a fence is only compared, unless it has so many layers that flattening competes for it.
     fn is_compared_only(&self) -> bool {
-        self.updates.len() == 1 && self.tags.is_empty() && self.updates.values().all(|update| !update.foreign)
+        let is_quiet = |update: &BranchUpdate| update.folded <= self.context.settings.fold_layers;
+        self.updates.len() == 1
+            && self.tags.is_empty()
+            && self.updates.values().all(|update| !update.foreign && is_quiet(update))
     }
 
     /// Returns whether any of the requests has a stored result that has not expired.
@@ -140,14 +151,14 @@ impl Plan<'_> {
         lanes
     }
 
-    fn write(&self, txn: &mut dyn Transaction, records: &[BranchRecord]) {
+    fn write(&self, txn: &mut dyn Transaction, records: &[(BranchRecord, Vec<SealedLayer>)]) {
         let now = self.context.now();
         for (key, commit) in &self.commits {
             txn.put(key.clone(), commit.clone());
         }
-        for ((key, update), record) in self.updates.iter().zip(records) {
+        for (key, (record, folded)) in self.updates.keys().zip(records) {
             txn.put(key.clone(), record.encode());
-            drop_layers(txn, key, &update.found.sealed[..update.folded], now);
+            drop_layers(txn, key, folded, now);
         }
         for (repository, pending) in self.pending_copies() {
             txn.put(pending.key(&repository, self.context.random().bytes()), pending.encode());
@@ -182,13 +193,12 @@ impl BranchUpdate {
             true => txn.lock_for_update(&key, context.settings.lock_wait).await?,
             false => txn.get(&key).await?,
         };
-        let Some(current) = current.map(|row| BranchRecord::decode(&row)).transpose()? else {
+        let Some(mut left) = current.map(|row| BranchRecord::decode(&row)).transpose()? else {
             return Ok(BranchCheck::Another);
         };
-        if !is_continued_by(&self.found, self.folded, &current) {
+        let Some(folded) = take_folded(&self.found, self.folded, &mut left) else {
             return Ok(BranchCheck::Another);
-        }
-        let left = BranchRecord { sealed: current.sealed[self.folded..].to_vec(), ..current };
+        };
         if self.foreign {
             let held = left.open.fence().exclusive(&mut **txn, context.settings.lock_wait).await?;
             if !is_clean(txn, &left).await? {
@@ -196,7 +206,7 @@ impl BranchUpdate {
             }
             held.keep_open(&mut **txn);
         }
-        Ok(BranchCheck::As(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }))
+        Ok(BranchCheck::As(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }, folded))
     }
 
     /// Protects the new commits from garbage collection.
@@ -223,8 +233,8 @@ impl BranchUpdate {
 
 /// Whether a branch can still be published to.
 enum BranchCheck {
-    /// This record can be published.
-    As(BranchRecord),
+    /// This record can be published, in place of these layers.
+    As(BranchRecord, Vec<SealedLayer>),
     /// The branch has changed since planning.
     Another,
     /// The branch must be clean but has uncommitted changes.
@@ -264,14 +274,13 @@ impl Context {
         folded_from: &BranchRecord,
     ) -> Result<()> {
         let mut txn = self.begin().await?;
-        let current = load_branch(&txn, repository, branch).await?;
-        let folded = folded_from.sealed.len();
-        if folded == 0 || !is_continued_by(folded_from, folded, &current) {
+        let mut record = load_branch(&txn, repository, branch).await?;
+        let folded = take_folded(folded_from, folded_from.sealed.len(), &mut record).unwrap_or_default();
+        if folded.is_empty() {
             return Ok(());
         }
-        let record = BranchRecord { sealed: current.sealed[folded..].to_vec(), ..current };
         let key = record::branch::key(&repository.id, branch);
-        drop_layers(&mut *txn, &key, &folded_from.sealed, self.now());
+        drop_layers(&mut *txn, &key, &folded, self.now());
         txn.put(key, record.encode());
         // Losing this race is harmless: a later commit drops the layers.
         finish(txn, branch.as_str()).await.map(|_| ())

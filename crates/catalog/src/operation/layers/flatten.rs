@@ -1,10 +1,10 @@
 //! Flattening, which replaces a branch's sealed layers with one layer that shows their folded tree, without a
 //! commit.
 //!
-//! Neither readers nor later commits see a difference, so no fence is needed and nothing blocks. The new
-//! layer lies on the head's tree like any other: the changes stay uncommitted. If a commit runs concurrently,
-//! whichever finishes second detects by their ids that its layers are gone, and restarts or has nothing left
-//! to do.
+//! Neither readers nor later commits see a difference, so no fence is needed and no writer blocks. The new
+//! layer lies on the head's tree like any other: the changes stay uncommitted. A concurrent commit that includes
+//! newer layers goes on. Otherwise, whichever finishes second detects by their ids that its layers are gone, and
+//! restarts or has nothing left to do.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
 
 use crate::attempt::finish;
 use crate::branch_address::BranchAddress;
-use crate::branch_state::{drop_layers, is_continued_by};
+use crate::branch_state::{drop_layers, lock_branch, take_folded};
 use crate::context::Context;
 use crate::gc_guards::Admission;
 use crate::load::{load_branch, load_writable};
@@ -82,24 +82,24 @@ impl Context {
         folded_from: &BranchRecord,
         tree: TreeId,
     ) -> Result<bool> {
-        let mut txn = self.begin().await?;
-        let current = load_branch(&txn, repository, branch).await?;
-        let folded = folded_from.sealed.len();
-        if !is_continued_by(folded_from, folded, &current) {
+        // Structural changes queue for this lock, so an optimistic transaction would lose to them every time.
+        let mut txn = self.begin_exclusive().await?;
+        let mut record = lock_branch(self, &mut *txn, repository, branch).await?;
+        let Some(folded) = take_folded(folded_from, folded_from.sealed.len(), &mut record) else {
             return Ok(false);
-        }
+        };
         let row = txn.get(&record::repository::key(&repository.name)).await?;
         if let Admission::Outdated(deleted) =
-            self.admit_trees(&mut *txn, repository, row.as_ref(), current.base, tree.as_slice()).await?
+            self.admit_trees(&mut *txn, repository, row.as_ref(), record.base, tree.as_slice()).await?
         {
+            drop(txn);
             return self.release_deleted(repository, deleted).await.map(|()| false);
         }
-        let flat = (tree != current.base).then(|| self.new_layer(whole(tree)));
-        let newer = &current.sealed[folded..];
-        let sealed = flat.into_iter().chain(newer.iter().cloned()).collect();
-        let record = BranchRecord { sealed, ..current };
+        if tree != record.base {
+            record.sealed.insert(0, self.new_layer(whole(tree)));
+        }
         let key = record::branch::key(&repository.id, branch);
-        drop_layers(&mut *txn, &key, &folded_from.sealed, self.now());
+        drop_layers(&mut *txn, &key, &folded, self.now());
         txn.put(key, record.encode());
         let is_done = finish(txn, branch.as_str()).await?.is_done();
         if is_done {

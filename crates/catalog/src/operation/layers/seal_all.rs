@@ -6,8 +6,7 @@ use braid_types::{BranchName, LayerId, Result};
 use bytes::Bytes;
 
 use crate::attempt::{Attempt, finish, repeatable, retry};
-use crate::branch_state::is_empty;
-use crate::branch_state::lock_branch;
+use crate::branch_state::{depth, is_empty, lock_branch};
 use crate::context::Context;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::view::Reads;
@@ -46,14 +45,6 @@ impl Cut {
             let depth = depth(record, *newest).expect("the cut was seen to be whole in this state");
             record.last_layer = record.last_layer.saturating_sub(record.sealed.drain(depth..).len() as u64);
         }
-    }
-}
-
-/// Returns the number of a branch's sealed layers up to and including this one.
-fn depth(record: &BranchRecord, newest: Option<LayerId>) -> Option<usize> {
-    match newest {
-        None => Some(0),
-        Some(id) => record.sealed.iter().position(|layer| layer.id == id).map(|at| at + 1),
     }
 }
 

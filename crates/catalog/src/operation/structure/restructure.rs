@@ -274,6 +274,7 @@ impl ExclusiveBranch<'_> {
         }
         branch.sealed.extend(layers.iter().map(|layer| context.new_layer(layer.clone())));
         if branch.sealed.len() > limits::LAYERS {
+            context.hints().note_layers(repository, self.name, &branch);
             return Err(too_many_layers(self.name));
         }
         for (place, layer) in (0..).zip(layers) {

@@ -180,15 +180,19 @@ impl Batch<'_> {
         let answers: Vec<Answer> = self.requests.iter().zip(made).map(answered).collect();
         let requests = self.requests.iter().map(HeadRequest::request);
         let answers: Vec<(Request<'_>, Answer)> = requests.zip(answers).collect();
+        let mut has_lost = false;
         loop {
-            let lost = match plan.publish(&answers).await {
+            let lost = match plan.publish(&answers, has_lost).await {
                 Ok(PublishOutcome::Published) => return Ok(true),
                 Ok(PublishOutcome::Dirty(at)) => return Err(self.requests[0].dirty(&at)),
                 Ok(PublishOutcome::Outdated(lost)) => {
                     attempts.again(self.context, lost).await?;
                     return Ok(false);
                 }
-                Ok(PublishOutcome::Lost(lost)) => lost,
+                Ok(PublishOutcome::Lost(lost)) => {
+                    has_lost = true;
+                    lost
+                }
                 Err(unknown) if unknown.code() == Code::OutcomeUnknown => {
                     self.in_doubt = true;
                     unknown
