@@ -1,6 +1,6 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: cluster help verify fix test test-quick test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image test-chart test-kubernetes chart
+.PHONY: cluster help verify fix test test-quick test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
@@ -20,6 +20,7 @@ help:
 	@echo "make test-clients-dev-s3  boto3 and awscli with directory buckets of the local S3 for tests; needs Python"
 	@echo "make test-clients-spark  Spark with S3A and its committers, Delta Lake, Iceberg and DuckDB; needs Python, Java 17 and Maven"
 	@echo "make image          the container image IMAGE=$(IMAGE), by docker, podman or buildah; PROGRAM=FILE takes a program that is compiled already"
+	@echo "make optimized      braid with link-time and profile-guided optimisation; needs llvm-profdata"
 	@echo "make chart          writes what is copied into the Helm chart, and what is made from it: its table of values and the base for Kustomize; needs Helm"
 	@echo "make test-chart     the Helm chart without a cluster; nothing without Helm"
 	@echo "make test-kubernetes  the image and the chart on a cluster: that of KUBECONFIG, or one made for it"
@@ -127,6 +128,12 @@ image:
 	fi; \
 	BUILDAH_FORMAT=docker $(ENGINE) build $${out:+--build-context "build=$$out"} --tag "$(IMAGE)" --file Containerfile \
 	    --build-arg "VERSION=$(VERSION)" --build-arg "REVISION=$$(git rev-parse HEAD)" .
+
+optimized: export BRAID_BENCH = $(abspath $(RELEASE_PROGRAMS))/braid-bench
+optimized: export TIKV_TEST_SERVER = $(abspath $(RELEASE_PROGRAMS))/examples/tikv-test-server
+optimized:
+	cargo build --release -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server
+	benches/load/optimize
 
 chart:
 	cp deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml helm/braid/files/
