@@ -20,6 +20,7 @@ pub(crate) struct TcpProxy {
 
 /// The traffic that has passed through a proxy.
 struct Passage {
+    connections: AtomicU64,
     bytes: AtomicU64,
     at_most: u64,
     shut: CancellationToken,
@@ -38,7 +39,12 @@ impl TcpProxy {
         let address = listener.local_addr().unwrap();
         let (behind, target) = watch::channel(None);
         let shut = CancellationToken::new();
-        let passage = Arc::new(Passage { bytes: AtomicU64::new(0), at_most: bytes, shut });
+        let passage = Arc::new(Passage {
+            connections: AtomicU64::new(0),
+            bytes: AtomicU64::new(0),
+            at_most: bytes,
+            shut,
+        });
         tokio::spawn(keep(listener, target, Arc::clone(&passage)));
         Self { address, behind, passage }
     }
@@ -63,6 +69,11 @@ impl TcpProxy {
         self.passage.bytes.load(Ordering::Relaxed).min(self.passage.at_most)
     }
 
+    /// Returns the number of connections accepted.
+    pub(crate) fn connections(&self) -> u64 {
+        self.passage.connections.load(Ordering::Relaxed)
+    }
+
     /// Waits until the proxy has shut down.
     pub(crate) async fn shut(&self) {
         self.passage.shut.cancelled().await;
@@ -81,6 +92,7 @@ async fn keep(listener: TcpListener, target: watch::Receiver<Option<SocketAddr>>
             () = passage.shut.cancelled() => return,
             accepted = listener.accept() => accepted.unwrap(),
         };
+        passage.connections.fetch_add(1, Ordering::Relaxed);
         let (server, passage) = (*target.borrow(), Arc::clone(&passage));
         tokio::spawn(async move {
             tokio::select! {

@@ -1,5 +1,6 @@
 //! The command line.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -84,6 +85,10 @@ pub(crate) struct Run {
     /// Number of clients, each with one call in flight [default: 1 to 32, depending on the workload]
     #[arg(long, value_parser = clients)]
     pub(crate) clients: Option<usize>,
+    /// Number of connections to each node of a gRPC target, which its clients share as the tasks of one program do
+    /// [default: one for each client]
+    #[arg(long)]
+    pub(crate) connections: Option<NonZeroUsize>,
     /// Fixed total rate in calls per second, independent of responses. Latency counts from each call's
     /// scheduled time
     #[arg(long, value_parser = rate)]
@@ -170,6 +175,7 @@ mod tests {
             (["--rate", "0"], "0.01 to"),
             (["--rate", "NaN"], "0.01 to"),
             (["--clients", "0"], "clients must be 1 to 10,000"),
+            (["--connections", "0"], "zero"),
             (["--seconds", "-1"], "unexpected argument"),
             (["--seconds", "inf"], "0.01 to"),
             (["--rounds", "0"], "not in 1"),

@@ -71,6 +71,11 @@ pub(crate) fn check(arguments: &Run) -> anyhow::Result<()> {
     for name in keys.chain(processes).chain(namespaces) {
         ensure!(names.contains(&name), "there is no target '{name}', only {}", names.join(" and "));
     }
+    let has_grpc = arguments.target_options.targets.iter().any(|target| target.api == Api::Grpc);
+    ensure!(
+        has_grpc || arguments.connections.is_none(),
+        "--connections needs a grpc:// target: by REST and S3, each client has its own connection"
+    );
     for workload in &arguments.workloads {
         for target in &arguments.target_options.targets {
             ensure!(
@@ -104,10 +109,17 @@ impl<'a> Bench<'a> {
     /// Measures one workload on all targets.
     pub(crate) async fn measure(&self, workload: Workload) -> anyhow::Result<Measured> {
         let clients = self.arguments.clients.unwrap_or(workload.clients());
-        let mut client_pools = Vec::with_capacity(self.sides.len());
-        for side in &self.sides {
-            client_pools.push(ClientPool::new(&side.target, &side.key, &self.repository, clients)?);
-        }
+        let connections = self.arguments.connections.map(usize::from).filter(|shared| *shared < clients);
+        let client_pool = |side: &Side| {
+            ClientPool::sharing(
+                &side.target,
+                &side.key,
+                &self.repository,
+                clients,
+                connections.unwrap_or(clients),
+            )
+        };
+        let mut client_pools = self.sides.iter().map(client_pool).collect::<Result<Vec<_>, _>>()?;
         let (name, rate) = (workload.name(), self.arguments.rate);
         let series = |side: &Side| Series {
             name: side.target.name.clone(),
@@ -115,7 +127,8 @@ impl<'a> Bench<'a> {
             rounds: Vec::new(),
         };
         let targets = self.sides.iter().map(series).collect();
-        let mut measured = Measured { workload: name, clients, rate, syncs_per_s: Vec::new(), targets };
+        let mut measured =
+            Measured { workload: name, clients, connections, rate, syncs_per_s: Vec::new(), targets };
         let rounds = if workload.once() { 1..=1 } else { 0..=self.arguments.rounds };
         for round in rounds {
             let sides = self.sides.iter().zip(&mut client_pools).zip(&mut measured.targets);

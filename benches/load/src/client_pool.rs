@@ -15,7 +15,7 @@ use crate::tally::Tally;
 use crate::target::Target;
 use crate::workload::Stream;
 
-/// Clients with one connection each, which stays open between turns.
+/// Clients whose connections stay open between turns.
 pub(crate) struct ClientPool {
     callers: Vec<Caller>,
 }
@@ -28,9 +28,25 @@ pub(crate) struct TurnResult {
 }
 
 impl ClientPool {
+    /// Creates clients with one connection each.
     pub(crate) fn new(target: &Target, key: &Key, repository: &str, clients: usize) -> anyhow::Result<Self> {
-        let callers = (0..clients).map(|_| Caller::new(target, key, repository));
-        Ok(Self { callers: callers.collect::<Result<_, _>>()? })
+        Self::sharing(target, key, repository, clients, clients)
+    }
+
+    /// Creates clients that are spread over a number of connections, if their API can share one.
+    pub(crate) fn sharing(
+        target: &Target,
+        key: &Key,
+        repository: &str,
+        clients: usize,
+        connections: usize,
+    ) -> anyhow::Result<Self> {
+        let mut callers: Vec<Caller> = Vec::with_capacity(clients);
+        for number in 0..clients {
+            let shared = number.checked_sub(connections).and_then(|earlier| callers[earlier].share());
+            callers.push(shared.map_or_else(|| Caller::new(target, key, repository), Ok)?);
+        }
+        Ok(Self { callers })
     }
 
     /// Returns the first client.

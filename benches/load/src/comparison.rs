@@ -8,7 +8,7 @@ use clap::ValueEnum;
 
 use crate::results::{FORMAT, Measured, Results, Round, Series};
 use crate::statistics::Spread;
-use crate::table::{aligned, millis, number};
+use crate::table::{aligned, load, millis, number};
 use crate::workload::Workload;
 
 /// Reads the results of a run.
@@ -65,14 +65,13 @@ const EXPLANATION: &str = "Before and after are medians, with the lowest and the
     no larger than what differs from round to round.\n";
 
 fn conditions(results: &Results, measured: &Measured, with_sizes: bool) -> String {
-    let rate = measured.rate.map_or_else(String::new, |rate| format!(", {} calls/s due", number(rate)));
     let workload = Workload::from_str(&measured.workload, false).ok();
     let size = match workload.zip(results.sizes.filter(|_| with_sizes)) {
         Some((workload, sizes)) if workload.uploads() => format!(", --bytes {}", sizes.bytes),
         Some((workload, sizes)) if workload.uses_changes() => format!(", --changes {}", sizes.changes),
         _ => String::new(),
     };
-    format!("{} objects, {} clients{rate}{size}", results.objects, measured.clients)
+    format!("{} objects, {}{size}", results.objects, load(measured))
 }
 
 fn row(measured: &Measured, before: &Series, after: &Series) -> Option<Vec<String>> {
@@ -106,7 +105,8 @@ mod tests {
         let rounds = calls.iter().map(round).collect();
         let series = Series { name: "braid".into(), url: "grpc://a:1".into(), rounds };
         let (workload, targets) = ("stat".to_owned(), vec![series]);
-        let measured = Measured { workload, clients, rate: None, syncs_per_s: Vec::new(), targets };
+        let measured =
+            Measured { workload, clients, connections: None, rate: None, syncs_per_s: Vec::new(), targets };
         Results {
             format: FORMAT,
             started_at: String::new(),
@@ -159,6 +159,7 @@ mod tests {
     fn results_of_an_earlier_release_without_sizes_are_compared() {
         let mut earlier = serde_json::to_value(with_sizes("put", 5, 20)).unwrap();
         earlier.as_object_mut().unwrap().remove("sizes");
+        earlier["workloads"][0].as_object_mut().unwrap().remove("connections");
         compare(&serde_json::from_value(earlier).unwrap(), &with_sizes("put", 9, 20)).unwrap();
     }
 
@@ -166,6 +167,10 @@ mod tests {
     fn what_was_measured_otherwise_is_not_compared() {
         let error = compare(&results(8, &[1]), &results(9, &[1])).unwrap_err().to_string();
         assert!(error.contains("1000 objects, 8 clients, then 1000 objects, 9 clients"), "{error}");
+        let mut shared = results(8, &[1]);
+        shared.workloads[0].connections = Some(1);
+        let error = compare(&results(8, &[1]), &shared).unwrap_err().to_string();
+        assert!(error.contains("then 1000 objects, 8 clients on 1 gRPC connection"), "{error}");
     }
 
     #[test]

@@ -38,6 +38,8 @@ pub(crate) struct Sizes {
 pub(crate) struct Measured {
     pub(crate) workload: String,
     pub(crate) clients: usize,
+    /// Number of connections that the clients of a gRPC target share; `None` if each has its own.
+    pub(crate) connections: Option<usize>,
     /// Scheduled calls per second; `None` for a closed loop.
     pub(crate) rate: Option<f64>,
     /// Pages appended to a file and synced per second, for each round.

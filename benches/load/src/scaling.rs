@@ -83,7 +83,14 @@ mod tests {
         let round = Round { seconds: 1.0, calls, server_seconds, ..Round::default() };
         let series = Series { name: "braid".into(), url: url.into(), rounds: vec![round] };
         let (workload, targets) = ("stat".to_owned(), vec![series]);
-        let measured = Measured { workload, clients: 8, rate: None, syncs_per_s: Vec::new(), targets };
+        let measured = Measured {
+            workload,
+            clients: 8,
+            connections: None,
+            rate: None,
+            syncs_per_s: Vec::new(),
+            targets,
+        };
         Results {
             format: FORMAT,
             started_at: String::new(),

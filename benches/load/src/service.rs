@@ -1,4 +1,4 @@
-//! API clients, each with its own connection and one request in flight.
+//! API clients, each with one request in flight.
 
 mod grpc;
 mod http;
@@ -37,6 +37,14 @@ impl Caller {
             }
         };
         caller.with_context(|| format!("target '{}'", target.name))
+    }
+
+    /// Returns another client on the same connection. Only gRPC has several calls in flight on one.
+    pub(crate) fn share(&self) -> Option<Self> {
+        match self {
+            Self::Grpc(grpc) => Some(Self::Grpc(grpc.clone())),
+            Self::LakeFs(_) | Self::S3(_) => None,
+        }
     }
 
     /// Creates the repository unless it exists.

@@ -52,17 +52,25 @@ pub(crate) fn summary(workloads: &[Measured]) -> String {
 const HEADER: [&str; 9] =
     ["target", "calls/s", "items/s", "median", "99 %", "99.9 %", "CPU a call", "memory", "of an empty call"];
 
-fn conditions(measured: &Measured) -> String {
-    let clients = match measured.clients {
-        1 => "1 client".to_owned(),
-        clients => format!("{clients} clients"),
-    };
+/// Describes the clients of a workload and their pace.
+pub(crate) fn load(measured: &Measured) -> String {
+    let clients = counted(measured.clients, "client");
+    let shared = |connections| format!(" on {}", counted(connections, "gRPC connection"));
+    let connections = measured.connections.map_or_else(String::new, shared);
     let rate = measured.rate.map_or_else(String::new, |rate| format!(", {} calls/s due", number(rate)));
+    format!("{clients}{connections}{rate}")
+}
+
+fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+fn conditions(measured: &Measured) -> String {
     let rounds = measured.targets[0].rounds.len();
     let rounds = if rounds == 1 { "1 round".to_owned() } else { format!("medians of {rounds} rounds") };
     let syncs = Spread::of(measured.syncs_per_s.iter().copied());
     let syncs = syncs.map_or_else(String::new, |syncs| format!(", {} fdatasync/s", number(syncs.median)));
-    format!("{clients}{rate}, {rounds}{syncs}")
+    format!("{}, {rounds}{syncs}", load(measured))
 }
 
 fn row(series: &Series) -> Vec<String> {
@@ -198,6 +206,7 @@ mod tests {
         Measured {
             workload: "stat".into(),
             clients: 32,
+            connections: None,
             rate: None,
             syncs_per_s: vec![100.0, 300.0, 200.0],
             targets: vec![series("braid", &[4000, 2000, 4400]), series("lakefs", &[2000, 1000, 2000])],

@@ -3,6 +3,7 @@
 use braid_types::{BranchName, ObjectPath, RepositoryName};
 
 use super::server::{Key, Server};
+use crate::tcp_proxy::TcpProxy;
 
 /// Runs the harness with the same key for all targets. Returns its output or its error.
 async fn bench(key: &Key, arguments: &[&str]) -> Result<String, String> {
@@ -85,6 +86,27 @@ async fn a_lake_is_extended_and_measured_at_a_fixed_rate() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn clients_share_connections_if_asked_to() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, key) = Server::first(data.path()).await;
+    bench(&key, &["load", "--target", &format!("grpc://{}", server.grpc), "--objects", "300"]).await.unwrap();
+    for (option, connections, title) in [
+        (&[][..], 5, "stat: 5 clients, "),
+        (&["--connections", "2"], 2, "stat: 5 clients on 2 gRPC connections, "),
+        (&["--connections", "9"], 5, "stat: 5 clients, "),
+    ] {
+        let proxy = TcpProxy::open().await;
+        proxy.set_target(server.grpc);
+        let grpc = format!("grpc://{}", proxy.address());
+        let run = ["run", "stat", "--target", &grpc, "--objects", "300", "--clients", "5"];
+        let printed = bench(&key, &[&run, option, &QUICK[4..]].concat()).await.unwrap();
+        assert!(printed.contains(title) && !printed.contains("failed"), "{printed}");
+        // One more checks that the lake is there.
+        assert_eq!(proxy.connections(), connections + 1, "{option:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_missing_object_is_a_wrong_answer_by_every_api() {
     let data = tempfile::tempdir().unwrap();
     let (server, key) = Server::first(data.path()).await;
@@ -134,6 +156,7 @@ async fn what_cannot_be_measured_is_refused_before_anything_is_called() {
     for (arguments, reason) in [
         (&["stat", "--target", "grpc://a:1", "--target", "grpc://b:1"][..], "two targets are named 'braid'"),
         (&["merge", "--target", "s3+http://a:1/lake"], "not supported by the S3 API"),
+        (&["stat", "--target", "s3+http://a:1/lake", "--connections", "1"], "needs a grpc:// target"),
         (&["import", "--target", "grpc://a:1"], "--import-from"),
         (&["stat", "--target", "grpc://a:1", "--process", "lakefs=1"], "there is no target 'lakefs'"),
         (&["stat", "--target", "lakefs+http://a:1"], "LAKEFS_ACCESS_KEY_ID"),

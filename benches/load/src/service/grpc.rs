@@ -12,7 +12,8 @@ use super::data;
 use crate::call::{Answer, Failure, Request};
 use crate::key::Key;
 
-/// A client with its own connection.
+/// A client. Clones share its connection.
+#[derive(Clone)]
 pub(crate) struct Grpc {
     client: Client,
     repository: RepositoryName,
