@@ -22,22 +22,9 @@ impl Batch {
     /// Numbers events starting at `first`, and splits them into batches that each fit one value of the
     /// key-value store.
     pub fn split(first: u64, events: Vec<Event>) -> Vec<Self> {
-        Self::of_size(FULL_BYTES, first, events.into_iter().map(StoredEvent::from))
-    }
-
-    pub(crate) fn of_size(full: usize, first: u64, rows: impl Iterator<Item = StoredEvent>) -> Vec<Self> {
-        let (mut batches, mut bytes) = (Vec::<Self>::new(), 0);
-        for (first, row) in (first..).zip(rows) {
-            let size = row.encoded_len();
-            match batches.last_mut() {
-                Some(batch) if bytes < full => batch.rows.push(row),
-                _ => {
-                    batches.push(Self { first, rows: vec![row] });
-                    bytes = 0;
-                }
-            }
-            bytes += size;
-        }
+        let mut batcher = Batcher::new(FULL_BYTES, first);
+        let mut batches: Vec<_> = events.into_iter().filter_map(|event| batcher.push(event.into())).collect();
+        batches.extend(batcher.finish());
         batches
     }
 
@@ -51,12 +38,6 @@ impl Batch {
         self.rows.iter().map(StoredEvent::time).max().unwrap_or_default()
     }
 
-    /// Appends the batch that follows this one.
-    pub fn append(&mut self, next: Self) {
-        assert_eq!(self.end(), next.first, "a feed has no gaps");
-        self.rows.extend(next.rows);
-    }
-
     /// Decodes the events from an offset on.
     pub fn events_from(self, offset: u64) -> Result<Vec<Event>> {
         self.rows
@@ -64,5 +45,38 @@ impl Batch {
             .skip(offset.saturating_sub(self.first) as usize)
             .map(StoredEvent::into_event)
             .collect()
+    }
+}
+
+/// Collects consecutive events into batches of a given size.
+pub(crate) struct Batcher {
+    /// Size in bytes at which a batch accepts no more events.
+    full: usize,
+    open: Batch,
+    bytes: usize,
+}
+
+impl Batcher {
+    pub(crate) fn new(full: usize, first: u64) -> Self {
+        Self { full, open: Batch { first, rows: Vec::new() }, bytes: 0 }
+    }
+
+    /// Returns the offset of the next event.
+    pub(crate) fn end(&self) -> u64 {
+        self.open.end()
+    }
+
+    /// Adds an event. If that begins a new batch, returns the full one.
+    pub(crate) fn push(&mut self, row: StoredEvent) -> Option<Batch> {
+        let next = Self::new(self.full, self.end());
+        let full = (self.bytes >= self.full).then(|| std::mem::replace(self, next).open);
+        self.bytes += row.encoded_len();
+        self.open.rows.push(row);
+        full
+    }
+
+    /// Returns the last batch, unless there was no event.
+    pub(crate) fn finish(self) -> Option<Batch> {
+        Some(self.open).filter(|open| !open.rows.is_empty())
     }
 }

@@ -3,9 +3,10 @@
 //! A segment's bounds are stored before its file is written. A late writer, or a retry after a crash, writes
 //! the same bytes under the same name, so no event is in two files.
 
+use std::iter::once;
 use std::time::Duration;
 
-use braid_events::{Batch, encode_segment};
+use braid_events::{Batch, Segment, encode_segment};
 use braid_kv::ScanOptions;
 use braid_types::{Result, Time};
 use bytes::Bytes;
@@ -23,6 +24,8 @@ use crate::view::scan_all;
 
 /// Number of rows deleted in one transaction.
 const DELETED_ROWS: usize = 10_000;
+/// Number of sequencer transactions between two searches for a full segment. They hold nearly as many events as one.
+const TRANSACTIONS_PER_SEAL: u64 = 32;
 const DAY_SECONDS: u64 = 24 * 3600;
 
 impl Context {
@@ -63,35 +66,47 @@ impl Due {
     }
 }
 
-fn joined(mut events: Batch, rows: Vec<Bytes>) -> Result<Batch> {
-    for row in rows {
-        events.append(Batch::from_row(&row)?);
-    }
-    Ok(events)
-}
-
 impl Sealer<'_> {
     async fn run(&mut self) -> Result<()> {
-        self.context.catch_up(self.repository).await?;
-        while self.seal().await? {}
+        self.catch_up().await?;
+        self.seal_all(self.context.settings.segment_age).await?;
         self.expire().await
     }
 
-    /// Seals one segment if one is due.
-    async fn seal(&mut self) -> Result<bool> {
-        let Some(Due { first, rows, mut keys }) = self.due().await? else { return Ok(false) };
-        let pool = self.context.pool();
-        let events = pool.run(move || joined(first, rows)).await?;
+    /// Sequences all changes acknowledged before the call. A backlog may take longer than the lease lasts, and its batches
+    /// would fill the key-value store, so full segments are sealed meanwhile. Sequencing goes on if that fails.
+    async fn catch_up(&mut self) -> Result<()> {
+        let mut done = self.context.sequence(self.repository).await?;
+        let (begun, mut transactions, mut sealed) = (done.snapshot.timestamp(), 1_u64, Ok(()));
+        while done.is_behind(begun) {
+            drop(done);
+            self.lease.keep(self.context).await?;
+            if sealed.is_ok() && transactions.is_multiple_of(TRANSACTIONS_PER_SEAL) {
+                sealed = self.seal_all(Duration::MAX).await;
+            }
+            done = self.context.sequence(self.repository).await?;
+            transactions += 1;
+        }
+        sealed
+    }
+
+    async fn seal_all(&mut self, age: Duration) -> Result<()> {
+        while self.seal(age).await? {}
+        Ok(())
+    }
+
+    /// Seals one segment if one is full, or its first batch has this age.
+    async fn seal(&mut self, age: Duration) -> Result<bool> {
+        let Some(Due { first, rows, mut keys }) = self.due(age).await? else { return Ok(false) };
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
-        let mut segment = SegmentRecord {
-            first: events.first,
-            end: events.end(),
-            time: events.time().seconds,
-            ..SegmentRecord::default()
-        };
+        let offset = first.first;
+        let name = format!("{id}/{offset:020}.parquet");
+        let batches = once(Ok(first)).chain(rows.into_iter().map(|row| Batch::from_row(&row)));
+        let Segment { content, footer, end, time } =
+            self.context.pool().run(move || encode_segment(&name, offset, batches)).await?;
+        let mut segment =
+            SegmentRecord { first: offset, end, time: time.seconds, ..SegmentRecord::default() };
         self.write(Some((FeedKey::Intent.key(id, "", 0), &segment)), &[]).await?;
-        let name = format!("{id}/{:020}.parquet", segment.first);
-        let (content, footer) = pool.run(move || encode_segment(&name, events)).await?;
         store.write(&footer.name, content).await?;
         segment.footer = footer;
         keys.push(FeedKey::Intent.key(id, "", 0));
@@ -99,7 +114,7 @@ impl Sealer<'_> {
     }
 
     /// Returns the batches of the next segment, if it is old enough or full.
-    async fn due(&self) -> Result<Option<Due>> {
+    async fn due(&self, age: Duration) -> Result<Option<Due>> {
         let (id, settings, snapshot) =
             (&self.repository.id, &self.context.settings, self.context.snapshot().await?);
         let Some(first) = load_first::<Batch>(&snapshot, &FeedKey::Batch.range(id)).await? else {
@@ -107,8 +122,7 @@ impl Sealer<'_> {
         };
         let intent = load_row::<SegmentRecord>(&snapshot, &FeedKey::Intent.key(id, "", 0)).await?;
         let intended_last = intent.map(|intent| FeedKey::Batch.key(id, "", intent.end));
-        let is_due =
-            intended_last.is_some() || self.context.now().since(first.time()) >= settings.segment_age;
+        let is_due = intended_last.is_some() || self.context.now().since(first.time()) >= age;
         let keys = vec![FeedKey::Batch.key(id, "", first.end())];
         let (mut due, mut bytes) = (Due { first, rows: Vec::new(), keys }, 0);
         loop {

@@ -37,12 +37,19 @@ pub(super) struct Sequenced {
     pub(super) stopped_at: Option<Timestamp>,
 }
 
+impl Sequenced {
+    /// Returns whether changes from before `timestamp` may remain.
+    pub(super) fn is_behind(&self, timestamp: Timestamp) -> bool {
+        self.stopped_at.is_some_and(|stamp| stamp < timestamp)
+    }
+}
+
 impl Context {
     /// Sequences all changes acknowledged before the call. Returns the feed's end.
     pub(crate) async fn catch_up(&self, repository: &RepositoryRecord) -> Result<u64> {
         let mut done = self.sequence(repository).await?;
         let begun = done.snapshot.timestamp();
-        while done.stopped_at.is_some_and(|stamp| stamp < begun) {
+        while done.is_behind(begun) {
             done = self.sequence(repository).await?;
         }
         Ok(done.newest.end)

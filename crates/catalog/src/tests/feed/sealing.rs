@@ -1,8 +1,12 @@
 //! Segments: crashes of the sealer, and retention.
 
-use braid_types::{Code, EventFilter, RepositoryOptions};
+use braid_types::{Code, EventFilter, RepositoryId, RepositoryOptions, Result};
+use bytes::Bytes;
 
 use super::{DAY, after, merged, rows_in};
+use crate::attempt::finish;
+use crate::load::load_feed_head;
+use crate::record::feed::FeedKey;
 use crate::storage::Folder;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Lake, repo};
@@ -34,6 +38,50 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
             "step {step}"
         );
     }
+}
+
+/// Number of changes in a backlog.
+const BACKLOG: u64 = 200;
+
+fn backlog_paths() -> impl Iterator<Item = String> {
+    (0..BACKLOG).map(|number| format!("{number:03}"))
+}
+
+async fn with_backlog() -> (Lake, RepositoryId) {
+    let lake = Lake::new().await;
+    for path in backlog_paths() {
+        lake.put("main", &path, "1").await;
+    }
+    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    (lake, id)
+}
+
+async fn feed_end(lake: &Lake, id: &RepositoryId) -> Result<u64> {
+    Ok(load_feed_head(&lake.catalog.snapshot().await?, id).await?.end)
+}
+
+#[tokio::test]
+async fn a_backlog_is_sealed_while_it_is_sequenced() {
+    let (lake, id) = with_backlog().await;
+    let end_at_first_file = async {
+        while files(&lake) == 0 {
+            tokio::task::yield_now().await;
+        }
+        feed_end(&lake, &id).await
+    };
+    let (_, end) = tokio::try_join!(lake.catalog.seal_feeds(), end_at_first_file).unwrap();
+    assert!(end < BACKLOG, "{end} events were sequenced first");
+    assert!(lake.events().await.into_iter().skip(1).map(|event| event.path).eq(backlog_paths()));
+}
+
+#[tokio::test]
+async fn a_backlog_is_sequenced_even_if_it_cannot_be_sealed() {
+    let (lake, id) = with_backlog().await;
+    let mut txn = lake.catalog.begin().await.unwrap();
+    txn.put(FeedKey::Intent.key(&id, "", 0), Bytes::new());
+    finish(txn, "intent").await.unwrap().into_result().unwrap();
+    assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!((feed_end(&lake, &id).await.unwrap(), files(&lake)), (BACKLOG + 1, 0));
 }
 
 #[tokio::test]
