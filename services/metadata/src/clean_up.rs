@@ -7,6 +7,7 @@ use std::time::Duration;
 use braid_types::Error;
 use tokio_util::sync::CancellationToken;
 
+use crate::blocking::may_block;
 use crate::imports;
 use crate::service::Core;
 
@@ -81,7 +82,7 @@ async fn every(core: &Core, task: Task, stop: &CancellationToken) {
         let pause = jittered(task.interval(core), u16::from_be_bytes(core.random.bytes()));
         let tick = async {
             tokio::time::sleep(pause).await;
-            task.run(core).await;
+            may_block(Box::pin(task.run(core))).await;
         };
         tokio::select! {
             () = stop.cancelled() => return,

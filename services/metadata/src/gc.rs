@@ -6,6 +6,7 @@ use braid_objects::PresignGetOptions;
 use braid_types::{Error, RepositoryName};
 use braid_wire::{ExportGcRoots, GcExport};
 
+use crate::blocking::may_block;
 use crate::clean_up::count;
 use crate::service::Core;
 use crate::store_error::store_error;
@@ -30,7 +31,9 @@ impl Core {
                 tracing::warn!(%repository, %error, "garbage collection was interrupted; will resume later");
             }
         };
-        tokio::spawn(self.calls.shutdown().draining.clone().run_until_cancelled_owned(run));
+        tokio::spawn(
+            self.calls.shutdown().draining.clone().run_until_cancelled_owned(may_block(Box::pin(run))),
+        );
     }
 
     /// Takes over the collections whose process has stopped.

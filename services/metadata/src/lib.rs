@@ -4,6 +4,7 @@ mod address;
 mod apply;
 mod authentication;
 mod background;
+mod blocking;
 mod call_handler;
 mod change_metrics;
 mod clean_up;
