@@ -76,6 +76,11 @@ impl DataCursor {
         self.records.next()
     }
 
+    /// Moves before the current record, so that [`next`](Self::next) returns it again.
+    pub fn step_back(&mut self) {
+        self.records.step_back();
+    }
+
     /// Returns the current key, if the last operation was a [`next`](Self::next) that returned a record.
     pub fn key(&self) -> Option<&[u8]> {
         self.records.key()

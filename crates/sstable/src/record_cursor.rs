@@ -73,6 +73,13 @@ impl<B: Blocks> RecordCursor<B> {
         Ok(self.record())
     }
 
+    /// Moves before the current record, if there is one.
+    pub(crate) fn step_back(&mut self) {
+        if self.position == Position::At {
+            self.position = Position::Before;
+        }
+    }
+
     #[inline]
     pub(crate) fn record(&self) -> Option<Record<'_>> {
         (self.position == Position::At).then(|| (self.block.user_key(), self.block.value()))

@@ -25,9 +25,9 @@ pub trait Cursor: Send {
     /// Returns the next record, or `None` at the end and from then on until a seek.
     async fn next(&mut self) -> Result<Option<Record>, TreeError>;
 
-    /// Does what [`next`](Self::next) does if that takes no read, and saves its allocation. `Pending` means that `next` must be
-    /// called; nothing is woken.
-    fn next_ready(&mut self) -> Poll<Result<Option<Record>, TreeError>>;
+    /// Passes following records to `take` as key and stored value, without a copy, until it returns false; that record stays the
+    /// next. May stop earlier, and does so before any read, any error and the end, which are left to [`next`](Self::next).
+    fn take_ready(&mut self, take: &mut dyn FnMut(&[u8], &[u8]) -> bool);
 
     /// Announces which records the caller will consume, so that reads can be sized to fit. This is only a
     /// hint, and it replaces the previous one.
@@ -64,8 +64,6 @@ pub struct TreeCursor {
     ahead: ReadAhead,
     /// The read in flight.
     fetch: Option<Fetch>,
-    /// Whether `fetch` is to be polled before the next step: once for each block.
-    is_poll_due: bool,
     /// The corruption error that the cursor hit.
     failed: Option<TreeError>,
 }
@@ -106,7 +104,6 @@ impl TreeCursor {
             open: None,
             ahead: ReadAhead::default(),
             fetch: None,
-            is_poll_due: false,
             failed: None,
         }
     }
@@ -353,7 +350,7 @@ impl Cursor for TreeCursor {
                 None => return Ok(None),
                 Some(Step::Fetch) => self.fetch().await?,
                 Some(Step::Record { record, is_new_block }) => {
-                    if std::mem::take(&mut self.is_poll_due) || is_new_block {
+                    if is_new_block {
                         self.poll_fetch().await;
                     }
                     return Ok(Some(record));
@@ -362,18 +359,15 @@ impl Cursor for TreeCursor {
         }
     }
 
-    fn next_ready(&mut self) -> Poll<Result<Option<Record>, TreeError>> {
-        if self.is_poll_due {
-            return Poll::Pending;
-        }
-        match self.step()? {
-            None => Poll::Ready(Ok(None)),
-            Some(Step::Fetch) => Poll::Pending,
-            Some(Step::Record { record, is_new_block }) => {
-                self.is_poll_due = is_new_block && self.fetch.is_some();
-                Poll::Ready(Ok(Some(record)))
+    fn take_ready(&mut self, take: &mut dyn FnMut(&[u8], &[u8]) -> bool) {
+        let (None, Some(open)) = (&self.failed, &mut self.open) else { return };
+        open.take_from_block(|key, value| {
+            let is_taken = self.until.as_deref().is_none_or(|until| key < until) && take(key, value);
+            if is_taken {
+                self.ahead.took();
             }
-        }
+            is_taken
+        });
     }
 
     fn expect(&mut self, wanted: Wanted) {

@@ -62,7 +62,7 @@ pub use format::TreeFormat;
 pub use insert::insert_tree;
 pub use keys::{key_after, prefix_end};
 pub use labelled::{LabelledReader, LabelledRecord, LabelledWriter, Labels, identify_unlabelled};
-pub use list::{ListPage, ListQuery, Listed, list_page};
+pub use list::{ListPage, ListQuery, Listed, ListedItems, list_page};
 pub use lookup::lookup;
 pub use merge::{Choices, Conflict, Merge, MergeResult, Side, Strategy, merge};
 pub use merge_lookup::MergeLookup;
@@ -73,7 +73,6 @@ pub use pool::Pool;
 pub use port::{Known, RangeStore, TreeId, open_tree};
 pub use range_file::{open_range, open_range_index, range_blocks, read_range_block, verify_range};
 pub use record::{Change, Record};
-
 pub use roll_up::{Changed, DirectoryQuery, PrefixChanges, RollUp};
 pub use run::Bounds;
 pub use usage::{Usage, count_between, usage, usage_between};

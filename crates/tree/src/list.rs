@@ -1,10 +1,11 @@
 //! Pages of a listing, with common prefixes.
 
-use std::task::Poll;
+mod items;
 
 use bytes::Bytes;
 
-use crate::{Cursor, Record, TreeError, Wanted, key_after, prefix_end};
+use crate::{Cursor, TreeError, Wanted, key_after, prefix_end};
+pub use items::{Listed, ListedItems};
 
 /// The parameters of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -24,24 +25,20 @@ impl ListQuery {
     fn delimiter(&self) -> Option<&Bytes> {
         self.delimiter.as_ref().filter(|delimiter| !delimiter.is_empty())
     }
-}
 
-/// One item of a listing.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Listed {
-    /// A path.
-    Record(Record),
-    /// All paths with this prefix.
-    CommonPrefix(Bytes),
-}
+    #[inline]
+    fn covers(&self, key: &[u8]) -> bool {
+        // Comparing with an empty slice is slow on some processors.
+        self.prefix.is_empty() || key.starts_with(&self.prefix)
+    }
 
-impl Listed {
-    /// Returns the item's name: the path or the common prefix.
-    pub fn name(&self) -> &Bytes {
-        match self {
-            Self::Record(record) => &record.key,
-            Self::CommonPrefix(prefix) => prefix,
-        }
+    /// Returns the length of a key's common prefix, if the key starts with the prefix and has a delimiter after it.
+    #[inline]
+    fn common_prefix_len(&self, key: &[u8]) -> Option<usize> {
+        let delimiter = self.delimiter()?;
+        let rest = key.strip_prefix(&self.prefix[..])?;
+        let at = rest.windows(delimiter.len()).position(|window| window == delimiter)?;
+        Some(self.prefix.len() + at + delimiter.len())
     }
 }
 
@@ -49,7 +46,7 @@ impl Listed {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ListPage {
     /// The items, in order.
-    pub items: Vec<Listed>,
+    pub items: ListedItems,
     /// The `after` value for the next page; `None` if there are no more items.
     pub next_after: Option<Bytes>,
 }
@@ -65,24 +62,24 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
     cursor.expect(Wanted { end: prefix_end(&query.prefix), first, most: Some(most) });
     cursor.seek(&start).await?;
     loop {
-        let next = match cursor.next_ready()? {
-            Poll::Ready(next) => next,
-            Poll::Pending => cursor.next().await?,
-        };
-        let Some(record) = next else { break };
-        // Comparing with an empty slice is slow on some processors.
-        if !query.prefix.is_empty() && !record.key.starts_with(&query.prefix) {
-            break;
-        }
+        cursor.take_ready(&mut |key, value| {
+            let is_listed =
+                page.items.len() < query.limit && query.covers(key) && query.common_prefix_len(key).is_none();
+            if is_listed {
+                page.items.push_record(key, value);
+            }
+            is_listed
+        });
+        let Some(record) = cursor.next().await?.filter(|record| query.covers(&record.key)) else { break };
         if page.items.len() == query.limit {
-            page.next_after = page.items.last().map(|item| item.name().clone());
+            page.next_after = Some(Bytes::copy_from_slice(page.items.name(query.limit - 1)));
             break;
         }
         let Some(prefix) = common_prefix(&record.key, query) else {
-            page.items.push(Listed::Record(record));
+            page.items.push_record(&record.key, record.value.as_bytes());
             continue;
         };
-        page.items.push(Listed::CommonPrefix(prefix.clone()));
+        page.items.push_common_prefix(&prefix);
         let Some(end) = prefix_end(&prefix) else {
             break;
         };
@@ -104,11 +101,7 @@ pub(crate) fn start(query: &ListQuery) -> Option<Bytes> {
     Some(start.max(query.prefix.clone()))
 }
 
-/// Returns the common prefix of a key, if the key starts with the query's prefix and has a delimiter after
-/// it.
+/// Returns the common prefix of a key, if it has one.
 pub(crate) fn common_prefix(key: &Bytes, query: &ListQuery) -> Option<Bytes> {
-    let delimiter = query.delimiter()?;
-    let rest = key.strip_prefix(&query.prefix[..])?;
-    let at = rest.windows(delimiter.len()).position(|window| window == delimiter)?;
-    Some(key.slice(..query.prefix.len() + at + delimiter.len()))
+    query.common_prefix_len(key).map(|length| key.slice(..length))
 }

@@ -8,7 +8,7 @@ use braid_types::RangeId;
 use bytes::Bytes;
 
 use crate::arena::Arena;
-use crate::{RangeDescriptor, Record, TreeError, Value};
+use crate::{RangeDescriptor, Record, TreeError, Value, value};
 
 /// A range with some or all of its blocks in memory.
 pub(crate) struct OpenRange {
@@ -139,6 +139,19 @@ impl OpenRange {
             if !self.enter().map_err(|found| TreeError::corruption(self.id, &found))? {
                 return Ok(Stepped::Unread);
             }
+        }
+    }
+
+    /// Passes the remaining records of the current block to `take`, until it refuses one, which stays the next. Stops before a
+    /// record that is damaged: [`step`](Self::step) reports it.
+    #[inline]
+    pub(crate) fn take_from_block(&mut self, mut take: impl FnMut(&[u8], &[u8]) -> bool) {
+        let Some(records) = &mut self.records else { return };
+        while let Ok(Some((key, value))) = records.next() {
+            if value::data(value).is_err() || !take(key, value) {
+                return records.step_back();
+            }
+            self.met_max_key = self.max_key == key;
         }
     }
 

@@ -1,7 +1,6 @@
 //! An ordered cursor over a whole stack. It opens each interval lazily.
 
 use std::sync::Arc;
-use std::task::Poll;
 
 use async_trait::async_trait;
 use braid_kv::Snapshot;
@@ -99,9 +98,10 @@ impl Cursor for Composed {
         self.wanted = wanted;
     }
 
-    fn next_ready(&mut self) -> Poll<Result<Option<Record>, TreeError>> {
-        let ready = self.entered.as_mut().map(Overlay::next_of_tree).transpose()?.flatten();
-        ready.map_or(Poll::Pending, |record| Poll::Ready(Ok(Some(record))))
+    fn take_ready(&mut self, take: &mut dyn FnMut(&[u8], &[u8]) -> bool) {
+        if let Some(entered) = &mut self.entered {
+            entered.take_ready(take);
+        }
     }
 
     async fn next(&mut self) -> Result<Option<Record>, TreeError> {

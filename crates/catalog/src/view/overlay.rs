@@ -1,7 +1,5 @@
 //! An ordered cursor over one interval of a stack: staged layers on top of a tree.
 
-use std::task::Poll;
-
 use braid_tree::{Cursor, Record, TreeCursor, TreeError, TreeId, Wanted};
 use bytes::Bytes;
 
@@ -104,15 +102,17 @@ impl Overlay {
         }
     }
 
-    /// Returns the next record if it is the tree's, and that is known without a read.
-    pub(crate) fn next_of_tree(&mut self) -> Result<Option<Record>, TreeError> {
-        if let (None, Some(tree), false) = (&self.ahead, &mut self.tree, self.is_tree_done)
-            && let Poll::Ready(next) = tree.cursor.next_ready()?
-        {
-            self.ahead = next.and_then(|record| tree.shifted(record));
-            self.is_tree_done = self.ahead.is_none();
-        }
-        Ok(self.ahead.take_if(|record| self.layers.are_known_after(&record.key)))
+    /// As [`Cursor::take_ready`], for the tree's records that are known to come before all staged ones.
+    pub(crate) fn take_ready(&mut self, take: &mut dyn FnMut(&[u8], &[u8]) -> bool) {
+        let (None, Some(tree), false) = (&self.ahead, &mut self.tree, self.is_tree_done) else { return };
+        let (layers, shift, mut moved) = (&self.layers, &tree.shift, Vec::new());
+        tree.cursor.take_ready(&mut |key, value| {
+            if shift.until().is_some_and(|until| key >= &until[..]) {
+                return false;
+            }
+            let path = shift.up_in(key, &mut moved);
+            layers.are_known_after(path) && take(path, value)
+        });
     }
 
     async fn tree_peek(&mut self) -> Result<Option<Bytes>, TreeError> {

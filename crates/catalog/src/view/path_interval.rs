@@ -110,6 +110,17 @@ impl LayerInterval {
         }
         joined(&self.top, &key[self.there.len()..])
     }
+
+    /// As [`up`](Self::up), without an allocation for each path: one that differs is written to `buffer`.
+    pub(crate) fn up_in<'a>(&self, key: &'a [u8], buffer: &'a mut Vec<u8>) -> &'a [u8] {
+        if !self.is_moved {
+            return key;
+        }
+        buffer.clear();
+        buffer.extend_from_slice(&self.top);
+        buffer.extend_from_slice(&key[self.there.len()..]);
+        buffer
+    }
 }
 
 /// Partitions all paths into ordered intervals, given layers (newest first) over a tree. Each structural

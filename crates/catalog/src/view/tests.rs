@@ -160,7 +160,7 @@ impl World {
         let (mut cursor, mut listed) = (self.view.cursor(&self.snapshot), Vec::new());
         loop {
             let page = list_page(&mut *cursor, &query).await.unwrap();
-            for item in page.items {
+            for item in page.items.into_vec() {
                 if let Listed::Record(record) = &item {
                     let path = String::from_utf8(record.key.to_vec()).unwrap();
                     assert_eq!(Some(&record.entry().unwrap().size), self.expected.get(&path), "{path}");

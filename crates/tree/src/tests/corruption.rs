@@ -9,8 +9,8 @@ use proptest::prelude::*;
 use super::support::*;
 use crate::range_file::user_properties;
 use crate::{
-    Cursor, FileId, Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, Value, lookup,
-    metarange, verify_range,
+    Cursor, FileId, ListQuery, Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, Value,
+    list_page, lookup, metarange, verify_range,
 };
 
 fn tree() -> (Stored, TreeId, Vec<Record>) {
@@ -128,18 +128,25 @@ fn ranges_and_metaranges_are_not_taken_for_each_other() {
 
 /// Creates a tree of one hand-written range, whose properties may be wrong.
 fn crafted(value: &[u8], max_key: &str) -> (Stored, TreeId, FileId) {
+    crafted_of(&[value], max_key)
+}
+
+/// As [`crafted`], with these values under the keys `a`, `b` and so on.
+fn crafted_of(values: &[&[u8]], max_key: &str) -> (Stored, TreeId, FileId) {
     let (stored, format) = (Stored::new(), small_format());
     let range = RangeDescriptor {
         min_key: "a".into(),
         max_key: max_key.to_owned().into(),
         id: RangeId::from_bytes([1; 32]),
-        size: 1,
-        count: 1,
+        size: values.len() as u64,
+        count: values.len() as u64,
         data_bytes: None,
     };
     let mut writer = Writer::new(format.table);
-    writer.add(b"a", value).unwrap();
-    let properties = user_properties("ranges", b"a", max_key.as_bytes(), 1, 1);
+    for (key, value) in (b'a'..).zip(values) {
+        writer.add(&[key], value).unwrap();
+    }
+    let properties = user_properties("ranges", b"a", max_key.as_bytes(), range.count, range.count);
     stored.memory.set_file(range.id, writer.finish(&properties).unwrap());
     let (id, file) = metarange::encode(std::slice::from_ref(&range), format.table);
     stored.memory.set_file(id, file);
@@ -165,6 +172,20 @@ fn a_value_without_framing_is_refused() {
     assert!(is_corrupt(&block_on(lookup(&*stored.store, tree, b"a")), range));
     let edits = Edits::from([(Bytes::from_static(b"a"), Some(Item { content: 0, place: 0 }))]);
     assert!(is_corrupt(&stored.try_fold(&small_format(), tree, &edits), range));
+}
+
+#[test]
+fn a_listing_meets_the_same_damage_inside_a_block() {
+    let value = Value::framed(b"i", b"d");
+    let (good, query) = (&value.as_bytes()[..], ListQuery { limit: 10, ..ListQuery::default() });
+    let list = |stored: &Stored, tree| block_on(list_page(&mut stored.cursor(tree), &query));
+    for (values, max_key) in [([good, b"\x40short", good], "c"), ([good, b"", good], "c"), ([good; 3], "z")] {
+        let (stored, tree, range) = crafted_of(&values, max_key);
+        assert!(is_corrupt(&list(&stored, tree), range), "{values:?} up to {max_key}");
+    }
+    let (stored, tree, _) = crafted_of(&[good; 3], "c");
+    let items = list(&stored, tree).unwrap().items;
+    assert!(matches!(items.entry_view(1), Err(TreeError::Malformed { key, .. }) if key == "b"));
 }
 
 #[test]

@@ -51,7 +51,7 @@ proptest! {
         let has_more = limit > 0 && wanted.len() > limit;
         wanted.truncate(limit);
         prop_assert_eq!(page.next_after, wanted.last().map(|(name, _)| name.clone()).filter(|_| has_more));
-        prop_assert_eq!(page.items, wanted.into_iter().map(|(_, item)| item).collect::<Vec<_>>());
+        prop_assert_eq!(page.items.into_vec(), wanted.into_iter().map(|(_, item)| item).collect::<Vec<_>>());
     }
 
     #[test]
@@ -64,7 +64,7 @@ proptest! {
         let mut found = Vec::new();
         loop {
             let page = block_on(list_page(&mut cursor, &query)).unwrap();
-            found.extend(page.items);
+            found.extend(page.items.into_vec());
             match page.next_after {
                 Some(after) => query.after = Some(after),
                 None => break,

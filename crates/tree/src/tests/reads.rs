@@ -160,7 +160,7 @@ fn a_page_is_one_read_of_as_many_blocks_as_it_has_records() {
     let (stored, tree) = one_range(50_000);
     let query = ListQuery { prefix: "path/01".into(), limit: 500, ..ListQuery::default() };
     let page = block_on(list_page(&mut stored.cursor(tree), &query)).unwrap();
-    assert_eq!((page.items.len(), page.items[0].name()), (500, &path(10_000)));
+    assert_eq!((page.items.len(), page.items.name(0)), (500, &path(10_000)[..]));
     let counts = stored.counting.take();
     assert_eq!((counts.indexes_read, counts.block_reads), (1, 1), "{counts:?}");
     let records_a_block =

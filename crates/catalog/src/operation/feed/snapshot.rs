@@ -78,7 +78,7 @@ fn listing(
     try_stream! {
         loop {
             let page = list_page(&mut *cursor, &query).await?;
-            yield page.items.into_iter().map(&event).collect::<Result<_>>()?;
+            yield page.items.into_vec().into_iter().map(&event).collect::<Result<_>>()?;
             query.after = page.next_after;
             if query.after.is_none() {
                 break;

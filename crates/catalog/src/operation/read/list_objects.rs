@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
-use braid_tree::{Cursor, EntryView, ListQuery, Listed, list_page};
+use braid_tree::{Cursor, EntryView, ListQuery, Listed, ListedItems, list_page};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
 
@@ -61,7 +61,7 @@ pub struct ObjectCursor {
 /// Consecutive items of a listing, in their stored form.
 #[derive(Debug)]
 pub struct StoredListings {
-    items: Vec<Listed>,
+    items: ListedItems,
     namespace: Arc<str>,
 }
 
@@ -74,22 +74,23 @@ impl StoredListings {
     /// Reads an item in place. `index` must be less than [`count`](Self::count).
     #[inline]
     pub fn view(&self, index: usize) -> Result<ListingView<'_>> {
-        Ok(match &self.items[index] {
-            Listed::Record(record) => ListingView::Object {
-                path: ObjectPath::text_of_key(&record.key)?,
-                entry: record.entry_view()?,
+        let name = self.items.name(index);
+        Ok(match self.items.entry_view(index)? {
+            Some(entry) => ListingView::Object {
+                path: ObjectPath::text_of_key(name)?,
+                entry,
                 namespace: &self.namespace,
             },
-            Listed::CommonPrefix(prefix) => ListingView::CommonPrefix(common_prefix(prefix)),
+            None => ListingView::CommonPrefix(common_prefix(name)),
         })
     }
 
-    fn decode(&self) -> Result<Vec<Listing>> {
+    fn decode(self) -> Result<Vec<Listing>> {
         let listing = |listed: &Listed| match listed {
             Listed::Record(record) => Object::from_record(record, &self.namespace).map(Listing::Object),
             Listed::CommonPrefix(prefix) => Ok(Listing::CommonPrefix(common_prefix(prefix))),
         };
-        self.items.iter().map(listing).collect()
+        self.items.into_vec().iter().map(listing).collect()
     }
 }
 
@@ -103,7 +104,7 @@ impl ObjectCursor {
     pub async fn next_stored(&mut self, limit: usize) -> Result<StoredListings> {
         let namespace = Arc::clone(&self.namespace);
         if self.done {
-            return Ok(StoredListings { items: Vec::new(), namespace });
+            return Ok(StoredListings { items: ListedItems::default(), namespace });
         }
         self.query.limit = limit;
         let page = list_page(&mut *self.cursor, &self.query).await?;

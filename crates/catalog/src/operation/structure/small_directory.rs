@@ -47,7 +47,7 @@ impl BranchSnapshot<'_> {
             Listed::Record(record) => record,
             Listed::CommonPrefix(_) => unreachable!("no delimiter was given"),
         };
-        let entries = page.items.into_iter().map(record).collect();
+        let entries = page.items.into_vec().into_iter().map(record).collect();
         Ok(if is_all { Contents::Few(entries) } else { Contents::Many(entries) })
     }
 }
