@@ -32,6 +32,9 @@ const CONTRACTS: [&str; 19] = [
     "braid/v1/worker.proto",
 ];
 
+/// A name for the type that `list_batch.rs` defines, and its path.
+const LIST_BATCH: (&str, &str) = (".braid.v1.ListBatch", "crate::ListBatch");
+
 fn main() -> Result<(), Box<dyn Error>> {
     // Read at run time, because checkouts that share a target folder also share this program.
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../../proto");
@@ -39,8 +42,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut descriptors = protox::compile(CONTRACTS, [&root])?;
     let set = Path::new(&env::var("OUT_DIR")?).join("braid.v1.bin");
     fs::write(set, descriptors.encode_to_vec())?;
+    stream_list_batches(&mut descriptors)?;
     fs::write(Path::new(&env::var("OUT_DIR")?).join("rpc.rs"), methods(&descriptors)?)?;
-    let mut generated = tonic_prost_build::configure().btree_map(".");
+    let mut generated = tonic_prost_build::configure().btree_map(".").extern_path(LIST_BATCH.0, LIST_BATCH.1);
     // These hold whole files, which should not be copied.
     for message in [
         "ReadFileResponse",
@@ -67,6 +71,16 @@ fn leave_listed_objects_encoded(descriptors: &mut FileDescriptorSet) -> Result<(
     Ok(())
 }
 
+/// Generates `StreamObjects` with `ListBatch` as its response, which is the same on the wire as `StreamObjectsResponse`.
+fn stream_list_batches(descriptors: &mut FileDescriptorSet) -> Result<(), Box<dyn Error>> {
+    let services = descriptors.file.iter_mut().flat_map(|file| &mut file.service);
+    let mut methods = services.flat_map(|service| &mut service.method);
+    let method =
+        methods.find(|method| method.name() == "StreamObjects").ok_or("there is no StreamObjects")?;
+    method.output_type = Some(LIST_BATCH.0.to_owned());
+    Ok(())
+}
+
 /// Returns the code of `rpc.rs`: a constant for each method that takes one message.
 fn methods(descriptors: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {
     let mut code = String::new();
@@ -76,7 +90,7 @@ fn methods(descriptors: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {
         for method in service.method.iter().filter(|method| !method.client_streaming()) {
             let kind = if method.server_streaming() { "Streaming" } else { "Unary" };
             let [request, response] = [method.input_type(), method.output_type()]
-                .map(|path| path.replace(".braid.v1.", "crate::proto::"));
+                .map(|path| path.replace(LIST_BATCH.0, LIST_BATCH.1).replace(".braid.v1.", "crate::proto::"));
             let (path, constant) =
                 (format!("/braid.v1.{name}/{}", method.name()), method.name().to_shouty_snake_case());
             writeln!(code, "/// `{path}`\npub const {constant}: super::{kind}<{request}, {response}> =")?;

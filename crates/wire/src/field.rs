@@ -31,8 +31,14 @@ pub(crate) trait Text: Sized {
 }
 
 /// Prefixes an error with the field's name.
+#[inline]
 pub(crate) fn in_field<T>(field: impl Display, read: Result<T, Error>) -> Result<T, Error> {
-    read.map_err(|error| Error::new(error.code(), error.subject(), format!("{field}: {}", error.message())))
+    read.map_err(|error| with_field(&field, &error))
+}
+
+#[cold]
+fn with_field(field: &dyn Display, error: &Error) -> Error {
+    Error::new(error.code(), error.subject(), format!("{field}: {}", error.message()))
 }
 
 /// Reads a required message.

@@ -18,6 +18,7 @@ mod gc;
 mod history;
 mod import;
 mod link_each;
+mod list_batch;
 mod list_item;
 mod merge;
 mod methods;
@@ -28,6 +29,7 @@ mod object_summary;
 mod object_view;
 mod page;
 pub mod proto;
+mod protobuf;
 mod pull;
 mod reference;
 mod refs_dump;
@@ -79,6 +81,7 @@ pub use import::{
     StartImport, StartImportWithOptions,
 };
 pub use link_each::{LinkAnswer, encoded_link_bytes};
+pub use list_batch::ListBatch;
 pub use list_item::{EncodedListItem, ListItem, ListItemEncoder, ListItemView};
 pub use merge::{CherryPick, ListMergeConflicts, Merge, MergeConflict, MergeStrategy, Revert};
 pub use methods::methods;

@@ -4,7 +4,7 @@ use braid_types::{Code, Error, PathPrefix};
 use bytes::BytesMut;
 
 use crate::field::{Field, conversions, in_field};
-use crate::page::{batch, page};
+use crate::page::page;
 use crate::proto::list_item::Item;
 use crate::{Object, ObjectView, proto};
 
@@ -90,14 +90,13 @@ impl ListItemEncoder {
 }
 
 page!(ListItem = ListObjectsResponse.items);
-batch!(ListItem = StreamObjectsResponse.items);
 conversions!(ListItem = ListItem);
 page!(EncodedListItem = ListObjectsResponse.items);
-batch!(EncodedListItem = StreamObjectsResponse.items);
 
 impl Field for EncodedListItem {
     type Wire = proto::ListItem;
 
+    #[inline]
     fn read(wire: proto::ListItem) -> Result<Self, Error> {
         let missing = || {
             Error::new(

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use braid_types::{AddressType, Code, Entry, Error, ObjectPath, Time};
-use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost_types::Timestamp;
 
 use crate::Object;
 use crate::field::{in_field, required};
+use crate::protobuf::{field_len, number_len, put_header, put_number, put_text, read_fields, text_len};
 
 const PATH: u32 = 1;
 const PHYSICAL_ADDRESS: u32 = 2;
@@ -82,6 +82,7 @@ impl<'a> ObjectView<'a> {
     }
 
     /// Reads a message. Unknown fields are skipped.
+    #[inline]
     pub(crate) fn decode(message: &'a [u8]) -> Result<Self, Error> {
         let (mut object, mut mtime) = (Self::default(), None);
         let malformed = || Error::new(Code::InvalidArgument, "", "it is not a well-formed message");
@@ -115,57 +116,23 @@ impl<'a> ObjectView<'a> {
         put_text(out, CHECKSUM, self.checksum);
         put_text(out, CONTENT_TYPE, self.content_type);
         for (key, value) in &self.metadata {
-            put_message(out, METADATA, |out| {
-                put_text(out, 1, key);
-                put_text(out, 2, value);
-            });
+            put_header(out, METADATA, pair_len(key, value));
+            put_text(out, 1, key);
+            put_text(out, 2, value);
         }
-        put_message(out, MTIME, |out| {
-            put_number(out, 1, self.mtime.seconds.cast_unsigned());
-            put_number(out, 2, self.mtime.nanos.into());
-        });
+        put_header(out, MTIME, time_len(self.mtime));
+        put_number(out, 1, self.mtime.seconds.cast_unsigned());
+        put_number(out, 2, self.mtime.nanos.into());
         put_number(out, GENERATION, self.generation);
     }
-}
 
-/// The value of a field.
-#[derive(Clone, Copy)]
-enum Value<'a> {
-    Number(u64),
-    Bytes(&'a [u8]),
-    Other,
-}
-
-impl<'a> Value<'a> {
-    fn number(self) -> Option<u64> {
-        if let Self::Number(number) = self { Some(number) } else { None }
+    /// Returns the number of bytes that [`encode`](Self::encode) appends.
+    pub(crate) fn encoded_len(&self) -> usize {
+        let texts = [self.path, self.physical_address, self.checksum, self.content_type].map(text_len);
+        let pairs = self.metadata.iter().map(|(key, value)| field_len(pair_len(key, value)));
+        let numbers = number_len(self.size) + number_len(self.generation);
+        texts.iter().sum::<usize>() + pairs.sum::<usize>() + numbers + field_len(time_len(self.mtime))
     }
-
-    fn bytes(self) -> Option<&'a [u8]> {
-        if let Self::Bytes(bytes) = self { Some(bytes) } else { None }
-    }
-
-    fn text(self) -> Option<&'a str> {
-        str::from_utf8(self.bytes()?).ok()
-    }
-}
-
-fn read_fields<'a>(mut message: &'a [u8], mut take: impl FnMut(u32, Value<'a>) -> Option<()>) -> Option<()> {
-    while !message.is_empty() {
-        let (number, wire_type) = decode_key(&mut message).ok()?;
-        let value = match wire_type {
-            WireType::Varint => Value::Number(decode_varint(&mut message).ok()?),
-            WireType::LengthDelimited => {
-                let length = usize::try_from(decode_varint(&mut message).ok()?).ok()?;
-                Value::Bytes(message.split_off(..length)?)
-            }
-            _ => skip_field(wire_type, number, &mut message, DecodeContext::default())
-                .ok()
-                .map(|()| Value::Other)?,
-        };
-        take(number, value)?;
-    }
-    Some(())
 }
 
 fn read_pair(message: &[u8]) -> Option<(&str, &str)> {
@@ -192,40 +159,10 @@ fn read_time(message: &[u8], time: &mut Timestamp) -> Option<()> {
     })
 }
 
-fn put_varint(out: &mut Vec<u8>, mut number: u64) {
-    while number >= 0x80 {
-        out.push(number as u8 | 0x80);
-        number >>= 7;
-    }
-    out.push(number as u8);
+fn pair_len(key: &str, value: &str) -> usize {
+    text_len(key) + text_len(value)
 }
 
-fn put_key(out: &mut Vec<u8>, field: u32, wire_type: WireType) {
-    put_varint(out, u64::from(field) << 3 | wire_type as u64);
-}
-
-fn put_number(out: &mut Vec<u8>, field: u32, number: u64) {
-    if number != 0 {
-        put_key(out, field, WireType::Varint);
-        put_varint(out, number);
-    }
-}
-
-fn put_text(out: &mut Vec<u8>, field: u32, text: &str) {
-    if !text.is_empty() {
-        put_key(out, field, WireType::LengthDelimited);
-        put_varint(out, text.len() as u64);
-        out.extend_from_slice(text.as_bytes());
-    }
-}
-
-fn put_message(out: &mut Vec<u8>, field: u32, write: impl FnOnce(&mut Vec<u8>)) {
-    put_key(out, field, WireType::LengthDelimited);
-    let start = out.len();
-    write(out);
-    // The length is known only now, and belongs in front.
-    let end = out.len();
-    put_varint(out, (end - start) as u64);
-    let length_bytes = out.len() - end;
-    out[start..].rotate_right(length_bytes);
+fn time_len(time: Time) -> usize {
+    number_len(time.seconds.cast_unsigned()) + number_len(time.nanos.into())
 }

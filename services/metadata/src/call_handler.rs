@@ -176,9 +176,9 @@ impl CallHandler {
     where
         T: TryFrom<W, Error = Error>,
         F: Future<Output = Result<S, Error>>,
-        S: Stream<Item = Result<Vec<I>, Error>> + Send + 'static,
+        S: Stream<Item = Result<I, Error>> + Send + 'static,
         I: Send + 'static,
-        B: From<Vec<I>> + Send + 'static,
+        B: From<I> + Send + 'static,
     {
         let deadline = Deadline::of(request.metadata());
         let batches = self.handle(Call::Read, deadline, span.clone(), request, open).await?;

@@ -25,10 +25,10 @@ use crate::call_handler::{interrupted, report, stopping, too_late};
 use crate::deadline::Deadline;
 
 /// Maximum number of items in one message.
-const MESSAGE_ITEMS: usize = 500;
+pub(crate) const MESSAGE_ITEMS: usize = 500;
 
 /// Size in bytes at which a message takes no more items.
-const MESSAGE_BYTES: usize = 1 << 20;
+pub(crate) const MESSAGE_BYTES: usize = 1 << 20;
 
 /// Time that a message waits for more items once it has one.
 const LINGER: Duration = Duration::from_millis(50);
@@ -220,9 +220,9 @@ where
     stream::try_unfold(source, next)
 }
 
-/// Converts `items` into a stream of messages.
+/// Converts `batches` into a stream of messages.
 pub(crate) fn answers<I, B>(
-    batches: impl Stream<Item = Result<Vec<I>, Error>> + Send + 'static,
+    batches: impl Stream<Item = Result<I, Error>> + Send + 'static,
     kind: Call,
     deadline: Deadline,
     draining: CancellationToken,
@@ -230,7 +230,7 @@ pub(crate) fn answers<I, B>(
 ) -> Answers<B>
 where
     I: Send + 'static,
-    B: From<Vec<I>> + Send + 'static,
+    B: From<I> + Send + 'static,
 {
     Box::pin(async_stream::stream! {
         let mut batches = pin!(batches);
@@ -252,11 +252,11 @@ where
 }
 
 async fn next_batch<I>(
-    batches: &mut (impl Stream<Item = Result<Vec<I>, Error>> + Unpin),
+    batches: &mut (impl Stream<Item = Result<I, Error>> + Unpin),
     kind: Call,
     deadline: Deadline,
     draining: &CancellationToken,
-) -> Option<Result<Vec<I>, Error>> {
+) -> Option<Result<I, Error>> {
     tokio::select! {
         biased;
         () = draining.cancelled() => Some(Err(interrupted(kind, stopping()))),
@@ -284,24 +284,6 @@ pub(crate) fn batches<I: Weigh + Send>(
                 return;
             }
         }
-    }
-}
-
-/// Splits items into batches that each fit a message.
-pub(crate) fn split<I: Weigh>(mut items: Vec<I>) -> Vec<Vec<I>> {
-    let mut batches = Vec::new();
-    loop {
-        let mut weight = 0;
-        let is_full = |item: &I| {
-            weight += item.weight();
-            weight >= MESSAGE_BYTES
-        };
-        let length = items.iter().position(is_full).map_or(items.len(), |last| last + 1).min(MESSAGE_ITEMS);
-        if length == 0 {
-            return batches;
-        }
-        let rest = items.split_off(length);
-        batches.push(std::mem::replace(&mut items, rest));
     }
 }
 
@@ -353,16 +335,6 @@ mod tests {
         let heavy = (0..5).map(|_| Ok(Item(MESSAGE_BYTES / 2))).collect();
         assert_eq!(sizes(heavy).await, [Ok(2), Ok(2), Ok(1)]);
         assert_eq!(sizes(Vec::new()).await, []);
-    }
-
-    #[test]
-    fn a_page_is_split_by_the_same_bounds() {
-        let sizes = |count, weight| {
-            split((0..count).map(|_| Item(weight)).collect()).iter().map(Vec::len).collect::<Vec<_>>()
-        };
-        assert_eq!(sizes(1001, 1), [500, 500, 1]);
-        assert_eq!(sizes(5, MESSAGE_BYTES / 2), [2, 2, 1]);
-        assert!(sizes(0, 1).is_empty());
     }
 
     #[tokio::test]

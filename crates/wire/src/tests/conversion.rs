@@ -56,8 +56,7 @@ proptest! {
         round_trips!(object.clone(), proto::Object, Object);
         let next_page_token = Some(token).filter(|token| !token.is_empty());
         let items = vec![ListItem::Object(object), ListItem::CommonPrefix(prefix)];
-        round_trips!(Page { items: items.clone(), next_page_token }, proto::ListObjectsResponse, Page<ListItem>);
-        round_trips!(items, proto::StreamObjectsResponse, Vec<ListItem>);
+        round_trips!(Page { items, next_page_token }, proto::ListObjectsResponse, Page<ListItem>);
     }
 
     #[test]

@@ -23,6 +23,7 @@ proptest! {
         let mut written = Vec::new();
         ObjectView::of(&object).encode(&mut written);
         prop_assert_eq!(&written, &proto::Object::from(object.clone()).encode_to_vec());
+        prop_assert_eq!(ObjectView::of(&object).encoded_len(), written.len());
         prop_assert_eq!(in_place(&written), Some(object));
     }
 

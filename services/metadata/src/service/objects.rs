@@ -10,16 +10,16 @@ use braid_wire::{self as wire, proto};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use tonic::{Request, Response, Status, async_trait};
 
-use super::{Core, READ_ITEMS};
+use super::Core;
 use crate::call_handler::{Answer, report, span};
 use crate::convert;
 use crate::list_options::ListOptions;
-use crate::stream::{Answers, items_of, size_limited_page, split};
+use crate::stream::{Answers, MESSAGE_BYTES, MESSAGE_ITEMS, items_of, size_limited_page};
 use crate::uploads::{Route, check_count, write_condition};
 
 #[async_trait]
 impl ObjectService for Core {
-    type StreamObjectsStream = Answers<proto::StreamObjectsResponse>;
+    type StreamObjectsStream = Answers<wire::ListBatch>;
     type StreamDownloadsStream = Answers<proto::StreamDownloadsResponse>;
     type StreamUsageStream = Answers<proto::StreamUsageResponse>;
 
@@ -64,10 +64,11 @@ impl ObjectService for Core {
             let list = list_request(asked.prefix, asked.delimiter, asked.after);
             let cursor = self.catalog.object_cursor(&asked.repository, &asked.reference, &list).await?;
             let pages = items_of(cursor, move |mut cursor| async move {
-                let items = options.list_items(cursor.next_stored(READ_ITEMS).await?).encode()?;
-                Ok((!items.is_empty()).then_some((items, cursor)))
+                let items = options.list_items(cursor.next_stored(MESSAGE_ITEMS).await?);
+                let batches = wire::ListBatch::encode_all(&items, MESSAGE_BYTES)?;
+                Ok((!batches.is_empty()).then_some((batches, cursor)))
             });
-            Ok(pages.map_ok(|items| stream::iter(split(items)).map(Ok)).try_flatten())
+            Ok(pages.map_ok(|batches| stream::iter(batches).map(Ok)).try_flatten())
         };
         self.calls.stream_batches(span, request, open).await
     }
