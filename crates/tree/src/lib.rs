@@ -72,7 +72,7 @@ pub use pending::Pending;
 pub use pool::Pool;
 pub use port::{Known, RangeStore, TreeId, open_tree};
 pub use range_file::{open_range, open_range_index, range_blocks, read_range_block, verify_range};
-pub use record::{Change, Record};
+pub use record::{Change, Record, RecordEncoder};
 pub use roll_up::{Changed, DirectoryQuery, PrefixChanges, RollUp};
 pub use run::Bounds;
 pub use usage::{Usage, count_between, usage, usage_between};

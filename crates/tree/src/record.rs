@@ -3,7 +3,8 @@
 use braid_types::Entry;
 use bytes::Bytes;
 
-use crate::{EntryView, TreeError, Value};
+use crate::arena::Arena;
+use crate::{EntryView, TreeError, Value, stored_entry, value};
 
 /// One path of a tree and its value. Clones share their bytes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,6 +51,26 @@ impl Record {
     /// As [`entry`](Self::entry).
     pub fn entry_view(&self) -> Result<EntryView<'_>, TreeError> {
         self.value.entry_view().map_err(|reason| TreeError::Malformed { key: self.key.clone(), reason })
+    }
+}
+
+/// Encodes many records into shared memory.
+#[derive(Debug, Default)]
+pub struct RecordEncoder {
+    data: Vec<u8>,
+    value: Vec<u8>,
+    arena: Arena,
+}
+
+impl RecordEncoder {
+    /// Returns the record that [`Record::new`] does.
+    pub fn encode(&mut self, path: &[u8], entry: &Entry) -> Record {
+        self.data.clear();
+        self.value.clear();
+        stored_entry::encode(entry, &mut self.data);
+        value::frame(&entry.identity(), &self.data, &mut self.value);
+        let key = self.arena.copy(path);
+        Record { key, value: Value::from_bytes(self.arena.copy(&self.value)).expect("it was just framed") }
     }
 }
 

@@ -3,10 +3,9 @@
 //! The field numbers are lakeFS's. Maps are written in key order, so that equal entries have equal bytes; unknown
 //! fields are ignored. [`EntryView`](crate::EntryView) reads what is written here.
 
-use std::collections::BTreeMap;
-
 use braid_types::{AddressType, Entry, Time};
 use prost::Message;
+use prost::encoding::{btree_map, int32, int64, message, string};
 
 use crate::protobuf::Fields;
 
@@ -18,24 +17,6 @@ pub(crate) const METADATA: u32 = 5;
 pub(crate) const ADDRESS_TYPE: u32 = 6;
 pub(crate) const CONTENT_TYPE: u32 = 7;
 
-#[derive(Clone, PartialEq, Message)]
-struct StoredEntry {
-    #[prost(string, tag = "1")]
-    address: String,
-    #[prost(message, optional, tag = "2")]
-    last_modified: Option<Timestamp>,
-    #[prost(int64, tag = "3")]
-    size: i64,
-    #[prost(string, tag = "4")]
-    e_tag: String,
-    #[prost(btree_map = "string, string", tag = "5")]
-    metadata: BTreeMap<String, String>,
-    #[prost(int32, tag = "6")]
-    address_type: i32,
-    #[prost(string, tag = "7")]
-    content_type: String,
-}
-
 /// `google.protobuf.Timestamp`.
 #[derive(Clone, Copy, PartialEq, Message)]
 struct Timestamp {
@@ -45,18 +26,27 @@ struct Timestamp {
     nanos: i32,
 }
 
-/// Encodes an entry. Sizes that exceed the format's signed 64 bits are clamped, as in the identity.
-pub(crate) fn encode(entry: &Entry) -> Vec<u8> {
-    let stored = StoredEntry {
-        address: entry.address.clone(),
-        last_modified: Some(stored_time(entry.mtime)),
-        size: i64::try_from(entry.size).unwrap_or(i64::MAX),
-        e_tag: entry.checksum.clone(),
-        metadata: entry.metadata.clone(),
-        address_type: stored_address_type(entry.address_type),
-        content_type: entry.content_type.clone(),
+/// Appends an entry. Sizes that exceed the format's signed 64 bits are clamped, as in the identity. Fields that are empty or 0 are left
+/// out, except for the time.
+pub(crate) fn encode(entry: &Entry, out: &mut Vec<u8>) {
+    let put_text = |field, text: &String, out: &mut Vec<u8>| {
+        if !text.is_empty() {
+            string::encode(field, text, out);
+        }
     };
-    stored.encode_to_vec()
+    put_text(ADDRESS, &entry.address, out);
+    message::encode(LAST_MODIFIED, &stored_time(entry.mtime), out);
+    if entry.size != 0 {
+        int64::encode(SIZE, &i64::try_from(entry.size).unwrap_or(i64::MAX), out);
+    }
+    put_text(E_TAG, &entry.checksum, out);
+    let (put, length) = (string::encode, string::encoded_len);
+    btree_map::encode(put, length, put, length, METADATA, &entry.metadata, out);
+    let address_type = stored_address_type(entry.address_type);
+    if address_type != 0 {
+        int32::encode(ADDRESS_TYPE, &address_type, out);
+    }
+    put_text(CONTENT_TYPE, &entry.content_type, out);
 }
 
 /// Returns the size in bytes that a stored entry states, without decoding the rest; `None` if the size is
@@ -92,11 +82,37 @@ fn stored_time(time: Time) -> Timestamp {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use proptest::collection::vec;
     use proptest::prelude::*;
 
     use super::*;
-    use crate::EntryView;
+    use crate::{EntryView, Record, RecordEncoder};
+
+    #[derive(Clone, PartialEq, Message)]
+    struct StoredEntry {
+        #[prost(string, tag = "1")]
+        address: String,
+        #[prost(message, optional, tag = "2")]
+        last_modified: Option<Timestamp>,
+        #[prost(int64, tag = "3")]
+        size: i64,
+        #[prost(string, tag = "4")]
+        e_tag: String,
+        #[prost(btree_map = "string, string", tag = "5")]
+        metadata: BTreeMap<String, String>,
+        #[prost(int32, tag = "6")]
+        address_type: i32,
+        #[prost(string, tag = "7")]
+        content_type: String,
+    }
+
+    fn encode(entry: &Entry) -> Vec<u8> {
+        let mut data = Vec::new();
+        super::encode(entry, &mut data);
+        data
+    }
 
     fn entries() -> impl Strategy<Value = Entry> {
         let text = ".{0,20}";
@@ -104,7 +120,8 @@ mod tests {
         let kind =
             prop::sample::select(vec![AddressType::ByPrefix, AddressType::Relative, AddressType::Full]);
         let metadata = prop::collection::btree_map(text, text, 0..5);
-        (text, kind, 0..=i64::MAX as u64, text, text, metadata, time).prop_map(
+        let size = prop_oneof![Just(0), 0..=i64::MAX as u64];
+        (text, kind, size, text, text, metadata, time).prop_map(
             |(address, address_type, size, checksum, content_type, metadata, mtime)| Entry {
                 address,
                 address_type,
@@ -159,6 +176,29 @@ mod tests {
             let data = encode(&entry);
             prop_assert_eq!(size(&data), Some(entry.size));
             prop_assert_eq!(decode(&data).unwrap(), entry);
+        }
+
+        #[test]
+        fn entries_are_written_as_by_prost(entry in entries()) {
+            let data = encode(&entry);
+            let stored = StoredEntry {
+                address: entry.address,
+                last_modified: Some(stored_time(entry.mtime)),
+                size: entry.size.cast_signed(),
+                e_tag: entry.checksum,
+                metadata: entry.metadata,
+                address_type: stored_address_type(entry.address_type),
+                content_type: entry.content_type,
+            };
+            prop_assert_eq!(data, stored.encode_to_vec());
+        }
+
+        #[test]
+        fn records_in_shared_memory_equal_single_ones(entries in vec((any::<Vec<u8>>(), entries()), 0..4)) {
+            let mut encoder = RecordEncoder::default();
+            let shared: Vec<_> = entries.iter().map(|(path, entry)| encoder.encode(path, entry)).collect();
+            let single: Vec<_> = entries.into_iter().map(|(path, entry)| Record::new(path, &entry)).collect();
+            prop_assert_eq!(shared, single);
         }
 
         #[test]

@@ -4,12 +4,15 @@
 //! data are ignored. In a range the data is an entry; in a metarange it is a range's descriptor.
 
 use braid_types::Entry;
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::Bytes;
 
 use crate::{EntryView, stored_entry};
 
 /// Maximum size of an identity or of data, in bytes.
 pub const MAX_PART_BYTES: usize = 41_943_040;
+
+/// Size of a usual entry in bytes, for the first allocation.
+const USUAL_ENTRY_BYTES: usize = 256;
 
 /// The error for bytes that are not a valid value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -43,16 +46,16 @@ pub struct Value(Bytes);
 impl Value {
     /// Encodes an entry as a value.
     pub fn of(entry: &Entry) -> Self {
-        Self::framed(&entry.identity(), &stored_entry::encode(entry))
+        let mut data = Vec::with_capacity(USUAL_ENTRY_BYTES);
+        stored_entry::encode(entry, &mut data);
+        Self::framed(&entry.identity(), &data)
     }
 
     /// Frames an identity and data. Both must be at most [`MAX_PART_BYTES`] long.
     pub fn framed(identity: &[u8], data: &[u8]) -> Self {
-        assert!(identity.len().max(data.len()) <= MAX_PART_BYTES, "callers keep to the limits of entries");
-        let mut bytes = BytesMut::with_capacity(identity.len() + data.len() + 10);
-        put_part(&mut bytes, identity);
-        put_part(&mut bytes, data);
-        Self(bytes.freeze())
+        let mut bytes = Vec::with_capacity(identity.len() + data.len() + 10);
+        frame(identity, data, &mut bytes);
+        Self(bytes.into())
     }
 
     /// Creates a value from stored bytes.
@@ -97,6 +100,7 @@ pub(crate) fn identity(value: &[u8]) -> Result<&[u8], ValueError> {
 }
 
 /// Returns the data in a value's stored bytes.
+#[inline]
 pub(crate) fn data(value: &[u8]) -> Result<&[u8], ValueError> {
     Ok(split(value)?.1)
 }
@@ -106,17 +110,20 @@ pub(crate) fn entry_size(value: &[u8]) -> Option<u64> {
     stored_entry::size(data(value).ok()?)
 }
 
+#[inline]
 fn split(value: &[u8]) -> Result<(&[u8], &[u8]), ValueError> {
     let (identity, rest) = take_part(value, "identity")?;
     let (data, _ignored) = take_part(rest, "data")?;
     Ok((identity, data))
 }
 
+#[inline]
 fn take_part<'a>(bytes: &'a [u8], part: &'static str) -> Result<(&'a [u8], &'a [u8]), ValueError> {
     let (length, rest) = take_length(bytes, part)?;
     rest.split_at_checked(length).ok_or(ValueError::Truncated { len: bytes.len(), part })
 }
 
+#[inline]
 fn take_length<'a>(bytes: &'a [u8], part: &'static str) -> Result<(usize, &'a [u8]), ValueError> {
     let mut zigzag = 0_u64;
     for (index, byte) in bytes.iter().enumerate().take(5) {
@@ -137,14 +144,21 @@ fn take_length<'a>(bytes: &'a [u8], part: &'static str) -> Result<(usize, &'a [u
     }
 }
 
-fn put_part(bytes: &mut BytesMut, part: &[u8]) {
+/// Appends the value of an identity and data, as [`Value::framed`] makes it.
+pub(crate) fn frame(identity: &[u8], data: &[u8], out: &mut Vec<u8>) {
+    assert!(identity.len().max(data.len()) <= MAX_PART_BYTES, "callers keep to the limits of entries");
+    put_part(out, identity);
+    put_part(out, data);
+}
+
+fn put_part(out: &mut Vec<u8>, part: &[u8]) {
     let mut zigzag = (part.len() as u64) << 1;
     while zigzag >= 0x80 {
-        bytes.put_u8(zigzag as u8 | 0x80);
+        out.push(zigzag as u8 | 0x80);
         zigzag >>= 7;
     }
-    bytes.put_u8(zigzag as u8);
-    bytes.put_slice(part);
+    out.push(zigzag as u8);
+    out.extend_from_slice(part);
 }
 
 #[cfg(test)]

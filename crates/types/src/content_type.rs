@@ -6,13 +6,13 @@
 /// Returns the content type for a file name or path, such as `text/csv` for `raw/2024/a.csv`; `None` if the
 /// extension is unknown.
 pub fn by_path(path: &str) -> Option<&'static str> {
-    let name = path.rsplit('/').next()?;
-    let (stem, extension) = name.rsplit_once('.')?;
+    let dot = path.bytes().rposition(|byte| matches!(byte, b'.' | b'/'))?;
+    let (stem, extension) = (&path[..dot], path[dot..].strip_prefix('.')?);
     // `.json` is a hidden file without an extension.
-    if stem.is_empty() {
+    if stem.is_empty() || stem.ends_with('/') {
         return None;
     }
-    by_extension(&extension.to_ascii_lowercase())
+    by_extension(extension).or_else(|| by_extension(&extension.to_ascii_lowercase()))
 }
 
 /// Returns the type registered with IANA, or else the one that most tools use. Extensions with neither are

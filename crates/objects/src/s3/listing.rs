@@ -17,6 +17,7 @@ use parking_lot::Mutex;
 use quick_xml::Reader;
 
 use super::bucket::bare;
+use super::encoding::is_encoded;
 use super::xml::{next_child, text};
 use super::{decode_name, request_error};
 use crate::{ObjectError, ObjectMeta};
@@ -46,7 +47,7 @@ pub(super) async fn read_page(
         || ObjectError::Io { key: prefix.to_owned(), reason: "the listing is malformed".to_owned() };
     let mut page = parser.page.lock().take().ok_or_else(malformed)?;
     if page.has_encoded_keys {
-        for object in page.objects.iter_mut().filter(|object| object.key.contains(['%', '+'])) {
+        for object in page.objects.iter_mut().filter(|object| is_encoded(&object.key)) {
             object.key = decode_name(&object.key).ok_or_else(|| ObjectError::InvalidKey {
                 key: object.key.clone(),
                 rule: "a listed key must be percent-encoded UTF-8".to_owned(),
@@ -98,9 +99,9 @@ fn parse(body: &[u8]) -> Option<ListedPage> {
     while let Some(field) = next_child(&mut reader)? {
         match field.local_name().as_ref() {
             b"Contents" => page.objects.push(object(&mut reader)?),
-            b"IsTruncated" => page.is_truncated = text(&mut reader, &field)?.parse().ok()?,
-            b"NextContinuationToken" => page.next_token = Some(text(&mut reader, &field)?.into_owned()),
-            b"EncodingType" => page.has_encoded_keys = text(&mut reader, &field)? == "url",
+            b"IsTruncated" => page.is_truncated = text(&mut reader)?.parse().ok()?,
+            b"NextContinuationToken" => page.next_token = Some(text(&mut reader)?.into_owned()),
+            b"EncodingType" => page.has_encoded_keys = text(&mut reader)? == "url",
             _ => _ = reader.read_to_end(field.name()).ok()?,
         }
     }
@@ -112,12 +113,12 @@ fn object(reader: &mut Reader<&[u8]>) -> Option<ObjectMeta> {
         ObjectMeta { key: String::new(), size: 0, etag: String::new(), last_modified: 0, content_type: None };
     while let Some(field) = next_child(reader)? {
         match field.local_name().as_ref() {
-            b"Key" => object.key = text(reader, &field)?.into_owned(),
-            b"Size" => object.size = text(reader, &field)?.parse().ok()?,
-            b"ETag" => object.etag = bare(Some(&text(reader, &field)?)),
+            b"Key" => object.key = text(reader)?.into_owned(),
+            b"Size" => object.size = text(reader)?.parse().ok()?,
+            b"ETag" => object.etag = bare(Some(&text(reader)?)),
             b"LastModified" => {
                 object.last_modified =
-                    DateTime::from_str(&text(reader, &field)?, Format::DateTimeWithOffset).ok()?.secs();
+                    DateTime::from_str(&text(reader)?, Format::DateTimeWithOffset).ok()?.secs();
             }
             _ => _ = reader.read_to_end(field.name()).ok()?,
         }
@@ -154,9 +155,14 @@ mod tests {
         for length in 0..PAGE.len() {
             assert_eq!(parse(&PAGE.as_bytes()[..length]), None, "cut at {length}");
         }
-        for (right, wrong) in
-            [("ListBucketResult", "Error"), (">5<", ">-5<"), ("&lt;", "<![CDATA[<]]>"), ("true", "yes")]
-        {
+        for (right, wrong) in [
+            ("ListBucketResult", "Error"),
+            (">5<", ">-5<"),
+            ("&lt;", "<![CDATA[<]]>"),
+            ("true", "yes"),
+            ("5</Size>", "5</Key>"),
+            ("5</Size>", "5<b/></Size>"),
+        ] {
             assert_eq!(parse(PAGE.replace(right, wrong).as_bytes()), None, "{wrong}");
         }
     }

@@ -1,6 +1,7 @@
 //! Reading the XML of responses.
 
 use std::borrow::Cow;
+use std::io::BufRead;
 
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
@@ -12,7 +13,7 @@ pub(super) fn child_text<'a>(body: &'a [u8], name: &str) -> Option<Cow<'a, str>>
     loop {
         let child = next_child(&mut reader)??;
         if child.local_name().as_ref() == name.as_bytes() {
-            return text(&mut reader, &child);
+            return text(&mut reader);
         }
         reader.read_to_end(child.name()).ok()?;
     }
@@ -30,7 +31,12 @@ pub(super) fn next_child<'a>(reader: &mut Reader<&'a [u8]>) -> Option<Option<Byt
     }
 }
 
-pub(super) fn text<'a>(reader: &mut Reader<&'a [u8]>, element: &BytesStart<'_>) -> Option<Cow<'a, str>> {
-    let Cow::Borrowed(raw) = reader.read_text(element.name()).ok()?.into_inner() else { return None };
-    quick_xml::escape::unescape(str::from_utf8(raw).ok().filter(|raw| !raw.contains('<'))?).ok()
+/// Returns the text of the element that has just begun, and passes its end. The element must have nothing but text.
+pub(super) fn text<'a>(reader: &mut Reader<&'a [u8]>) -> Option<Cow<'a, str>> {
+    // The reader would make an event of each entity, and every entity tag has two.
+    let rest: &'a [u8] = reader.get_ref();
+    let raw = &rest[..memchr::memchr(b'<', rest)?];
+    reader.stream().consume(raw.len());
+    let Event::End(_) = reader.read_event().ok()? else { return None };
+    quick_xml::escape::unescape(str::from_utf8(raw).ok()?).ok()
 }

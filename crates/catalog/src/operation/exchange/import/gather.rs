@@ -6,7 +6,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_tree::{Record, Value};
+use braid_tree::{Record, RecordEncoder};
 use braid_types::{AddressType, Code, Entry, Error, ObjectPath, PathPrefix, Result, content_type};
 use bytes::Bytes;
 use futures::future::BoxFuture;
@@ -141,19 +141,24 @@ async fn single(
     sources: &[ImportSource],
     found: &Arc<AtomicU64>,
 ) -> Result<Vec<(usize, Record)>> {
-    let mut looks: Vec<BoxFuture<'static, Result<(usize, Record)>>> = Vec::new();
+    let mut looks: Vec<BoxFuture<'static, Result<(usize, String, Importable)>>> = Vec::new();
     for (number, source) in sources.iter().enumerate() {
         if let ImportSource::Object { uri, destination } = source {
             let (store, found) = (Arc::clone(store), Arc::clone(found));
             let (uri, path) = (uri.clone(), destination.to_string());
             looks.push(Box::pin(async move {
-                let record = record(path, &store.find(&uri).await?)?;
+                let object = store.find(&uri).await?;
                 found.fetch_add(1, Ordering::Relaxed);
-                Ok((number, record))
+                Ok((number, path, object))
             }));
         }
     }
-    stream::iter(looks).buffered(LOOKS).try_collect().await
+    let (mut looks, mut encoder) = (stream::iter(looks).buffered(LOOKS), RecordEncoder::default());
+    let mut records = Vec::new();
+    while let Some((number, path, object)) = looks.try_next().await? {
+        records.push((number, record(path, object, &mut encoder)?));
+    }
+    Ok(records)
 }
 
 /// Maps listed objects to their destination paths. The directory's own marker object, which some tools
@@ -165,12 +170,13 @@ fn moved(
     found: Arc<AtomicU64>,
 ) -> impl Stream<Item = Result<Record>> + Send + use<> {
     let cut = uri.rfind('/').map_or(0, |at| at + 1);
-    let destination = destination.as_str().to_owned();
+    let (destination, mut encoder) = (destination.as_str().to_owned(), RecordEncoder::default());
     pages
         .map_ok(move |page| {
             let mut records = Vec::with_capacity(page.len());
             for object in page.into_iter().filter(|object| object.address.len() > cut) {
-                records.push(record([&destination, &object.address[cut..]].concat(), &object));
+                let path = [&destination, &object.address[cut..]].concat();
+                records.push(record(path, object, &mut encoder));
             }
             found.fetch_add(records.len() as u64, Ordering::Relaxed);
             stream::iter(records)
@@ -178,23 +184,23 @@ fn moved(
         .try_flatten()
 }
 
-fn record(path: String, object: &Importable) -> Result<Record> {
-    let in_source = |error: Error| {
-        let message = format!("'{}' cannot be imported: {}", object.address, error.message());
-        Error::new(error.code(), object.address.clone(), message)
-    };
-    let path = ObjectPath::new(path).map_err(in_source)?;
+fn record(path: String, object: Importable, encoder: &mut RecordEncoder) -> Result<Record> {
     let entry = Entry {
-        address: object.address.clone(),
+        content_type: content_type_of(&object),
+        address: object.address,
         address_type: AddressType::Full,
         size: object.size,
-        checksum: object.etag.clone(),
-        content_type: content_type_of(object),
+        checksum: object.etag,
         metadata: std::collections::BTreeMap::new(),
         mtime: object.mtime,
     };
+    let in_source = |error: Error| {
+        let message = format!("'{}' cannot be imported: {}", entry.address, error.message());
+        Error::new(error.code(), entry.address.clone(), message)
+    };
+    let path = ObjectPath::new(path).map_err(in_source)?;
     entry.check(path.as_str()).map_err(in_source)?;
-    Ok(Record { key: Bytes::copy_from_slice(path.as_bytes()), value: Value::of(&entry) })
+    Ok(encoder.encode(path.as_bytes(), &entry))
 }
 
 /// Returns the content type from the store, or guesses it from the object's name, since S3 listings have
@@ -299,7 +305,8 @@ mod tests {
                 content_type: known.to_owned(),
                 mtime: braid_types::Time::from_seconds(1),
             };
-            let entry = record("a".to_owned(), &object).unwrap().entry().unwrap();
+            let entry =
+                record("a".to_owned(), object, &mut RecordEncoder::default()).unwrap().entry().unwrap();
             assert_eq!(entry.content_type, expected, "{address} {known}");
         }
     }
