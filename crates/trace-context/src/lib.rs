@@ -5,12 +5,14 @@
 
 use std::borrow::Cow;
 
-use http::HeaderMap;
+use http::{HeaderMap, HeaderName};
 use opentelemetry::trace::{TraceContextExt, TraceId};
 use opentelemetry::{Context, global};
 use opentelemetry_http::{HeaderExtractor, HeaderInjector};
 use tracing::{Span, field};
 use tracing_opentelemetry::OpenTelemetrySpanExt;
+
+const TRACE_PARENT: HeaderName = HeaderName::from_static("traceparent");
 
 /// Writes the current span's context into the headers of a request.
 pub fn inject(headers: &mut HeaderMap) {
@@ -36,11 +38,9 @@ pub fn extract(span: &Span, headers: &HeaderMap) {
     if span.is_disabled() {
         return;
     }
-    let caller = global::get_text_map_propagator(|propagator| {
-        propagator.extract_with_context(&Context::new(), &HeaderExtractor(headers))
-    });
-    let mut trace = caller.span().span_context().trace_id();
-    if trace != TraceId::INVALID {
+    let mut trace = TraceId::INVALID;
+    if let Some(caller) = caller(headers) {
+        trace = caller.span().span_context().trace_id();
         // This fails if no traces are exported.
         let _ = span.set_parent(caller);
     }
@@ -51,6 +51,18 @@ pub fn extract(span: &Span, headers: &HeaderMap) {
     if trace != TraceId::INVALID {
         span.record("trace_id", field::display(trace));
     }
+}
+
+/// Returns the context that the headers name, if they name a valid one.
+fn caller(headers: &HeaderMap) -> Option<Context> {
+    if !headers.contains_key(TRACE_PARENT) {
+        return None;
+    }
+    let caller = global::get_text_map_propagator(|propagator| {
+        propagator.extract_with_context(&Context::new(), &HeaderExtractor(headers))
+    });
+    let is_valid = caller.span().span_context().trace_id() != TraceId::INVALID;
+    is_valid.then_some(caller)
 }
 
 #[cfg(test)]

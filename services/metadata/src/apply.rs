@@ -75,7 +75,7 @@ impl Core {
                 ApplyStep::Attributes(asked) => &asked.repository,
             };
             if !opened.contains_key(name) {
-                opened.insert(name.clone(), self.writable(name).await?);
+                opened.insert(name.clone(), self.catalog.writable_repository(name).await?);
             }
         }
         Ok(opened)

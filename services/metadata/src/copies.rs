@@ -48,7 +48,7 @@ impl Core {
         copy: StagedOperation,
         by: &RequestContext,
     ) -> Result<Object, Error> {
-        let record = self.writable(&repository).await?;
+        let record = self.catalog.writable_repository(&repository).await?;
         // The entry's address may be relative to this repository, so another one with the same name must not
         // match.
         let repository_id = Some(record.id);

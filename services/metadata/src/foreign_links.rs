@@ -13,7 +13,7 @@ use crate::uploads::{mismatch, staged, write_condition};
 impl Core {
     /// Stages an object from another bucket, or from elsewhere in the repository's bucket.
     pub(crate) async fn link_object(&self, asked: LinkObject, by: &RequestContext) -> Result<Object, Error> {
-        let record = self.writable(&asked.repository).await?;
+        let record = self.catalog.writable_repository(&asked.repository).await?;
         let (path, uri) = (asked.path, asked.physical_address);
         let condition = write_condition(&path, asked.if_absent, asked.if_etag.as_deref(), None)?;
         let source = ImportSource::Object { uri: uri.clone(), destination: path.clone() };

@@ -49,7 +49,7 @@ impl Core {
     }
 
     pub(crate) async fn export_roots(&self, asked: ExportGcRoots) -> Result<GcExport, Error> {
-        let repository = self.writable(&asked.repository).await?;
+        let repository = self.catalog.writable_repository(&asked.repository).await?;
         let (run_id, key) = self.catalog.export_gc_roots(&repository, asked.uncommitted).await?;
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let signed =

@@ -31,7 +31,7 @@ impl Core {
         &self,
         asked: CreateMultipartUpload,
     ) -> Result<MultipartUpload, Error> {
-        let repository = self.writable(&asked.repository).await?;
+        let repository = self.catalog.writable_repository(&asked.repository).await?;
         self.catalog.branch(&asked.repository, &asked.branch).await?;
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let record = UploadRecord {
@@ -149,7 +149,7 @@ impl Core {
     ) -> Result<Object, Error> {
         check_count("parts", asked.parts.len(), limits::UPLOAD_PARTS)?;
         let mut found = self.find(asked.upload.clone()).await?;
-        self.writable(&asked.upload.repository).await?;
+        self.catalog.writable_repository(&asked.upload.repository).await?;
         let (if_etag, if_generation) = (asked.if_etag.as_deref(), asked.if_generation);
         let condition = write_condition(&found.place.path, asked.if_absent, if_etag, if_generation)?;
         let completed = match found.record.completed.clone() {

@@ -3,9 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_catalog::{
-    Condition, DirectChange, RepositoryRecord, RepositoryState, RequestContext, StagedChange, StagedOperation,
-};
+use braid_catalog::{Condition, RepositoryRecord, RequestContext, StagedChange, StagedOperation};
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits};
 use braid_wire::{DirectUpload, Link, LinkUpload, Object, Upload, UploadTarget};
@@ -65,10 +63,7 @@ impl Core {
         for target in &targets {
             self.check_target(target)?;
         }
-        let record = self.writable(repository).await?;
-        self.catalog.branch(repository, branch).await?;
-        // Linking makes the final check; this one avoids a wasted upload.
-        record.protection.check(repository, branch, DirectChange::Write)?;
+        let record = self.catalog.check_upload(repository, branch).await?;
         let namespace = self.namespaces.open(&record.storage_namespace)?;
         let mut uploads = Vec::with_capacity(targets.len());
         for target in targets {
@@ -242,7 +237,7 @@ impl Core {
         {
             return Ok((known, checked));
         }
-        let record = self.writable(repository).await?;
+        let record = self.catalog.writable_repository(repository).await?;
         let checked = check(&record)?;
         Ok((Arc::new(record), checked))
     }
@@ -285,17 +280,6 @@ impl Core {
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let location = self.namespaces.locate_upload(&namespace, &intent.address)?;
         Ok((intent.address, Data::Stored(location)))
-    }
-
-    /// Returns the repository if it is writable.
-    pub(crate) async fn writable(&self, name: &RepositoryName) -> Result<RepositoryRecord, Error> {
-        let record = self.catalog.repository(name).await?;
-        match record.state {
-            RepositoryState::Active => Ok(record),
-            RepositoryState::ReadOnly | RepositoryState::Deleting => {
-                Err(Error::new(Code::ReadOnly, name.as_str(), format!("repository '{name}' is read-only")))
-            }
-        }
     }
 }
 

@@ -20,7 +20,8 @@ pub(super) struct RequestId {
 
 impl RequestId {
     pub(super) fn new(random: &dyn Random) -> Self {
-        let (id, host) = (random.bytes::<8>(), random.bytes::<24>());
+        let bytes = random.bytes::<32>();
+        let (id, host) = bytes.split_at(8);
         Self { id: hex::encode_upper(id), host: STANDARD.encode(host) }
     }
 

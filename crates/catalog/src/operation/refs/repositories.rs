@@ -10,9 +10,9 @@ use braid_types::{
 
 use crate::attempt::{Attempt, finish, retry};
 use crate::context::{Context, FORMAT_VERSION};
-use crate::load::{load_any_repository, load_repository};
+use crate::load::{load_any_repository, load_branch, load_repository, load_writable};
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
-use crate::protection::Protection;
+use crate::protection::{DirectChange, Protection};
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
@@ -112,6 +112,21 @@ impl Context {
     /// Returns the repository of this name.
     pub async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         load_repository(&self.snapshot().await?, name).await
+    }
+
+    /// Returns the repository of this name, unless it is read-only.
+    pub async fn writable_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
+        load_writable(&self.snapshot().await?, name).await
+    }
+
+    /// Returns the repository if an object could be staged on the branch now. Staging makes the final check; this one avoids a
+    /// wasted upload.
+    pub async fn check_upload(&self, name: &RepositoryName, branch: &BranchName) -> Result<RepositoryRecord> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_writable(&snapshot, name).await?;
+        load_branch(&snapshot, &repository, branch).await?;
+        repository.protection.check(name, branch, DirectChange::Write)?;
+        Ok(repository)
     }
 
     /// Lists the repositories whose names begin with `prefix`, ordered by name.
