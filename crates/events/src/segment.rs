@@ -43,20 +43,20 @@ pub struct Segment {
     pub time: Time,
 }
 
-/// Encodes consecutive batches, from offset `first` on, as the file `name`. Only one batch and one row group are in memory at
-/// a time. The content does not depend on how the events are split into batches.
+/// Encodes consecutive batches as the file `name`. Only one batch and one row group are in memory at a time. The content does not
+/// depend on how the events are split into batches.
 pub fn encode_segment(
     name: &str,
-    first: u64,
-    batches: impl Iterator<Item = Result<Batch>>,
+    first: Batch,
+    later: impl Iterator<Item = Result<Batch>>,
 ) -> Result<Segment> {
     let failed = |error| Error::new(Code::Internal, name, format!("'{name}' cannot be encoded: {error}"));
     let mut file = FileWriter::new(&schema()).map_err(failed)?;
-    let (mut groups, mut time) = (Batcher::new(GROUP_BYTES, first), None);
-    for batch in batches {
+    let (mut groups, mut time) = (Batcher::new(GROUP_BYTES, first.first), first.time());
+    for batch in std::iter::once(Ok(first)).chain(later) {
         let batch = batch?;
         assert_eq!(groups.end(), batch.first, "a feed has no gaps");
-        time = time.max(Some(batch.time()));
+        time = time.max(batch.time());
         for full in batch.rows.into_iter().filter_map(|row| groups.push(row)) {
             add_group(&mut file, full).map_err(failed)?;
         }
@@ -66,7 +66,7 @@ pub fn encode_segment(
         add_group(&mut file, last).map_err(failed)?;
     }
     let (content, footer) = file.finish(name).map_err(failed)?;
-    Ok(Segment { content, footer, end, time: time.unwrap_or_default() })
+    Ok(Segment { content, footer, end, time })
 }
 
 fn schema() -> String {
@@ -139,8 +139,8 @@ mod tests {
     fn segment(length: usize) -> Segment {
         let rows: Vec<StoredEvent> = (0..5).map(|number| event(number).into()).collect();
         let batches = (100..).step_by(length).zip(rows.chunks(length));
-        let batches = batches.map(|(first, rows)| Ok(Batch { first, rows: rows.to_vec() }));
-        encode_segment("a.parquet", 100, batches).unwrap()
+        let mut batches = batches.map(|(first, rows)| Batch { first, rows: rows.to_vec() });
+        encode_segment("a.parquet", batches.next().unwrap(), batches.map(Ok)).unwrap()
     }
 
     #[test]

@@ -3,7 +3,6 @@
 //! A segment's bounds are stored before its file is written. A late writer, or a retry after a crash, writes
 //! the same bytes under the same name, so no event is in two files.
 
-use std::iter::once;
 use std::time::Duration;
 
 use braid_events::{Batch, Segment, encode_segment};
@@ -101,9 +100,9 @@ impl Sealer<'_> {
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
         let offset = first.first;
         let name = format!("{id}/{offset:020}.parquet");
-        let batches = once(Ok(first)).chain(rows.into_iter().map(|row| Batch::from_row(&row)));
+        let later = rows.into_iter().map(|row| Batch::from_row(&row));
         let Segment { content, footer, end, time } =
-            self.context.pool().run(move || encode_segment(&name, offset, batches)).await?;
+            self.context.pool().run(move || encode_segment(&name, first, later)).await?;
         let mut segment =
             SegmentRecord { first: offset, end, time: time.seconds, ..SegmentRecord::default() };
         self.write(Some((FeedKey::Intent.key(id, "", 0), &segment)), &[]).await?;

@@ -5,6 +5,7 @@ use bytes::Bytes;
 
 use super::{DAY, after, merged, rows_in};
 use crate::attempt::finish;
+use crate::lease::Task;
 use crate::load::load_feed_head;
 use crate::record::feed::FeedKey;
 use crate::storage::Folder;
@@ -72,6 +73,26 @@ async fn a_backlog_is_sealed_while_it_is_sequenced() {
     let (_, end) = tokio::try_join!(lake.catalog.seal_feeds(), end_at_first_file).unwrap();
     assert!(end < BACKLOG, "{end} events were sequenced first");
     assert!(lake.events().await.into_iter().skip(1).map(|event| event.path).eq(backlog_paths()));
+}
+
+/// Lets a tenth of a lease's lifetime pass before each of the next transactions. After that many, `other` fails to take the sealer's lease.
+fn outlast_lease(other: Lake, transactions: usize) {
+    other.world.clone().interrupt_begin(move || async move {
+        other.world.clock.advance(other.catalog.settings.lease_lifetime / 10);
+        match transactions {
+            0 => assert!(other.catalog.take_lease(Task::Events).await.unwrap().is_none()),
+            _ => outlast_lease(other, transactions - 1),
+        }
+    });
+}
+
+#[tokio::test]
+async fn the_lease_is_kept_through_a_backlog_that_outlasts_it() {
+    let (lake, _) = with_backlog().await;
+    let begun = lake.catalog.now();
+    outlast_lease(lake.restarted(), 19);
+    assert!(lake.catalog.seal_feeds().await.unwrap());
+    assert_eq!(lake.catalog.now().since(begun), 2 * lake.catalog.settings.lease_lifetime);
 }
 
 #[tokio::test]
