@@ -6,15 +6,21 @@ use std::time::Duration;
 use braid_types::{Code, Error};
 use braid_wire::proto::MAX_HEADER_BYTES;
 use http::Uri;
+use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::rt::TokioIo;
+use tokio::net::TcpStream;
 use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
+use tower::ServiceExt;
 
 use crate::config::{ClientConfig, TlsOptions};
+use crate::liveness::{MonitoredSocket, PING_INTERVAL};
 use crate::nodes::Node;
 
-/// Probe interval of a silent connection with calls in flight. Calls wait for a dead server no longer than
-/// this plus the probe timeout.
-const PROBE_INTERVAL: Duration = Duration::from_millis(500);
-const PROBE_TIMEOUT: Duration = Duration::from_secs(4);
+/// Time that the answer to a ping may wait behind data. A [`MonitoredSocket`] notices a dead server much sooner.
+const PING_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// Maximum size of the frames that the server sends. Larger frames make long streams cheaper on both sides.
+const FRAME_BYTES: u32 = 256 * 1024;
 
 /// Returns the nodes, each with a channel that connects on first use and reconnects when the connection is
 /// lost.
@@ -41,9 +47,11 @@ fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
         ));
     }
     let mut connection = Endpoint::from(uri)
-        .connect_timeout(config.timeouts.connect)
-        .http2_keep_alive_interval(PROBE_INTERVAL)
-        .keep_alive_timeout(PROBE_TIMEOUT)
+        .http2_keep_alive_interval(PING_INTERVAL)
+        .keep_alive_timeout(PING_TIMEOUT)
+        // Without pings a live server would seem dead. A connection also counts as idle when it has one call left after a GOAWAY.
+        .keep_alive_while_idle(true)
+        .max_frame_size(FRAME_BYTES)
         .http2_max_header_list_size(MAX_HEADER_BYTES)
         .http2_adaptive_window(true);
     if encrypted {
@@ -51,7 +59,17 @@ fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
             .tls_config(tls(&config.tls))
             .map_err(|error| invalid(endpoint, &format!("invalid TLS options: {error}")))?;
     }
-    Ok(connection.connect_lazy())
+    let monitor = |socket: TokioIo<TcpStream>| TokioIo::new(MonitoredSocket::new(socket.into_inner()));
+    Ok(connection.connect_with_connector_lazy(connector(config).map_response(monitor)))
+}
+
+fn connector(config: &ClientConfig) -> HttpConnector {
+    let mut connector = HttpConnector::new();
+    // The channel adds TLS.
+    connector.enforce_http(false);
+    connector.set_nodelay(true);
+    connector.set_connect_timeout(Some(config.timeouts.connect));
+    connector
 }
 
 fn parse(endpoint: &str) -> Result<Uri, Error> {

@@ -17,6 +17,7 @@ mod gather;
 mod gc;
 mod history;
 mod imports;
+mod liveness;
 mod multipart;
 mod nodes;
 mod objects;

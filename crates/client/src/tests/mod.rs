@@ -1,5 +1,6 @@
 mod calls;
 pub(crate) mod fake;
+mod links;
 mod nodes;
 pub(crate) mod routes;
 pub(crate) mod serve;

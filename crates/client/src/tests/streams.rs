@@ -10,10 +10,10 @@ use super::fake::{Fake, Reply};
 use super::routes::log;
 use crate::{ClientConfig, RetryPolicy, Timeouts};
 
-const LOG: &str = "CommitService/Log";
+pub(super) const LOG: &str = "CommitService/Log";
 
 /// A batch of commits, told apart by their generation.
-fn batch(generations: &[u32]) -> Bytes {
+pub(super) fn batch(generations: &[u32]) -> Bytes {
     let commit = |&generation| proto::Commit {
         id: "a5".repeat(32),
         created_at: Some(prost_types::Timestamp { seconds: 1, nanos: 0 }),
