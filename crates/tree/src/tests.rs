@@ -18,6 +18,6 @@ mod parts;
 mod pending;
 mod reads;
 mod referee;
-mod support;
+pub(crate) mod support;
 mod three;
 mod usage;
