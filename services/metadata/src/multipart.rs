@@ -31,8 +31,7 @@ impl Core {
         &self,
         asked: CreateMultipartUpload,
     ) -> Result<MultipartUpload, Error> {
-        let repository = self.catalog.writable_repository(&asked.repository).await?;
-        self.catalog.branch(&asked.repository, &asked.branch).await?;
+        let repository = self.catalog.check_upload(&asked.repository, &asked.branch).await?;
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let record = UploadRecord {
             namespace: repository.storage_namespace.to_string(),

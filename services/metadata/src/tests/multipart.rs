@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use braid_client::{
     Client, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, ListMultipartUploads, ListParts,
-    MultipartUpload, PartTarget, UploadAddress,
+    MultipartUpload, PartTarget, SetBranchProtection, UploadAddress,
 };
 use braid_objects::{ObjectStore, PartPlace, Transfers};
 use braid_types::{Code, RequestId};
@@ -197,7 +197,11 @@ async fn nothing_is_begun_where_it_could_not_be_staged() {
         ..create.clone()
     };
     assert_eq!(code(client.create_multipart_upload(heavy).await), Code::LimitExceeded);
-    assert_eq!(code(client.create_multipart_upload(create).await), Code::BranchNotFound);
+    assert_eq!(code(client.create_multipart_upload(create.clone()).await), Code::BranchNotFound);
+    let protect = SetBranchProtection { repository: lake(), patterns: vec!["m*".into()], if_revision: None };
+    client.set_branch_protection(protect).await.unwrap();
+    let protected = CreateMultipartUpload { branch: main_branch(), ..create };
+    assert_eq!(code(client.create_multipart_upload(protected).await), Code::ProtectedBranch);
     assert_eq!(kept(&node).await, (0, 0));
 }
 
