@@ -53,8 +53,15 @@ impl TreePiece {
 
     /// Returns a record under the path that readers see; `None` if it is beyond the interval.
     fn shifted(&self, record: Record) -> Option<Record> {
-        let is_inside = self.shift.until().is_none_or(|until| record.key < *until);
+        let is_inside = self.shift.ends_after(&record.key);
         is_inside.then(|| Record { key: self.shift.up(record.key), value: record.value })
+    }
+
+    /// As [`Cursor::take_ready`].
+    fn take_ready(&mut self, mut take: impl FnMut(&[u8], &[u8]) -> bool) {
+        let (shift, mut moved) = (&self.shift, Vec::new());
+        self.cursor
+            .take_ready(&mut |key, value| shift.ends_after(key) && take(shift.up_in(key, &mut moved), value));
     }
 }
 
@@ -105,14 +112,7 @@ impl Overlay {
     /// As [`Cursor::take_ready`], for the tree's records that are known to come before all staged ones.
     pub(crate) fn take_ready(&mut self, take: &mut dyn FnMut(&[u8], &[u8]) -> bool) {
         let (None, Some(tree), false) = (&self.ahead, &mut self.tree, self.is_tree_done) else { return };
-        let (layers, shift, mut moved) = (&self.layers, &tree.shift, Vec::new());
-        tree.cursor.take_ready(&mut |key, value| {
-            if shift.until().is_some_and(|until| key >= &until[..]) {
-                return false;
-            }
-            let path = shift.up_in(key, &mut moved);
-            layers.are_known_after(path) && take(path, value)
-        });
+        tree.take_ready(|path, value| self.layers.are_known_after(path) && take(path, value));
     }
 
     async fn tree_peek(&mut self) -> Result<Option<Bytes>, TreeError> {

@@ -91,7 +91,12 @@ impl LayerInterval {
 
     /// Returns whether a path of the layer is in the interval.
     pub(crate) fn has(&self, path: &[u8]) -> bool {
-        path >= &self.from[..] && self.until.as_ref().is_none_or(|until| path < &until[..])
+        path >= &self.from[..] && self.ends_after(path)
+    }
+
+    /// Returns whether a path of the layer comes before the interval's end.
+    pub(crate) fn ends_after(&self, path: &[u8]) -> bool {
+        self.until.as_ref().is_none_or(|until| path < &until[..])
     }
 
     /// Returns the first path in the layer that maps to `key` or later.

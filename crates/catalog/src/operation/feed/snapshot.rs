@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_stream::try_stream;
-use braid_tree::{Cursor, ListQuery, Listed, list_page};
+use braid_tree::{Cursor, ListQuery, ListedItems, list_page};
 use braid_types::{Event, EventFilter, EventKind, ObjectPath, Position, RequestId, Result};
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
@@ -67,18 +67,18 @@ fn listing(
     template: Event,
 ) -> impl Stream<Item = Result<Vec<Event>>> {
     let mut query = ListQuery { prefix, limit: PAGE_EVENTS, ..ListQuery::default() };
-    let event = move |listed: Listed| -> Result<Event> {
-        let Listed::Record(record) = listed else { unreachable!("no delimiter was given") };
+    let event = move |items: &ListedItems, index| -> Result<Event> {
+        let entry = items.entry_view(index)?.expect("no delimiter was given");
         Ok(Event {
-            path: ObjectPath::from_key(&record.key)?.into(),
-            new: Some(record.entry()?),
+            path: ObjectPath::from_key(items.name(index))?.into(),
+            new: Some(entry.to_entry()),
             ..template.clone()
         })
     };
     try_stream! {
         loop {
             let page = list_page(&mut *cursor, &query).await?;
-            yield page.items.into_vec().into_iter().map(&event).collect::<Result<_>>()?;
+            yield (0..page.items.len()).map(|index| event(&page.items, index)).collect::<Result<_>>()?;
             query.after = page.next_after;
             if query.after.is_none() {
                 break;
