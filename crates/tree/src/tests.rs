@@ -18,6 +18,6 @@ mod parts;
 mod pending;
 mod reads;
 mod referee;
-pub(crate) mod support;
+mod support;
 mod three;
 mod usage;

@@ -41,8 +41,6 @@ pub(crate) struct Cutter {
     /// The exclusive upper bound of the folded keys, if any.
     until: Option<Bytes>,
     ramp: Ramp,
-    /// Size from which a unit ends at a boundary among new records. Nothing is stitched there, so a larger unit would only start later.
-    least_bytes: u64,
     unit: Cut,
     /// Bytes of the unit's ranges.
     range_bytes: u64,
@@ -64,7 +62,6 @@ impl Cutter {
             base,
             format,
             until,
-            least_bytes: ramp.size(),
             ramp,
             unit: Cut { ranges: first..first, ..Cut::default() },
             range_bytes: 0,
@@ -134,17 +131,17 @@ impl Cutter {
             self.go_on_to_next_range();
             return Some(self.end(at));
         }
-        let bytes = self.range_bytes + self.change_bytes;
+        let is_full = self.range_bytes + self.change_bytes >= self.ramp.size();
         let is_long = self.change_bytes >= self.ramp.size().saturating_mul(MAX_OVERSHOOT);
         if at < self.unit.ranges.end {
             return is_long.then(|| self.split(at));
         }
-        let is_full_at_boundary = match self.is_behind {
-            true => bytes >= self.least_bytes && self.since_boundary == Some(0),
+        let at_boundary = match self.is_behind {
+            true => self.since_boundary == Some(0),
             // Usually the base range still ends at a boundary, unless it ended only because the tree did.
-            false => bytes >= self.ramp.size() && at < self.base.ranges().len(),
+            false => at < self.base.ranges().len(),
         };
-        (is_full_at_boundary || is_long).then(|| self.end(at))
+        ((is_full && at_boundary) || is_long).then(|| self.end(at))
     }
 
     /// Starts a unit at or before the range at `at`.
@@ -219,27 +216,5 @@ impl Cutter {
         {
             self.unit.ranges.end += 1;
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tests::support::{numbered, records, small_format};
-
-    /// Returns the number of changes in each unit of a new tree.
-    fn units(format: TreeFormat, ramp: Ramp) -> Vec<usize> {
-        let mut cutter = Cutter::new(Arc::default(), format, ramp, Bounds::default());
-        let changes = records(&numbered(40)).into_iter().map(Change::from);
-        let cuts: Vec<Cut> = changes.filter_map(|change| cutter.push(change)).collect();
-        cuts.into_iter().chain(cutter.finish()).map(|cut| cut.changes.len()).collect()
-    }
-
-    #[test]
-    fn units_of_new_records_stay_as_small_as_the_first() {
-        let one_record_each = TreeFormat { max_bytes: 1, ..small_format() };
-        let sizes = units(one_record_each, Ramp::new(500, 1 << 20));
-        assert!(sizes.len() > 4 && sizes[0] > 1, "{sizes:?}");
-        assert!(sizes.iter().all(|size| *size <= sizes[0]), "{sizes:?}");
     }
 }
