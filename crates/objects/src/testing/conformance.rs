@@ -187,11 +187,7 @@ pub(crate) mod suite {
         let outcomes = join_all((0..32).map(create)).await;
         let winners: Vec<usize> = (0..32).filter(|i| outcomes[*i].is_ok()).collect();
         assert_eq!(winners.len(), 1, "{outcomes:?}");
-        for mut error in outcomes.into_iter().filter_map(Result::err) {
-            // S3 refuses a conditional write while another is under way, which can outlast the retries.
-            if matches!(&error, ObjectError::Unavailable { reason, .. } if reason.contains("Conflict")) {
-                error = create(32).await.unwrap_err();
-            }
+        for error in outcomes.into_iter().filter_map(Result::err) {
             assert_eq!(error, ObjectError::AlreadyExists { key: "contended".to_owned() });
         }
         let body = store.get("contended", None).await.unwrap();

@@ -44,7 +44,11 @@ fn bucket(config: &S3Config, name: &str) -> Arc<dyn ObjectStore> {
 
 async fn fixture() -> Fixture {
     let server = served(Settings::instant()).await;
-    Fixture { store: bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET), _keep: Box::new(server) }
+    let mut config = config(&server, SECRET_ACCESS_KEY);
+    // Conditional writes are refused while another is under way. With short pauses, the losers of a race would use up their
+    // retries before the winner's write ends.
+    config.timeouts.first_pause = Duration::from_secs(1);
+    Fixture { store: bucket(&config, BUCKET), _keep: Box::new(server) }
 }
 
 // All tests except those that depend on MD5 entity tags, the server's clock or arbitrary part sizes.
