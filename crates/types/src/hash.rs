@@ -6,15 +6,19 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use ring::digest::{Context, SHA256};
+use ring::digest::{SHA256, digest};
 
-/// Collects typed values and computes the SHA-256 of their encoding.
+/// Room for the encoding of a usual entry, in bytes.
+const USUAL_BYTES: usize = 384;
+
+/// Collects typed values and computes the SHA-256 of their encoding. One update of the hash is faster than one
+/// for each value.
 #[derive(Clone)]
-pub struct IdentityHasher(Context);
+pub struct IdentityHasher(Vec<u8>);
 
 impl Default for IdentityHasher {
     fn default() -> Self {
-        Self(Context::new(&SHA256))
+        Self(Vec::with_capacity(USUAL_BYTES))
     }
 }
 
@@ -46,7 +50,7 @@ impl IdentityHasher {
     pub fn int64(mut self, value: i64) -> Self {
         let mut encoded = [2, 8, 0, 0, 0, 0, 0, 0, 0, 0];
         encoded[2..].copy_from_slice(&value.to_be_bytes());
-        self.0.update(&encoded);
+        self.0.extend_from_slice(&encoded);
         self
     }
 
@@ -66,24 +70,24 @@ impl IdentityHasher {
 
     /// Adds an object by its own hash.
     pub fn object(mut self, hash: &[u8; 32]) -> Self {
-        self.0.update(&[5]);
+        self.0.push(5);
         self.bytes(hash)
     }
 
     /// Returns the hash of everything added.
     pub fn finish(self) -> [u8; 32] {
-        self.0.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
+        digest(&SHA256, &self.0).as_ref().try_into().expect("SHA-256 has 32 bytes")
     }
 
     fn add(&mut self, tag: u8, value: &[u8]) {
         self.header(tag, value.len());
-        self.0.update(value);
+        self.0.extend_from_slice(value);
     }
 
     /// Adds a tag, and a length as a number.
     fn header(&mut self, tag: u8, length: usize) {
         let mut header = [tag, 2, 8, 0, 0, 0, 0, 0, 0, 0, 0];
         header[3..].copy_from_slice(&(length as u64).to_be_bytes());
-        self.0.update(&header);
+        self.0.extend_from_slice(&header);
     }
 }
