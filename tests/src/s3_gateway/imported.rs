@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use aws_sdk_s3::primitives::ByteStream;
 use braid::{ServerConfig, StorageConfig, StoreServer};
-use braid_client::{ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport};
+use braid_client::{ImportCommit, ImportSource, ImportSourceKind, ImportStatus, LinkObject, StartImport};
 use braid_objects::{Buckets, ObjectStore, PutOptions, S3Buckets, S3Config, S3Credentials};
-use braid_types::{SystemClock, SystemRandom};
+use braid_types::{ObjectPath, SystemClock, SystemRandom, Time};
 
 use super::signed::http;
 use super::{Lake, refusal, refused};
@@ -58,6 +58,25 @@ impl Shared {
             import = self.lake.grpc.get_import(&name(), import.id).await.unwrap();
         }
         assert_eq!(import.status, ImportStatus::Finished, "{import:?}");
+    }
+
+    /// Links an object of the source at `main/linked`.
+    async fn link(&self, checksum: &str, mtime: Time) {
+        self.write("data", "data").await;
+        let link = LinkObject {
+            repository: name(),
+            branch: branch("main"),
+            path: ObjectPath::new("linked").unwrap(),
+            physical_address: "s3://source.local/data".to_owned(),
+            checksum: checksum.to_owned(),
+            size: 4,
+            content_type: String::new(),
+            metadata: Default::default(),
+            mtime: Some(mtime),
+            if_absent: false,
+            if_etag: None,
+        };
+        self.lake.grpc.link_object(link).await.unwrap();
     }
 
     async fn stop(self) {
@@ -124,5 +143,35 @@ async fn objects_of_every_kind_stay_readable() {
         let range = lake.s3.get_object().bucket("lake").key(key).range("bytes=1-2").send().await.unwrap();
         assert_eq!(range.body.collect().await.unwrap().to_vec(), &expected.as_bytes()[1..3], "{key}");
     }
+    shared.stop().await;
+}
+
+#[tokio::test]
+async fn the_checksum_of_a_linked_object_stays_text() {
+    let shared = Shared::start().await;
+    shared.link("</ETag>&\u{1}", Time::from_seconds(1)).await;
+    let (s3, tag) = (&shared.lake.s3, "\"</ETag>&%01\"");
+    let listed = s3.list_objects_v2().bucket("lake").prefix("main/").send().await.unwrap();
+    assert_eq!(listed.contents()[0].e_tag(), Some(tag));
+    let head = s3.head_object().bucket("lake").key("main/linked").if_match(tag).send().await.unwrap();
+    assert_eq!(head.e_tag(), Some(tag));
+    shared.stop().await;
+}
+
+#[tokio::test]
+async fn an_object_that_was_linked_with_a_time_in_milliseconds_can_be_read() {
+    let shared = Shared::start().await;
+    shared.link("8d777f385d3dfec8815d20f7496026dc", Time::from_seconds(1_798_329_600_000)).await;
+    let lake = &shared.lake;
+    let listed = lake.s3.list_objects_v2().bucket("lake").prefix("main/").send().await.unwrap();
+    assert_eq!(listed.contents()[0].last_modified().unwrap().to_string(), "9999-12-30T22:00:00Z");
+    assert_eq!(lake.get("main/linked").await, "data");
+    let key = lake.server.first_key().unwrap();
+    let url = format!(
+        "http://{}/api/v1/repositories/lake/refs/main/objects?path=linked",
+        lake.server.http_address()
+    );
+    let answer = http().get(url).basic_auth(&key.id, Some(key.secret.expose())).send().await.unwrap();
+    assert_eq!(answer.headers()["last-modified"], "Thu, 30 Dec 9999 22:00:00 GMT");
     shared.stop().await;
 }

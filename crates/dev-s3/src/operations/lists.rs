@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use braid_objects::protocol::{Lines, Names, from_token, page_limit};
+use braid_objects::protocol::{Contents, Lines, ListEntry, Names, from_token, page_limit};
 use s3s::dto::{
     ListMultipartUploadsInput, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output,
-    Object, ObjectStorageClass,
 };
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
@@ -17,7 +16,7 @@ use crate::listing::Length;
 /// An entry of a listing, with names encoded as in the response.
 #[derive(Debug, Clone)]
 pub(super) enum Line {
-    Object(Box<Object>),
+    Object(ListEntry),
     Prefix(String),
 }
 
@@ -46,14 +45,15 @@ impl Operations {
             Some(token) => self.objects.go_on(&from_token(token)?, &question, length)?,
             None => self.objects.begin(question, self.all_lines(&input, names).await?, length),
         };
-        let mut lines = Lines { next: page.next, ..Lines::default() };
+        let contents = Contents { objects: Vec::new(), storage_class: CLASS };
+        let mut lines = Lines { contents, next: page.next, ..Lines::default() };
         for line in page.lines {
             match line {
-                Line::Object(object) => lines.contents.push(*object),
+                Line::Object(object) => lines.contents.objects.push(object),
                 Line::Prefix(prefix) => lines.push_prefix(prefix),
             }
         }
-        Ok(S3Response::new(lines.into_v2(input, names)))
+        Ok(lines.into_v2(input, names))
     }
 
     async fn all_lines(&self, input: &ListObjectsV2Input, names: Names) -> S3Result<Vec<Line>> {
@@ -64,8 +64,10 @@ impl Operations {
         question.max_keys = None;
         let (mut lines, mut prefixes) = (Vec::new(), self.prefixes_of_uploads(input, names).await?);
         loop {
-            let page = self.inner.list_objects_v2(ask(question.clone())).await?.output;
-            lines.extend(page.contents.unwrap_or_default().into_iter().map(listed));
+            let S3Response { output: page, mut extensions, .. } =
+                self.inner.list_objects_v2(ask(question.clone())).await?;
+            let contents: Contents = extensions.remove().expect("a listing has contents");
+            lines.extend(contents.objects.into_iter().map(Line::Object));
             prefixes.extend(
                 page.common_prefixes.unwrap_or_default().into_iter().filter_map(|common| common.prefix),
             );
@@ -96,11 +98,6 @@ impl Operations {
         let uploads = self.all_uploads(&question).await?;
         Ok(uploads.iter().filter_map(|upload| directory(upload.key.as_deref()?)).collect())
     }
-}
-
-fn listed(object: Object) -> Line {
-    let storage_class = Some(ObjectStorageClass::from_static(CLASS));
-    Line::Object(Box::new(Object { storage_class, ..object }))
 }
 
 /// Rejects list parameters that a directory bucket does not support.

@@ -8,7 +8,7 @@ use super::error::s3_error;
 use super::object::signed;
 use crate::Page;
 use crate::local::{Listed, ListedObject, ListingQuery};
-use crate::protocol::{Lines, Names, from_token, listed_object};
+use crate::protocol::{Lines, ListEntry, Names, from_token};
 
 impl LocalS3 {
     pub(super) async fn list_v1(
@@ -20,7 +20,7 @@ impl LocalS3 {
         let query =
             query(input.prefix.clone(), input.delimiter.clone(), input.marker.clone(), input.max_keys)?;
         let lines = self.lines(&input.bucket, query, input.max_keys, names).await?;
-        Ok(S3Response::new(lines.into_v1(input, names)))
+        Ok(lines.into_v1(input, names))
     }
 
     pub(super) async fn list_v2(
@@ -33,7 +33,7 @@ impl LocalS3 {
         let after = continued.or_else(|| input.start_after.clone());
         let query = query(input.prefix.clone(), input.delimiter.clone(), after, input.max_keys)?;
         let lines = self.lines(&input.bucket, query, input.max_keys, names).await?;
-        Ok(S3Response::new(lines.into_v2(input, names)))
+        Ok(lines.into_v2(input, names))
     }
 
     async fn lines(
@@ -57,7 +57,12 @@ fn sorted(page: Page<Listed>, names: Names) -> Lines {
         match line {
             Listed::Object(key, object) => {
                 let ListedObject { size, etag, modified, .. } = object;
-                lines.contents.push(listed_object(names.write(key), signed(size), &etag, modified));
+                lines.contents.objects.push(ListEntry {
+                    key: names.write(key),
+                    size: signed(size),
+                    etag,
+                    modified,
+                });
             }
             Listed::Prefix(prefix) => lines.push_prefix(names.write(prefix)),
         }

@@ -60,7 +60,7 @@ pub fn s3_endpoint(
 }
 
 /// Returns the S3 operations on `store`, for an endpoint with its own bucket `rules`. Requests must already
-/// be authorized.
+/// be authorized, and responses must pass through a [`Front`].
 pub fn local_s3(store: Arc<LocalStore>, rules: Arc<dyn BucketRules>) -> impl s3s::S3 {
     LocalS3 { store, buckets: Vec::new(), rules }
 }

@@ -2,11 +2,14 @@
 
 use http::{HeaderMap, HeaderValue, header};
 use s3s::dto::{
-    CopyObjectInput, ETag, ETagCondition, GetObjectInput, HeadObjectInput, Timestamp, TimestampFormat,
+    CopyObjectInput, ETagCondition, GetObjectInput, HeadObjectInput, Timestamp, TimestampFormat,
     UploadPartCopyInput,
 };
 use s3s::{S3Error, S3Result, s3_error};
 
+use super::dates::clamped;
+use super::entity_tags::printable;
+use super::http_date;
 use crate::local::Condition;
 
 /// The conditions of a read.
@@ -29,7 +32,7 @@ impl ReadConditions {
     /// # Errors
     /// `PreconditionFailed`, or `NotModified`.
     pub fn check(&self, etag: &str, modified: i64) -> S3Result<()> {
-        let unmodified = |since: &Timestamp| modified <= seconds(since);
+        let unmodified = |since: &Timestamp| clamped(modified) <= seconds(since);
         let unwanted_change = match &self.if_match {
             Some(condition) => !matches(condition, etag),
             None => self.if_unmodified_since.as_ref().is_some_and(|since| !unmodified(since)),
@@ -48,13 +51,10 @@ impl ReadConditions {
 /// Builds a `NotModified` response: no body, and headers that identify the version that the caller has.
 fn not_modified(tag: &str, modified: i64) -> S3Error {
     let mut said = s3_error!(NotModified);
-    let mut date = Vec::new();
-    timestamp(modified)
-        .format(TimestampFormat::HttpDate, &mut date)
-        .expect("a vector takes all that is written");
-    let values = [(header::ETAG, format!("\"{tag}\"").into_bytes()), (header::LAST_MODIFIED, date)];
     let values =
-        values.into_iter().filter_map(|(name, value)| Some((name, HeaderValue::from_bytes(&value).ok()?)));
+        [(header::ETAG, format!("\"{}\"", printable(tag))), (header::LAST_MODIFIED, http_date(modified))];
+    let values =
+        values.into_iter().filter_map(|(name, value)| Some((name, HeaderValue::try_from(value).ok()?)));
     said.set_headers(values.collect());
     said
 }
@@ -108,7 +108,7 @@ impl From<&UploadPartCopyInput> for ReadConditions {
 fn matches(condition: &ETagCondition, etag: &str) -> bool {
     match condition {
         ETagCondition::Any => true,
-        ETagCondition::ETag(wanted) => wanted.value() == etag,
+        ETagCondition::ETag(wanted) => wanted.value() == printable(etag),
     }
 }
 
@@ -141,17 +141,6 @@ pub fn header_condition(headers: &HeaderMap, name: &str) -> S3Result<Option<ETag
     parsed.map_err(|error| s3_error!(InvalidArgument, "{name}: {error}"))
 }
 
-/// Converts an entity tag to the protocol library's type.
-pub fn etag(value: &str) -> ETag {
-    ETag::Strong(value.to_owned())
-}
-
-/// Converts a time to the protocol library's type.
-pub fn timestamp(seconds: i64) -> Timestamp {
-    let seconds = std::time::Duration::from_secs(seconds.unsigned_abs());
-    (std::time::UNIX_EPOCH + seconds).into()
-}
-
 fn seconds(timestamp: &Timestamp) -> i64 {
     let mut text = Vec::new();
     timestamp.format(TimestampFormat::EpochSeconds, &mut text).expect("a vector takes all that is written");
@@ -163,12 +152,21 @@ fn seconds(timestamp: &Timestamp) -> i64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::{etag, timestamp};
+
     fn check(conditions: &ReadConditions) -> Option<String> {
         conditions.check("tag", 1000).err().map(|error| error.code().as_str().to_owned())
     }
 
     fn tag(value: &str) -> Option<ETagCondition> {
         Some(ETagCondition::ETag(etag(value)))
+    }
+
+    #[test]
+    fn dates_are_compared_with_the_time_that_responses_show() {
+        let conditions =
+            ReadConditions { if_unmodified_since: Some(timestamp(i64::MAX)), ..ReadConditions::default() };
+        assert!(conditions.check("tag", i64::MAX).is_ok());
     }
 
     #[test]

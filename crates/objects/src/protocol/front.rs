@@ -10,13 +10,15 @@ use s3s::auth::S3Auth;
 use s3s::service::S3Service;
 use tower::Service;
 
+use super::contents::with_contents;
 use super::headers::Encryption;
 use super::parameters::Addressing;
 use super::refusal::{refusal, refused};
 use super::request_id::RequestId;
 use super::version_2;
 
-/// An endpoint: the protocol library's service, plus the checks that the library lacks.
+/// An endpoint: the protocol library's service, plus the checks that the library lacks. It also writes the
+/// [objects of listings](super::Contents).
 #[derive(Clone)]
 pub struct Front {
     service: S3Service,
@@ -63,7 +65,7 @@ impl Front {
             return refused(error);
         }
         match Service::call(&mut self.service.clone(), Request::from_parts(parts, body)).await {
-            Ok(response) => response.map(Body::new),
+            Ok(response) => with_contents(response.map(Body::new)).await,
             Err(error) => {
                 tracing::error!(?error, "request not answered");
                 let mut response = Response::new(Body::empty());

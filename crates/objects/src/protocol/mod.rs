@@ -2,7 +2,10 @@
 
 mod checksum;
 mod conditions;
+mod contents;
+mod dates;
 mod described;
+mod entity_tags;
 mod front;
 mod headers;
 mod listing;
@@ -17,11 +20,14 @@ mod request_id;
 mod version_2;
 
 pub use checksum::{Expected, checksum_headers};
-pub use conditions::{ReadConditions, etag, header_condition, timestamp, write_condition};
+pub use conditions::{ReadConditions, header_condition, write_condition};
+pub use contents::{Contents, ListEntry};
+pub use dates::{http_date, timestamp};
 pub use described::description;
+pub use entity_tags::etag;
 pub use front::Front;
 pub use headers::Encryption;
-pub use listing::{Lines, listed_object};
+pub use listing::Lines;
 pub use names::Names;
 pub use operations::name_span;
 pub use pages::{from_token, page_limit, part_number, token};

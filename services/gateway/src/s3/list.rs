@@ -1,7 +1,7 @@
 //! Listing, in both versions of the protocol: branches as the directories of a bucket, and paths below them.
 
 use braid_client::{Client, ListItemView, ListObjects, ListPage};
-use braid_objects::protocol::{Lines, Names, from_token, listed_object, page_limit};
+use braid_objects::protocol::{Lines, ListEntry, Names, from_token, page_limit};
 use braid_types::{Code, PathPrefix, RefExpression, RepositoryName};
 use futures::{StreamExt, TryStreamExt};
 use s3s::dto::{ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output};
@@ -38,7 +38,7 @@ impl LakeS3 {
         };
         let lines = lines(&client, query, input.max_keys, names).await?;
         // The next marker is set even without a delimiter, because branches are always common prefixes.
-        Ok(S3Response::new(lines.into_v1(input, names)))
+        Ok(lines.into_v1(input, names))
     }
 
     pub(super) async fn list_v2(
@@ -57,7 +57,7 @@ impl LakeS3 {
             limit: page_limit(input.max_keys)?,
         };
         let lines = lines(&client, query, input.max_keys, names).await?;
-        Ok(S3Response::new(lines.into_v2(input, names)))
+        Ok(lines.into_v2(input, names))
     }
 }
 
@@ -152,7 +152,8 @@ fn listed(page: &ListPage, root: &str, names: Names) -> S3Result<Lines> {
         match item {
             ListItemView::Object(object) => match signed(object.size) {
                 Ok(size) => {
-                    lines.contents.push(listed_object(key, size, object.checksum, object.mtime.seconds));
+                    let (etag, modified) = (object.checksum.to_owned(), object.mtime.seconds);
+                    lines.contents.objects.push(ListEntry { key, size, etag, modified });
                 }
                 Err(error) => refusal = Some(error),
             },

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::response::{IntoResponse, Response};
 use braid_client::{Client, Object};
+use braid_objects::protocol::http_date;
 use braid_types::{ObjectPath, RepositoryName};
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG,
@@ -174,9 +175,4 @@ fn is_shown(content_type: &str) -> bool {
 fn file_name(path: &ObjectPath) -> String {
     let name = path.as_str().rsplit('/').find(|part| !part.is_empty()).unwrap_or("object");
     format!("filename*=UTF-8''{}", utf8_percent_encode(name, NON_ALPHANUMERIC))
-}
-
-fn http_date(seconds: i64) -> String {
-    let since = u64::try_from(seconds).unwrap_or_default();
-    httpdate::fmt_http_date(std::time::UNIX_EPOCH + std::time::Duration::from_secs(since))
 }
