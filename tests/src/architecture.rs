@@ -97,3 +97,11 @@ fn libraries_come_in_by_their_door_only() {
         assert_eq!(users, doors, "who uses '{library}'");
     }
 }
+
+/// Cargo only warns when a patch no longer applies.
+#[test]
+fn the_clock_library_of_foyer_is_replaced() {
+    let lock = std::fs::read_to_string(root().join("Cargo.lock")).unwrap();
+    let mut clocks = lock.split("[[package]]").filter(|package| package.contains("name = \"fastant\""));
+    assert!(clocks.all(|package| !package.contains("source = ")), "update crates/fastant for this foyer");
+}

@@ -41,7 +41,7 @@ struct Shared {
     authorization: Option<MetadataValue<Ascii>>,
     timeouts: Timeouts,
     retry: RetryPolicy,
-    http: reqwest::Client,
+    http: transfer::HttpClient,
     random: Arc<dyn Random>,
     clock: Arc<dyn Clock>,
     gather: Gather,

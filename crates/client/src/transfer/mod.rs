@@ -23,7 +23,7 @@ use std::sync::Arc;
 pub use body::Body;
 pub use error::TransferError;
 pub use parts::{IN_PARTS_ABOVE, SentParts};
-pub(crate) use store::http_client;
+pub(crate) use store::{HttpClient, http_client};
 pub use upload::UploadOptions;
 
 /// Callback that receives the number of bytes of an object transferred so far. The number returns to zero

@@ -1,5 +1,6 @@
 //! The HTTP client for transfers, and classification of the object store's responses.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use braid_types::{Code, Error, Time};
@@ -16,19 +17,22 @@ use crate::transfer::proxy::proxies;
 /// Maximum number of bytes read from an error response. S3's are shorter.
 const REFUSAL_BYTES: usize = 4096;
 
+/// An HTTP client that is completed on first use: reading the machine's certificate authorities takes milliseconds.
+pub(crate) type HttpClient = LazyLock<Client, Box<dyn FnOnce() -> Client + Send>>;
+
 /// Creates a client with a pool of keep-alive connections.
-pub(crate) fn http_client(config: &ClientConfig) -> Result<Client, Error> {
+pub(crate) fn http_client(config: &ClientConfig) -> Result<HttpClient, Error> {
     // Fails only if the process has already installed a provider, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let authorities = authorities(config)?;
-    let with_machines = builder(config).tls_certs_merge(authorities.clone()).build();
-    // A machine without certificate authorities can still use HTTP, and HTTPS with the configured
-    // authorities.
-    let client = with_machines.or_else(|_| builder(config).tls_certs_only(authorities).build());
-    client.map_err(|error| {
+    let with_machines = builder(config).tls_certs_merge(authorities.clone());
+    let with_configured = builder(config).tls_certs_only(authorities).build().map_err(|error| {
         let message = format!("the HTTP client cannot be created: {}", root(&error));
         Error::new(Code::InvalidArgument, "tls", message)
-    })
+    })?;
+    // A machine without certificate authorities can still use HTTP, and HTTPS with the configured
+    // authorities.
+    Ok(LazyLock::new(Box::new(|| with_machines.build().unwrap_or(with_configured))))
 }
 
 /// Sends a request in its own span, and propagates the trace context to the store.
