@@ -79,6 +79,14 @@ impl Shared {
         self.lake.grpc.link_object(link).await.unwrap();
     }
 
+    /// Returns the headers of `main/linked` by the REST API.
+    async fn rest_headers(&self) -> reqwest::header::HeaderMap {
+        let (address, key) = (self.lake.server.http_address(), self.lake.server.first_key().unwrap());
+        let url = format!("http://{address}/api/v1/repositories/lake/refs/main/objects?path=linked");
+        let answer = http().get(url).basic_auth(&key.id, Some(key.secret.expose())).send().await.unwrap();
+        answer.headers().clone()
+    }
+
     async fn stop(self) {
         self.lake.server.stop().await.unwrap();
         self.store.stop().await.unwrap();
@@ -155,6 +163,7 @@ async fn the_checksum_of_a_linked_object_stays_text() {
     assert_eq!(listed.contents()[0].e_tag(), Some(tag));
     let head = s3.head_object().bucket("lake").key("main/linked").if_match(tag).send().await.unwrap();
     assert_eq!(head.e_tag(), Some(tag));
+    assert_eq!(shared.rest_headers().await["etag"], tag);
     shared.stop().await;
 }
 
@@ -166,12 +175,6 @@ async fn an_object_that_was_linked_with_a_time_in_milliseconds_can_be_read() {
     let listed = lake.s3.list_objects_v2().bucket("lake").prefix("main/").send().await.unwrap();
     assert_eq!(listed.contents()[0].last_modified().unwrap().to_string(), "9999-12-30T22:00:00Z");
     assert_eq!(lake.get("main/linked").await, "data");
-    let key = lake.server.first_key().unwrap();
-    let url = format!(
-        "http://{}/api/v1/repositories/lake/refs/main/objects?path=linked",
-        lake.server.http_address()
-    );
-    let answer = http().get(url).basic_auth(&key.id, Some(key.secret.expose())).send().await.unwrap();
-    assert_eq!(answer.headers()["last-modified"], "Thu, 30 Dec 9999 22:00:00 GMT");
+    assert_eq!(shared.rest_headers().await["last-modified"], "Thu, 30 Dec 9999 22:00:00 GMT");
     shared.stop().await;
 }

@@ -11,7 +11,7 @@ use http::header::{
     IF_NONE_MATCH, LAST_MODIFIED, LOCATION,
 };
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::range::{Asked, asked};
 use crate::rest::App;
@@ -157,9 +157,11 @@ fn is_known(object: &Object, headers: &HeaderMap) -> bool {
     headers.get(IF_NONE_MATCH).is_some_and(|tag| *tag == etag(object))
 }
 
+/// A checksum with control characters, which a header cannot hold, is percent-encoded.
 fn etag(object: &Object) -> HeaderValue {
-    let unfit = || HeaderValue::from_static("\"\"");
-    HeaderValue::from_str(&format!("\"{}\"", object.entry.checksum)).unwrap_or_else(|_| unfit())
+    let quoted = format!("\"{}\"", object.entry.checksum);
+    let encoded = |_| HeaderValue::try_from(utf8_percent_encode(&quoted, CONTROLS).to_string());
+    HeaderValue::from_str(&quoted).or_else(encoded).expect("encoded text is printable")
 }
 
 /// Returns whether a browser may display this content type inline. Types that can hold a script are excluded,
