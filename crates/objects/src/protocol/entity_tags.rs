@@ -18,6 +18,7 @@ pub(super) fn xml_tag(tag: &str) -> Cow<'_, str> {
 }
 
 /// Percent-encodes control and non-ASCII characters, which a header cannot hold.
-pub(super) fn printable(tag: &str) -> Cow<'_, str> {
+#[must_use]
+pub fn printable(tag: &str) -> Cow<'_, str> {
     utf8_percent_encode(tag, CONTROLS).into()
 }

@@ -24,7 +24,7 @@ pub use conditions::{ReadConditions, header_condition, write_condition};
 pub use contents::{Contents, ListEntry};
 pub use dates::{http_date, timestamp};
 pub use described::description;
-pub use entity_tags::etag;
+pub use entity_tags::{etag, printable};
 pub use front::Front;
 pub use headers::Encryption;
 pub use listing::Lines;

@@ -4,14 +4,14 @@ use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::response::{IntoResponse, Response};
 use braid_client::{Client, Object};
-use braid_objects::protocol::http_date;
+use braid_objects::protocol::{http_date, printable};
 use braid_types::{ObjectPath, RepositoryName};
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG,
     IF_NONE_MATCH, LAST_MODIFIED, LOCATION,
 };
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
-use percent_encoding::{CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::range::{Asked, asked};
 use crate::rest::App;
@@ -160,7 +160,7 @@ fn is_known(object: &Object, headers: &HeaderMap) -> bool {
 /// A checksum with control characters, which a header cannot hold, is percent-encoded.
 fn etag(object: &Object) -> HeaderValue {
     let quoted = format!("\"{}\"", object.entry.checksum);
-    let encoded = |_| HeaderValue::try_from(utf8_percent_encode(&quoted, CONTROLS).to_string());
+    let encoded = |_| HeaderValue::from_str(&printable(&quoted));
     HeaderValue::from_str(&quoted).or_else(encoded).expect("encoded text is printable")
 }
 
