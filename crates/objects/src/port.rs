@@ -66,6 +66,20 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         limit: usize,
     ) -> Result<Page<ObjectMeta>, ObjectError>;
 
+    /// Lists all objects whose keys start with `prefix`, in memory. Unlike pages of [`list`](Self::list), this is
+    /// complete on a foreign store that breaks rule 4.
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        let (mut objects, mut after) = (Vec::new(), None);
+        loop {
+            let mut page = self.list(prefix, after.as_deref(), MAX_PAGE).await?;
+            objects.append(&mut page.items);
+            after = page.next;
+            if after.is_none() {
+                return Ok(objects);
+            }
+        }
+    }
+
     /// Checks that the bucket exists and is accessible.
     ///
     /// # Errors

@@ -119,6 +119,12 @@ impl ImportStore for Namespaces {
         }
     }
 
+    async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
+        let (store, prefix) = self.bucket_of(uri)?;
+        let objects = store.list_all(prefix).await.map_err(|error| source_error(&error, uri))?;
+        Ok(objects.into_iter().map(|object| importable(&uri[..uri.len() - prefix.len()], object)).collect())
+    }
+
     async fn find(&self, uri: &str) -> Result<Importable> {
         let (store, key) = self.bucket_of(uri)?;
         let found = store.head(key).await.map_err(|error| source_error(&error, uri))?;

@@ -1,6 +1,7 @@
 //! Imports of objects that are already in a bucket.
 
 mod replaced;
+mod unordered;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

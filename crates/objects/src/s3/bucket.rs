@@ -16,7 +16,7 @@ use bytes::Bytes;
 use tokio::sync::OnceCell;
 
 use super::config::{S3Config, S3Encryption, S3Timeouts};
-use super::listing::{ListedPage, read_page};
+use super::listing::{ListedPage, cut_short, read_page};
 use super::regions::{Regions, Route};
 use super::traffic::Traffic;
 use super::{directory_listing, request_error};
@@ -247,10 +247,13 @@ impl ObjectStore for S3Bucket {
             // A page may be empty. S3 only guarantees that it says whether it is the last.
             token = next_token;
             if token.is_none() {
-                let reason = "a listing has more, but does not say where".to_owned();
-                return Err(ObjectError::Io { key: prefix.to_owned(), reason });
+                return Err(cut_short(prefix));
             }
         }
+    }
+
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        directory_listing::all(self, prefix).await
     }
 
     async fn reach(&self) -> Result<(), ObjectError> {

@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::bucket::S3Bucket;
-use super::listing::read_page;
+use super::listing::{cut_short, read_page};
 use crate::{ObjectError, ObjectMeta, Page};
 
 /// Time for which a listing stays cached after a page of it was requested.
@@ -82,10 +82,13 @@ fn insert(kept: &mut Vec<Listing>, new: Listing, most: usize) {
     kept.insert(0, new);
 }
 
-/// Returns all objects whose keys start with `prefix`, sorted by key.
-async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
-    // A prefix must be a whole directory.
-    let directory = prefix.rfind('/').map_or("", |end| &prefix[..=end]);
+/// Returns all objects whose keys start with `prefix`, sorted by key. It relies on no order of the store.
+pub(super) async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+    let directory = match bucket.is_directory() {
+        // A prefix must be a whole directory.
+        true => prefix.rfind('/').map_or("", |end| &prefix[..=end]),
+        false => prefix,
+    };
     let mut objects = Vec::new();
     let mut token = None;
     loop {
@@ -96,11 +99,14 @@ async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectE
         objects.extend(page.objects.into_iter().filter(|object| object.key.starts_with(prefix)));
         if objects.len() > MOST {
             let rule = format!(
-                "more than {MOST} objects of a directory bucket cannot be listed; name a directory in it"
+                "more than {MOST} objects cannot be listed in a bucket that does not sort them; name a directory in it"
             );
             return Err(ObjectError::InvalidRequest { key: prefix.to_owned(), rule });
         }
-        token = page.next_token;
+        token = page.next_token.filter(|token| !token.is_empty());
+        if token.is_none() && page.is_truncated {
+            return Err(cut_short(prefix));
+        }
         if token.is_none() {
             objects.sort_unstable_by(|one, other| one.key.cmp(&other.key));
             return Ok(objects);

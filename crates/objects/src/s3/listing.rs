@@ -57,6 +57,14 @@ pub(super) async fn read_page(
     Ok(page)
 }
 
+/// Returns the error for a page that is not the last, and has no token for the next.
+pub(super) fn cut_short(prefix: &str) -> ObjectError {
+    ObjectError::Io {
+        key: prefix.to_owned(),
+        reason: "a listing has more, but does not say where".to_owned(),
+    }
+}
+
 /// Takes the page out of a response while the SDK reads it. Any other body reaches the SDK, which reports or retries it.
 #[derive(Debug, Clone, Default)]
 struct PageParser {

@@ -50,8 +50,27 @@ async fn a_page_without_objects_is_not_the_last() {
     let served = serve_router(Router::new().fallback_service(answer)).await;
     let store = served.over_s3();
     let found = store.list("", None, 10).await.unwrap();
-    assert_eq!((found.items[0].key.as_str(), found.items.len(), found.next), ("a+b", 1, None));
+    assert_eq!((found.items[0].key.as_str(), found.items.len(), &found.next), ("a+b", 1, &None));
     assert!(store.list("lost", None, 10).await.is_err(), "what comes after is not known");
+    assert_eq!(store.list_all("").await.unwrap(), found.items);
+    assert!(store.list_all("lost").await.is_err());
+}
+
+#[tokio::test]
+async fn a_whole_listing_follows_tokens_and_not_the_order_of_keys() {
+    let answer = any(async |uri: Uri| {
+        let (key, more) = match uri.query().unwrap().contains("continuation-token=next") {
+            false => {
+                ("a/1", "<IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>")
+            }
+            true => ("a.csv", ""),
+        };
+        assert!(!uri.query().unwrap().contains("start-after"));
+        format!("<ListBucketResult>{more}<Contents><Key>{key}</Key></Contents></ListBucketResult>")
+    });
+    let served = serve_router(Router::new().fallback_service(answer)).await;
+    let found = served.over_s3().list_all("a").await.unwrap();
+    assert!(found.iter().map(|object| &object.key).eq(["a.csv", "a/1"]));
 }
 
 #[tokio::test]

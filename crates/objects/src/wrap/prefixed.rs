@@ -86,6 +86,11 @@ impl ObjectStore for Prefixed {
         })
     }
 
+    async fn list_all(&self, prefix: &str) -> Result<Vec<ObjectMeta>, ObjectError> {
+        let objects = self.inner.list_all(&format!("{}{prefix}", self.prefix)).await;
+        Ok(objects.map_err(|error| error.renamed(prefix))?.into_iter().map(|meta| self.bare(meta)).collect())
+    }
+
     async fn reach(&self) -> Result<(), ObjectError> {
         self.inner.reach().await
     }

@@ -19,6 +19,7 @@
 mod gather;
 mod intervals;
 mod listing;
+mod order;
 mod publish;
 mod run;
 
@@ -46,9 +47,22 @@ pub trait ImportStore: Send + Sync + 'static {
     /// [`Code::InvalidArgument`] names the source and the rule.
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()>;
 
-    /// Lists objects whose addresses begin with `uri` and are greater than `after`, in byte order. Returns
-    /// one page of any size, which is empty at the end.
+    /// Lists objects whose addresses begin with `uri` and are greater than `after`, in the store's order.
+    /// Returns one page of any size, which is empty at the end.
     async fn list(&self, uri: &str, after: Option<&str>) -> Result<Vec<Importable>>;
+
+    /// Lists all objects whose addresses begin with `uri`, in any order. Called only if that of
+    /// [`list`](Self::list) turns out not to be byte order.
+    async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
+        let mut objects: Vec<Importable> = Vec::new();
+        loop {
+            let mut page = self.list(uri, objects.last().map(|last| last.address.as_str())).await?;
+            if page.is_empty() {
+                return Ok(objects);
+            }
+            objects.append(&mut page);
+        }
+    }
 
     /// Looks up one object.
     async fn find(&self, uri: &str) -> Result<Importable>;

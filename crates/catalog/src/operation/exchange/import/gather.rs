@@ -256,9 +256,7 @@ fn merged(heads: Vec<Head>) -> impl Stream<Item = Result<Record>> + Send {
         let mut last: Option<Bytes> = None;
         while let Some(Reverse(Head { record, number, mut rest })) = heads.pop() {
             if let Some(next) = rest.next().await {
-                let next = next?;
-                in_order(&record.key, &next.key)?;
-                heads.push(Reverse(Head { record: next, number, rest }));
+                heads.push(Reverse(Head { record: next?, number, rest }));
             }
             if last.as_ref() != Some(&record.key) {
                 last = Some(record.key.clone());
@@ -266,16 +264,6 @@ fn merged(heads: Vec<Head>) -> impl Stream<Item = Result<Record>> + Send {
             }
         }
     }
-}
-
-/// Rejects an unordered listing, which would produce a wrong tree.
-fn in_order(before: &Bytes, after: &Bytes) -> Result<()> {
-    if before < after {
-        return Ok(());
-    }
-    let path = String::from_utf8_lossy(after).into_owned();
-    let message = format!("the object store lists '{path}' out of order");
-    Err(Error::new(Code::Internal, path, message))
 }
 
 #[cfg(test)]

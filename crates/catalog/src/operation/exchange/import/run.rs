@@ -17,6 +17,7 @@ use bytes::Bytes;
 use futures::StreamExt;
 
 use super::gather::{Places, gather};
+use super::order::OrderedStore;
 use super::publish::Gathered;
 use super::{ImportStore, no_import};
 use crate::attempt::{finish, retry};
@@ -208,7 +209,14 @@ impl Context {
         found: &Arc<AtomicU64>,
     ) -> Result<()> {
         self.wait_for_collections(repository, record).await?;
-        let gathered = self.gather_import(repository, record, store, found).await?;
+        let checked = Arc::new(OrderedStore::checking(store));
+        let mut gathered = self.gather_import(repository, record, Arc::clone(&checked), found).await;
+        if checked.was_unordered() {
+            found.store(0, Ordering::Relaxed);
+            let sorted = OrderedStore::sorting(store, &record.sources).await?;
+            gathered = self.gather_import(repository, record, Arc::new(sorted), found).await;
+        }
+        let gathered = gathered?;
         let count = |record: &mut ImportRecord| record.updated = self.now();
         self.write_import(claim, found, count).await?;
         self.publish_import(queues, &repository.name, record, claim, gathered).await
@@ -235,12 +243,13 @@ impl Context {
         &self,
         repository: &RepositoryRecord,
         record: &ImportRecord,
-        store: &Arc<dyn ImportStore>,
+        store: Arc<OrderedStore>,
         found: &Arc<AtomicU64>,
     ) -> Result<Gathered> {
+        let store: Arc<dyn ImportStore> = store;
         let places = Places::of(&record.sources);
         let ranges = self.ranges(repository).await?;
-        let records = gather(store, &record.sources, record.allow_empty, found).await?;
+        let records = gather(&store, &record.sources, record.allow_empty, found).await?;
         let records = Box::pin(records.map(|record| record.map_err(TreeError::from)));
         let format = self.tree_format(repository)?;
         let built = braid_tree::build(&ranges, self.pool(), &format, records).await?;

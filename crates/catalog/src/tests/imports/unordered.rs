@@ -1,0 +1,62 @@
+//! Imports from stores that list a directory before the names that begin like it.
+
+use super::*;
+
+/// A bucket that orders addresses name by name, as a walk through directories does.
+struct ByDirectories(Bucket);
+
+#[async_trait]
+impl ImportStore for ByDirectories {
+    fn check(&self, namespace: &str, source: &ImportSource) -> Result<()> {
+        self.0.check(namespace, source)
+    }
+
+    async fn list(&self, uri: &str, after: Option<&str>) -> Result<Vec<Importable>> {
+        let is_later = |address: &str| after.is_none_or(|after| address.split('/').gt(after.split('/')));
+        let mut found: Vec<_> = self
+            .0
+            .objects
+            .iter()
+            .filter(|(address, _)| address.starts_with(uri) && is_later(address))
+            .collect();
+        found.sort_by(|(left, _), (right, _)| left.split('/').cmp(right.split('/')));
+        Ok(found.into_iter().take(self.0.page).map(|(address, etag)| importable(address, etag)).collect())
+    }
+
+    async fn find(&self, uri: &str) -> Result<Importable> {
+        self.0.find(uri).await
+    }
+}
+
+async fn check_import(lake: &Lake, keys: impl IntoIterator<Item = String>, page: usize) {
+    let objects = keys.into_iter().map(|key| (format!("s3://bucket/in/{key}"), key));
+    let bucket = Arc::new(ByDirectories(Bucket { page, ..Bucket::of(objects) }));
+    let sources = vec![directory("s3://bucket/in/", ""), directory("s3://bucket/in/", "again/")];
+    let expected = imported(&Content::new(), &sources, &bucket.0);
+    let store: Arc<dyn ImportStore> = bucket;
+    let id =
+        lake.catalog.start_import(&repo(), &import_of(sources, true), &*store, &lake.by()).await.unwrap();
+    assert!(lake.catalog.run_import(&repo(), id, &store).await.unwrap());
+    assert_eq!(lake.content("main").await, expected, "pages of {page}");
+    assert_eq!(lake.catalog.import(&repo(), id).await.unwrap().objects, expected.len() as u64);
+}
+
+#[tokio::test]
+async fn a_file_that_is_listed_after_the_directory_of_its_name_is_imported_wherever_pages_end() {
+    for page in 1..=5 {
+        let keys = ["a", "train/1", "train/2", "train/3", "train-2/1", "train.csv", "z"];
+        check_import(&Lake::new().await, keys.map(str::to_owned), page).await;
+    }
+}
+
+#[tokio::test]
+async fn no_object_is_skipped_between_pages_or_intervals() {
+    let (lake, random): (_, &dyn Random) = (Lake::new().await, &SeededRandom::new(1));
+    for round in 0..40 {
+        let key = |_| {
+            let names = random.bytes::<3>().map(|byte| ["a", "a", "a-", "a.", "b"][usize::from(byte) % 5]);
+            names[..=usize::from(random.bytes::<1>()[0]) % 3].join("/")
+        };
+        check_import(&lake, (0..2 + round / 2).map(key).collect::<Vec<_>>(), 1 + round % 3).await;
+    }
+}
