@@ -3,9 +3,9 @@
 use braid_types::{Error, RefExpression, RepositoryName};
 use braid_wire::rpc::commit_service;
 use braid_wire::{
-    Call, CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitSet, CommitTree, Diff,
-    DiffBranch, DiffItem, DiffSummary, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log, Merge,
-    MergeConflict, MergeWithChoices, Page, Revert, RevertWithOptions, proto,
+    Call, CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitTree,
+    Diff, DiffBranch, DiffItem, DiffSummary, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log,
+    Merge, MergeConflict, MergeWithChoices, Page, Revert, RevertWithOptions, proto,
 };
 
 use crate::call::{Entries, answer, as_many, done};
@@ -18,6 +18,14 @@ impl Client {
     /// `nothing_to_commit`.
     pub async fn commit(&self, request: CommitBranch) -> Result<CommitInfo, Error> {
         done(self.mutate_long(proto::CommitRequest::from(request), commit_service::COMMIT).await?)
+    }
+
+    /// Commits the uncommitted changes of some objects and directories. All others stay uncommitted.
+    ///
+    /// # Errors
+    /// `nothing_to_commit`, `limit_exceeded`; `object_not_found` for a path that neither the branch nor its head has.
+    pub async fn commit_paths(&self, request: CommitPaths) -> Result<CommitInfo, Error> {
+        done(self.mutate_long(proto::CommitPathsRequest::from(request), commit_service::COMMIT_PATHS).await?)
     }
 
     /// Commits an existing tree from the repository's storage namespace, unchanged, onto a branch without

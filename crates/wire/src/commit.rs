@@ -8,6 +8,7 @@ use braid_types::{
 };
 
 use crate::field::{Field, conversions, in_field, message, required};
+use crate::mutation::mutation;
 use crate::page::batch;
 use crate::proto;
 
@@ -46,6 +47,15 @@ impl CommitBranch {
         let (message, metadata) = (message.into(), BTreeMap::new());
         Self { repository, branch, message, metadata, allow_empty: false, date: None }
     }
+}
+
+/// Commits the uncommitted changes of some paths. All others stay uncommitted.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CommitPaths {
+    /// The branch and the commit's text.
+    pub commit: CommitBranch,
+    /// The paths: `a/` is a directory, and `a` is an object and the directory `a/`.
+    pub paths: Vec<PathPrefix>,
 }
 
 /// Commits a tree as it is.
@@ -127,8 +137,46 @@ message!(
         prefixes
     }
 );
+conversions!(CommitPaths = CommitPathsRequest);
+mutation!(CommitPathsRequest);
 conversions!(CommitInfo = Commit);
 batch!(CommitInfo = LogResponse.commits);
+
+impl Field for CommitPaths {
+    type Wire = proto::CommitPathsRequest;
+
+    fn read(wire: Self::Wire) -> Result<Self, Error> {
+        let proto::CommitPathsRequest {
+            repository,
+            branch,
+            message,
+            metadata,
+            allow_empty,
+            date,
+            request_id,
+            paths,
+        } = wire;
+        let commit =
+            proto::CommitRequest { repository, branch, message, metadata, allow_empty, date, request_id };
+        Ok(Self { commit: Field::read(commit)?, paths: in_field("paths", Field::read(paths))? })
+    }
+
+    fn write(self) -> Self::Wire {
+        let proto::CommitRequest { repository, branch, message, metadata, allow_empty, date, request_id } =
+            self.commit.write();
+        let paths = self.paths.write();
+        proto::CommitPathsRequest {
+            repository,
+            branch,
+            message,
+            metadata,
+            allow_empty,
+            date,
+            request_id,
+            paths,
+        }
+    }
+}
 
 impl Field for CommitInfo {
     type Wire = proto::Commit;

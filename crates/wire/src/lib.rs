@@ -61,7 +61,7 @@ pub use cluster::{
     AddCoordinator, ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers, CoordinatorRole,
     RemoveCoordinator, SetWorkerDraining, TransferLeadership, WorkerFigures, WorkerState,
 };
-pub use commit::{CommitBranch, CommitInfo, CommitTree, GetCommit, Log};
+pub use commit::{CommitBranch, CommitInfo, CommitPaths, CommitTree, GetCommit, Log};
 pub use commit_set::{CommitSet, SetMember};
 pub use conflicts::{
     CherryPickWithOptions, ConflictChoice, ListConflicts, MergePullRequestWithChoices, MergeSide,

@@ -1,4 +1,4 @@
-"""Writers on two branches at once, whose work is merged: Delta Lake, Iceberg and DuckDB."""
+"""Writers on two branches at once, and what a merge makes of their work: Delta Lake, Iceberg and DuckDB."""
 
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -85,7 +85,30 @@ def test_two_versions_of_a_delta_table_are_not_mixed(lake, branches):
     assert DeltaTable(table.format("main"), storage_options=options(lake)).to_pyarrow_table().num_rows == 2 * ROWS
 
 
+@pytest.mark.parametrize("strategy, writers", [("dest-wins", [0, 1]), ("source-wins", [0, 2, 3])])
+def test_a_strategy_takes_a_delta_table_whole(lake, strategy, writers):
+    from deltalake import DeltaTable, write_deltalake
+
+    table = "s3://lake/{}/delta/chosen"
+    ours, theirs = f"{strategy}-ours", f"{strategy}-theirs"
+
+    def append(branch, *numbers):
+        for number in numbers:
+            write_deltalake(table.format(branch), rows(number), mode="append", storage_options=options(lake))
+        lake.braid("commit", f"braid://lake/{branch}", "-m", "Append")
+
+    lake.braid("branch", "create", f"braid://lake/{ours}", "--from", "main")
+    append(ours, 0)
+    lake.braid("branch", "create", f"braid://lake/{theirs}", "--from", ours)
+    append(ours, 1)
+    append(theirs, 2, 3)
+    lake.braid("merge", f"braid://lake/{theirs}", ours, "--strategy", strategy)
+    found = DeltaTable(table.format(ours), storage_options=options(lake)).to_pyarrow_table()
+    assert sorted(set(found["writer"].to_pylist())) == writers
+
+
 def test_iceberg(lake, branches, tmp_path):
+    """Tables work on the branch that they were made on. Their copy on `main` still reads from that branch."""
     from pyiceberg.catalog.sql import SqlCatalog
     from pyiceberg.exceptions import CommitFailedException
     from pyiceberg.table import StaticTable
@@ -119,9 +142,14 @@ def test_iceberg(lake, branches, tmp_path):
     at_once(write, branches)
     merge(lake, branches)
     for branch in branches:
-        metadata = catalog(branch).load_table(f"{name(branch)}.numbers").metadata_location
-        merged = metadata.replace(f"s3://lake/{branch}/", "s3://lake/main/")
-        assert StaticTable.from_metadata(merged, settings).scan().to_arrow().num_rows == WRITERS * ROWS
+        table = catalog(branch).load_table(f"{name(branch)}.numbers")
+        assert table.scan().to_arrow().num_rows == WRITERS * ROWS
+        merged = table.metadata_location.replace(f"s3://lake/{branch}/", "s3://lake/main/")
+        files = [task.file.file_path for task in StaticTable.from_metadata(merged, settings).scan().plan_files()]
+        assert len(files) == WRITERS and all(file.startswith(f"s3://lake/{branch}/") for file in files)
+        lake.braid("branch", "delete", f"braid://lake/{branch}", "--yes")
+        with pytest.raises(OSError, match=branch):
+            StaticTable.from_metadata(merged, settings).scan().to_arrow()
 
 
 def test_duckdb(lake, branches):

@@ -7,6 +7,7 @@ use braid_types::{BranchName, CommitId, ImportId, RefExpression, RepositoryName,
 use super::Catalog;
 use crate::operation::exchange::import::ImportStore;
 use crate::operation::heads::commit::CommitRequest;
+use crate::operation::heads::commit_paths::CommitPaths;
 use crate::operation::heads::commit_set::SetMember;
 use crate::operation::heads::commit_tree::CommitTree;
 use crate::operation::heads::hard_reset::HardReset;
@@ -24,6 +25,20 @@ impl Catalog {
         &self,
         repository: &RepositoryName,
         commit: &CommitRequest,
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        self.heads.update(repository, commit.clone(), by).await
+    }
+
+    /// Commits what is staged at some paths of a branch. All other changes stay uncommitted.
+    ///
+    /// # Errors
+    /// [`Code::NothingToCommit`](braid_types::Code::NothingToCommit) if none of the paths differs from the head;
+    /// [`Code::ObjectNotFound`](braid_types::Code::ObjectNotFound) for a path that neither the branch nor its head has.
+    pub async fn commit_paths(
+        &self,
+        repository: &RepositoryName,
+        commit: &CommitPaths,
         by: &RequestContext,
     ) -> Result<CommitId> {
         self.heads.update(repository, commit.clone(), by).await

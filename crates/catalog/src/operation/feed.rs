@@ -6,6 +6,7 @@
 mod consumers;
 mod details;
 mod events;
+mod layer_ends;
 mod queues;
 mod read;
 mod seal;
@@ -13,3 +14,4 @@ mod sequence;
 mod snapshot;
 pub(crate) mod watch;
 pub(crate) mod webhooks;
+mod working_copies;

@@ -1,6 +1,7 @@
 //! Ref updates: commits, merges, resets and tags, all through one queue.
 
 pub(crate) mod commit;
+pub(crate) mod commit_paths;
 pub(crate) mod commit_set;
 pub(crate) mod commit_tree;
 pub(crate) mod conflicts;
@@ -11,5 +12,7 @@ pub(crate) mod pick;
 pub(crate) mod plan;
 pub(crate) mod publish;
 pub(crate) mod queue;
+mod tables;
 pub(crate) mod tags;
+mod take_paths;
 pub(crate) mod tree_files;

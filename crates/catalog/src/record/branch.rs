@@ -6,7 +6,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
-use super::layer::{Layer, SealedLayer, StoredLayer};
+use super::layer::{SealedLayer, StoredLayer};
 use super::{staged, value};
 
 const WHAT: &str = "branch record";
@@ -78,10 +78,7 @@ impl BranchRecord {
 
     /// Returns the trees of its grafts.
     pub(crate) fn grafts(&self) -> impl Iterator<Item = MetarangeId> {
-        self.sealed.iter().filter_map(|sealed| match &sealed.layer {
-            Layer::Grafted { tree, .. } => Some(*tree),
-            Layer::Staged(_) | Layer::Moved { .. } | Layer::Erased(_) => None,
-        })
+        self.sealed.iter().filter_map(|sealed| sealed.layer.tree())
     }
 
     pub(crate) fn encode(&self) -> Bytes {

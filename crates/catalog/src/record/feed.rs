@@ -8,6 +8,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
+use super::ref_change::CommittedPaths;
 use super::value::Row;
 
 /// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
@@ -86,6 +87,9 @@ pub(crate) struct LayerEnd {
     /// Empty if they were dropped.
     #[prost(bytes = "vec", tag = "3")]
     pub(crate) commit: Vec<u8>,
+    /// Set if only some paths were committed. `layer` is then 0, which ends no layer.
+    #[prost(message, optional, tag = "4")]
+    pub(crate) only: Option<CommittedPaths>,
 }
 
 #[derive(Clone, PartialEq, Message)]

@@ -40,6 +40,14 @@ impl Layer {
         }
     }
 
+    /// Returns its tree, if it is a graft.
+    pub(crate) fn tree(&self) -> Option<MetarangeId> {
+        match self {
+            Self::Grafted { tree, .. } => Some(*tree),
+            Self::Staged(_) | Self::Moved { .. } | Self::Erased(_) => None,
+        }
+    }
+
     pub(crate) fn is_structural(&self) -> bool {
         self.token().is_none()
     }

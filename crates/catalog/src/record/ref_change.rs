@@ -56,6 +56,21 @@ pub(crate) struct RefMove {
     pub(crate) layer_number: Option<u64>,
     /// All attributes, if they changed.
     pub(crate) attributes: BTreeMap<String, String>,
+    /// The ref that was merged, if the commit does not have it as a parent.
+    pub(crate) squashed: Option<String>,
+    /// Set, instead of `layer_number`, for a commit that left changes of its layers uncommitted.
+    pub(crate) committed_paths: Option<CommittedPaths>,
+}
+
+/// What a commit of some paths included.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub(crate) struct CommittedPaths {
+    /// The number of the last layer that it took changes from.
+    #[prost(uint64, tag = "1")]
+    pub(crate) layer: u64,
+    /// Names of objects and directories.
+    #[prost(string, repeated, tag = "2")]
+    pub(crate) paths: Vec<String>,
 }
 
 /// One change of one ref.
@@ -88,6 +103,10 @@ struct StoredRefChange {
     layer_number: Option<u64>,
     #[prost(btree_map = "string, string", tag = "9")]
     attributes: BTreeMap<String, String>,
+    #[prost(string, optional, tag = "10")]
+    squashed: Option<String>,
+    #[prost(message, optional, tag = "11")]
+    committed_paths: Option<CommittedPaths>,
 }
 
 impl RefMove {
@@ -105,6 +124,8 @@ impl RefMove {
             layer: None,
             layer_number: None,
             attributes: BTreeMap::new(),
+            squashed: None,
+            committed_paths: None,
         }
     }
 
@@ -128,6 +149,8 @@ impl RefChange {
             layer: self.what.layer.as_ref().map(StoredLayer::from),
             layer_number: self.what.layer_number,
             attributes: self.what.attributes.clone(),
+            squashed: self.what.squashed.clone(),
+            committed_paths: self.what.committed_paths.clone(),
         })
     }
 
@@ -149,6 +172,8 @@ impl RefChange {
                 layer: stored.layer.map(|layer| layer.layer(WHAT)).transpose()?,
                 layer_number: stored.layer_number,
                 attributes: stored.attributes,
+                squashed: stored.squashed,
+                committed_paths: stored.committed_paths,
             },
         })
     }

@@ -23,12 +23,12 @@ async fn conflicting() -> Lake {
     lake
 }
 
-fn choices(choices: &[(&str, MergeSide)]) -> Choices {
+pub(super) fn choices(choices: &[(&str, MergeSide)]) -> Choices {
     let choice = |(pattern, side): &(&str, MergeSide)| (PathPattern::new(*pattern).unwrap(), *side);
     Choices::new(choices.iter().map(choice).collect())
 }
 
-async fn listed(mut conflicts: MergeConflicts) -> Vec<String> {
+pub(super) async fn listed(mut conflicts: MergeConflicts) -> Vec<String> {
     let mut paths = Vec::new();
     while let Some(conflict) = conflicts.next().await.unwrap() {
         paths.push(conflict.path.to_string());

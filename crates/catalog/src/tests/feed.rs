@@ -3,6 +3,7 @@
 mod model;
 mod sealing;
 mod webhooks;
+mod working_copies;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -9,13 +9,14 @@ use futures::StreamExt;
 
 use super::fake::Fake;
 use crate::{
-    Apply, CherryPick, CherryPickWithOptions, CommitBranch, CommitSet, CommitTree, CopyObject, CreateBranch,
-    CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, Diff, DiffBranch, DiffMode, Entries, Fsck,
-    GetUsage, Link, LinkObject, ListAccessKeys, ListBranches, ListConflicts, ListDiff, ListMergeConflicts,
-    ListObjects, ListPullRequests, ListRepositories, ListTags, ListUsers, Log, Merge, MergePullRequest,
-    MergePullRequestWithChoices, MergeStrategy, MergeWithChoices, MoveDirectory, MoveObject, PickOptions,
-    PullRequestFilter, ResetScope, RestoreRefs, Retention, Revert, RevertWithOptions, SetBranchProtection,
-    StreamDownloads, StreamObjects, StreamUsage, UpdatePullRequest, UpdateRepositoryMetadata, UploadTarget,
+    Apply, CherryPick, CherryPickWithOptions, CommitBranch, CommitPaths, CommitSet, CommitTree, CopyObject,
+    CreateBranch, CreatePullRequest, CreateRepository, CreateTag, DeletePrefix, Diff, DiffBranch, DiffMode,
+    Entries, Fsck, GetUsage, Link, LinkObject, ListAccessKeys, ListBranches, ListConflicts, ListDiff,
+    ListMergeConflicts, ListObjects, ListPullRequests, ListRepositories, ListTags, ListUsers, Log, Merge,
+    MergePullRequest, MergePullRequestWithChoices, MergeStrategy, MergeWithChoices, MoveDirectory,
+    MoveObject, PickOptions, PullRequestFilter, ResetScope, RestoreRefs, Retention, Revert,
+    RevertWithOptions, SetBranchProtection, StreamDownloads, StreamObjects, StreamUsage, UpdatePullRequest,
+    UpdateRepositoryMetadata, UploadTarget,
 };
 
 fn repository() -> RepositoryName {
@@ -263,6 +264,9 @@ async fn commits() {
         "CommitService/Commit" <- client.commit(CommitBranch {
             repository: repository(), branch: branch(), message: "m".into(), metadata: metadata.clone(),
             allow_empty: false, date: None,
+        });
+        "CommitService/CommitPaths" <- client.commit_paths(CommitPaths {
+            commit: CommitBranch::new(repository(), branch(), "m"), paths: vec![prefix.clone()],
         });
         "CommitService/CommitTree" <- client.commit_tree(CommitTree {
             repository: repository(), branch: branch(), metarange_id: MetarangeId::from_bytes([1; 32]),

@@ -11,6 +11,7 @@ const MUTATIONS: &[&str] = &[
     "CancelImport",
     "CherryPick",
     "Commit",
+    "CommitPaths",
     "CommitSet",
     "CommitTree",
     "CompleteMultipartUpload",

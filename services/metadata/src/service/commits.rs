@@ -1,7 +1,7 @@
 //! Commits: history, differences, merges.
 
 use braid_catalog::{
-    CommitTree, DiffRequest, Differences, LogRequest, MergeConflicts, RequestContext, SetMember,
+    CommitPaths, CommitTree, DiffRequest, Differences, LogRequest, MergeConflicts, RequestContext, SetMember,
 };
 use braid_types::{CommitId, Error, RefExpression, RepositoryName};
 use braid_wire::proto::commit_service_server::CommitService;
@@ -28,6 +28,18 @@ impl CommitService for Core {
         let answer = |asked: wire::CommitBranch, by: RequestContext| async move {
             let repository = asked.repository.clone();
             let id = self.catalog.commit(&repository, &convert::commit_request(asked, &by), &by).await?;
+            self.made(&repository, id).await
+        };
+        self.calls.write(span, request, answer).await
+    }
+
+    async fn commit_paths(&self, request: Request<proto::CommitPathsRequest>) -> Answer<proto::Commit> {
+        let span = span!("grpc.commit.commit_paths", request.get_ref().repository);
+        let answer = |asked: wire::CommitPaths, by: RequestContext| async move {
+            let repository = asked.commit.repository.clone();
+            let commit =
+                CommitPaths { commit: convert::commit_request(asked.commit, &by), paths: asked.paths };
+            let id = self.catalog.commit_paths(&repository, &commit, &by).await?;
             self.made(&repository, id).await
         };
         self.calls.write(span, request, answer).await

@@ -55,7 +55,13 @@ impl Details {
         Ok(Self {
             diff,
             is_listing,
-            template: Event { message: String::new(), old_commit: None, tree: None, ..event },
+            template: Event {
+                message: String::new(),
+                source: String::new(),
+                old_commit: None,
+                tree: None,
+                ..event
+            },
         })
     }
 

@@ -7,6 +7,7 @@ use braid_types::{Code, Entry, Error, Event, EventKind, Result, Time};
 use bytes::Bytes;
 
 use super::queues::QueuedChange;
+use super::working_copies::is_upload_branch;
 use crate::context::Context;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::pending_changes::PendingChanges;
@@ -90,10 +91,14 @@ impl EventMaker<'_> {
             let commit = self.context.load_commit(self.reads, self.repository, &id).await?;
             made.message.clone_from(&commit.message);
             match commit.parents[..] {
-                _ if made.layer.is_some() => made.kind = EventKind::BranchCommitted,
+                _ if made.layer.is_some() || what.committed_paths.is_some() => {
+                    made.kind = EventKind::BranchCommitted;
+                }
+                _ if what.squashed.is_some() => made.kind = EventKind::BranchMerged,
                 [first, _, ..] if Some(first) == what.old => made.kind = EventKind::BranchMerged,
                 _ => {}
             }
+            made.source = what.squashed.filter(|source| is_upload_branch(source)).unwrap_or_default();
         }
         if matches!(made.kind, EventKind::RepositoryCreated | EventKind::RepositoryChanged) {
             made.reference.clear();

@@ -1,14 +1,13 @@
 //! Reading stored events.
 
-use std::collections::HashMap;
-
 use braid_events::{Batch, read_segment};
 use braid_kv::ScanOptions;
-use braid_types::{Code, CommitId, Error, Event, Position, RepositoryId, Result};
+use braid_types::{Code, Error, Event, Position, RepositoryId, Result};
 
+use super::layer_ends::add_commits;
 use crate::context::Context;
 use crate::load::{load_feed_head, load_first, reload_repository};
-use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
+use crate::record::feed::{FeedKey, SegmentRecord};
 use crate::record::{RepositoryRecord, Row};
 use crate::storage::Folder;
 use crate::view::Reads;
@@ -84,20 +83,4 @@ impl Context {
             .await?
             .events_from(offset)
     }
-}
-
-/// Annotates staged changes with the commit that included them.
-async fn add_commits(reads: &dyn Reads, id: &RepositoryId, first: u64, events: &mut [Event]) -> Result<()> {
-    let mut ends: HashMap<String, Option<LayerEnd>> = HashMap::new();
-    for (offset, event) in (first..).zip(events) {
-        let (Some(layer), None) = (event.layer, event.commit) else { continue };
-        let end = ends.entry(event.reference.clone()).or_insert_with(|| Some(LayerEnd::default()));
-        while let Some(passed) = end.take_if(|end| end.offset <= offset || end.layer < layer) {
-            *end =
-                load_first(reads, &FeedKey::LayerEnd.after(id, &event.reference, offset.max(passed.offset)))
-                    .await?;
-        }
-        event.commit = end.as_ref().and_then(|end| CommitId::from_slice(&end.commit));
-    }
-    Ok(())
 }

@@ -6,16 +6,18 @@ use std::time::Duration;
 
 use braid_events::Batch;
 use braid_kv::{Snapshot, Timestamp};
-use braid_types::{Code, Event, EventKind, Result};
+use braid_types::{Code, Event, Result};
 use bytes::Bytes;
 use futures::{StreamExt, stream, try_join};
 
 use super::events::EventMaker;
+use super::layer_ends::layer_end;
 use super::queues::{BATCH_BYTES, Queued, QueuedChange, read_queues};
 use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
 use crate::context::Context;
 use crate::load::{load_feed_head, reload_repository};
-use crate::record::feed::{FeedHead, FeedKey, LayerEnd};
+use crate::record::feed::{FeedHead, FeedKey};
+use crate::record::ref_change::CommittedPaths;
 use crate::record::{RepositoryRecord, Row};
 use crate::tails::{Newest, Tail};
 use crate::view::Reads;
@@ -96,12 +98,20 @@ impl Context {
     ) -> Result<Taken> {
         let maker = &EventMaker { context: self, repository, reads, ranges: self.ranges(repository).await? };
         let make = |Queued { stamp, keys, change }| async move {
-            (stamp, keys, matches!(change, QueuedChange::Ref(_)), maker.events(change).await)
+            let (is_ref, paths) = match &change {
+                QueuedChange::Ref(change) => (true, change.what.committed_paths.clone()),
+                QueuedChange::Paths { .. } => (false, None),
+            };
+            (stamp, keys, is_ref, paths, maker.events(change).await)
         };
         let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
         while taken.bytes < BATCH_BYTES
-            && let Some((stamp, keys, is_ref, events)) = made.next().await
+            && let Some((stamp, keys, is_ref, paths, events)) = made.next().await
         {
+            if let Some(paths) = paths {
+                taken.bytes += paths.paths.iter().map(|path| path.len() as u64).sum::<u64>();
+                taken.committed_paths.insert(taken.events.len() as u64, paths);
+            }
             for event in events? {
                 taken.bytes += weight(&event);
                 taken.events.push(event);
@@ -126,7 +136,8 @@ impl Context {
         }
         taken.keys.iter().for_each(|key| txn.delete(key.clone()));
         for (offset, event) in (head.end..).zip(&taken.events) {
-            if let Some(end) = layer_end(offset, event) {
+            let only = taken.committed_paths.get(&(offset - head.end)).cloned();
+            if let Some(end) = layer_end(offset, event, only) {
                 txn.put(FeedKey::LayerEnd.key(id, &event.reference, offset), end.to_row());
             }
         }
@@ -165,6 +176,8 @@ impl Context {
 #[derive(Default)]
 struct Taken {
     events: Vec<Event>,
+    /// What the commits of some paths included, by the index of their event.
+    committed_paths: BTreeMap<u64, CommittedPaths>,
     keys: Vec<Bytes>,
     stamp: Timestamp,
     ref_changes: u64,
@@ -179,16 +192,4 @@ fn weight(event: &Event) -> u64 {
     let entries: usize =
         event.old.iter().chain(&event.new).map(|entry| entry.address.len() + pairs(&entry.metadata)).sum();
     (entries + event.message.len() + pairs(&event.attributes)) as u64
-}
-
-fn layer_end(offset: u64, event: &Event) -> Option<LayerEnd> {
-    match event.kind {
-        EventKind::BranchCommitted => {
-            Some(LayerEnd { offset, layer: event.layer?, commit: event.commit?.as_bytes().to_vec() })
-        }
-        EventKind::BranchReset | EventKind::BranchDeleted => {
-            Some(LayerEnd { offset, layer: u64::MAX, commit: Vec::new() })
-        }
-        _ => None,
-    }
 }

@@ -11,6 +11,7 @@ use futures::{Stream, StreamExt};
 
 use super::details::PAGE_EVENTS;
 use super::sequence::Sequenced;
+use super::working_copies::is_left_out;
 use crate::context::Context;
 use crate::load::load_all_branches;
 use crate::record::RepositoryRecord;
@@ -32,7 +33,7 @@ impl Context {
         let (id, ranges, prefix) =
             (repository.id, self.ranges(repository).await?, Bytes::copy_from_slice(filter.prefix.as_bytes()));
         let mut branches = load_all_branches(&snapshot, &id).await?;
-        branches.retain(|(name, _)| filter.has_ref(name.as_str()));
+        branches.retain(|(name, _)| filter.has_ref(name.as_str()) && !is_left_out(name.as_str(), filter));
         let started = Event {
             request_id: RequestId::random(self.random()).to_string(),
             ..Event::new(EventKind::SnapshotStarted, self.now())

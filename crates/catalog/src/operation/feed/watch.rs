@@ -11,6 +11,7 @@ use tokio::sync::watch::Receiver;
 use super::details::{Details, PAGE_EVENTS, has_details};
 use super::read::{check_position, earliest};
 use super::snapshot::one;
+use super::working_copies::{as_commit, is_wanted};
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 use crate::tails::Followed;
@@ -153,7 +154,7 @@ impl Reader {
     async fn pass(&mut self, mut event: Event) -> Result<Option<Event>> {
         let before = self.position.clone();
         self.position = Position::before(&self.repository.id, before.offset + 1);
-        if !self.filter.matches(&event) {
+        if !is_wanted(&event, &self.filter) {
             return Ok(None);
         }
         event.position = Some(self.position.clone());
@@ -171,6 +172,7 @@ impl Reader {
                 .await?,
             );
         }
+        as_commit(&mut event);
         Ok(before.after.is_none().then_some(event))
     }
 

@@ -1,13 +1,15 @@
 //! The conflicts of merges, cherry-picks and reverts.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-use braid_tree::{Conflicts, Record, Strategy};
+use braid_tree::{Conflict, Conflicts, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
 use super::merge::{MergeRequest, Sides};
 use super::pick::{Direction, PickRequest, sides};
+use super::tables::TableDecisions;
 use crate::choices::Choices;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
@@ -33,28 +35,44 @@ pub struct MergeConflict {
 
 /// The conflicts that a request would fail with, in order of paths.
 pub struct MergeConflicts {
-    /// `None` if a strategy resolves all of them.
+    /// `None` at their end, or if a strategy resolves all of them.
     conflicts: Option<Conflicts>,
     choices: Choices,
+    /// The next of them that no choice resolves, if it was read.
+    unresolved: Option<Conflict>,
+    /// The disputed paths of tables for which no single side was chosen.
+    in_tables: VecDeque<Conflict>,
     namespace: Arc<str>,
 }
 
 impl MergeConflicts {
     /// Returns the next conflict.
     pub async fn next(&mut self) -> Result<Option<MergeConflict>> {
-        let Some(conflicts) = &mut self.conflicts else { return Ok(None) };
+        if self.unresolved.is_none() {
+            self.unresolved = self.next_unresolved().await?;
+        }
+        let in_table = self.in_tables.front().map(|conflict| &conflict.key);
+        let first = self.unresolved.take_if(|next| in_table.is_none_or(|key| next.key <= *key));
+        let in_table =
+            self.in_tables.pop_front_if(|next| first.as_ref().is_none_or(|first| first.key == next.key));
+        let Some(conflict) = first.or(in_table) else { return Ok(None) };
         let object = |record: Option<Record>| {
             record.map(|record| Object::from_record(&record, &self.namespace)).transpose()
         };
-        while let Some(conflict) = conflicts.next().await? {
-            let path = ObjectPath::from_key(&conflict.key)?;
-            if self.choices.side(path.as_str()).is_none() {
-                return Ok(Some(MergeConflict {
-                    path,
-                    base: object(conflict.base)?,
-                    source: object(conflict.source)?,
-                    destination: object(conflict.dest)?,
-                }));
+        Ok(Some(MergeConflict {
+            path: ObjectPath::from_key(&conflict.key)?,
+            base: object(conflict.base)?,
+            source: object(conflict.source)?,
+            destination: object(conflict.dest)?,
+        }))
+    }
+
+    async fn next_unresolved(&mut self) -> Result<Option<Conflict>> {
+        while let Some(conflicts) = &mut self.conflicts {
+            match conflicts.next().await? {
+                None => self.conflicts = None,
+                Some(conflict) if self.choices.side(&String::from_utf8_lossy(&conflict.key)).is_some() => {}
+                unresolved => return Ok(unresolved),
             }
         }
         Ok(None)
@@ -119,7 +137,8 @@ impl Context {
         let base = self.base_tree(&snapshot, &repository, commits[0], commits[1]).await?;
         let destination = self.live_tree(&snapshot, &repository, &commits[0]).await?;
         let source = self.live_tree(&snapshot, &repository, &commits[1]).await?;
-        self.conflicts(repository, Sides { base, destination, source }, strategy, choices).await
+        self.conflicts(repository, Sides { base, destination, source, is_pick: false }, strategy, choices)
+            .await
     }
 
     async fn pick_conflicts(
@@ -146,10 +165,17 @@ impl Context {
         choices: &Choices,
     ) -> Result<MergeConflicts> {
         let ranges = self.ranges(&repository).await?;
-        let Sides { base, destination, source } = sides;
+        let tables = Box::pin(TableDecisions::new((&ranges, self.pool()), sides, strategy, choices)).await?;
+        let Sides { base, destination, source, .. } = sides;
         let conflicts = (strategy == Strategy::Refuse)
             .then(|| Conflicts::new(ranges, self.pool(), base, destination, source));
-        Ok(MergeConflicts { conflicts, choices: choices.clone(), namespace: repository.storage_namespace })
+        Ok(MergeConflicts {
+            conflicts,
+            choices: choices.clone(),
+            unresolved: None,
+            in_tables: tables.into_refused_paths().collect(),
+            namespace: repository.storage_namespace,
+        })
     }
 }
 

@@ -1,12 +1,13 @@
 //! Merging a commit into a branch.
 
 use async_trait::async_trait;
-use braid_tree::{MergeResult, Strategy, TreeId};
+use braid_tree::{MergeResult, Side, Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
 
 use super::conflicts::conflict_error;
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use super::tables::TableDecisions;
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
@@ -45,6 +46,8 @@ pub(crate) struct Sides {
     pub(crate) base: TreeId,
     pub(crate) destination: TreeId,
     pub(crate) source: TreeId,
+    /// Whether the base and the source are a commit and its parent, as in a revert or a cherry-pick.
+    pub(crate) is_pick: bool,
 }
 
 impl Context {
@@ -97,14 +100,19 @@ impl HeadUpdate for MergeRequest {
         let base = base.ok_or_else(|| no_base(branch.head, source))?;
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
-        let sides = Sides { base, destination: head.metarange, source: merged.metarange };
+        let sides = Sides { base, destination: head.metarange, source: merged.metarange, is_pick: false };
         let tree = plan.merge_trees(step, &self.destination, sides, self.strategy, &self.choices).await?;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {
             parents.push((source, merged.generation));
         }
         let made = self.commit_text().commit(plan.context.now(), &parents, tree);
-        plan.advance(step, &self.destination, made, ReaderView::Changed).await
+        let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
+        if self.squash {
+            let logged = plan.log.last_mut().expect("the commit was planned");
+            logged.what.squashed = Some(self.source.text().to_owned());
+        }
+        Ok(made)
     }
 
     fn hooked(&self) -> Option<HookedChange> {
@@ -121,7 +129,7 @@ impl HeadUpdate for MergeRequest {
 }
 
 impl Plan<'_> {
-    /// Merges trees, or fails with the conflicting paths.
+    /// Merges trees, or fails with the conflicting paths. A table that both sides changed is taken whole.
     pub(crate) async fn merge_trees(
         &self,
         step: StepContext<'_>,
@@ -132,6 +140,9 @@ impl Plan<'_> {
     ) -> Result<TreeId> {
         let ranges = self.ranges(step.repository).await?;
         let format = self.context.tree_format(step.repository)?;
+        let tables = TableDecisions::new((&ranges, self.context.pool()), sides, strategy, choices);
+        let tables = Box::pin(tables).await?;
+        tables.check(branch)?;
         let merge = braid_tree::Merge {
             base: sides.base,
             dest: sides.destination,
@@ -144,7 +155,13 @@ impl Plan<'_> {
             None => Box::pin(braid_tree::merge(&ranges, self.context.pool(), &format, &merge)).await?,
         };
         match merged {
-            MergeResult::Merged(folded) => Ok(folded.tree),
+            MergeResult::Merged(folded) => {
+                let mut tree = folded.tree;
+                for (side, from) in [(Side::Dest, sides.destination), (Side::Source, sides.source)] {
+                    tree = self.take_paths(step.repository, tree, from, &tables.taken_from(side)).await?;
+                }
+                Ok(tree)
+            }
             MergeResult::Conflicts(conflicts) => {
                 let paths: Vec<String> = conflicts
                     .iter()

@@ -158,10 +158,11 @@ pub(crate) async fn sides(
         Some(parent) => context.live_tree(reads, repository, &parent).await?,
         None => None,
     };
-    Ok(match direction {
-        Direction::Revert => Sides { base: commit.metarange, destination, source: parent },
-        Direction::CherryPick => Sides { base: parent, destination, source: commit.metarange },
-    })
+    let (base, source) = match direction {
+        Direction::Revert => (commit.metarange, parent),
+        Direction::CherryPick => (parent, commit.metarange),
+    };
+    Ok(Sides { base, destination, source, is_pick: true })
 }
 
 /// Returns a commit's parent with this number.

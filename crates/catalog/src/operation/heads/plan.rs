@@ -27,7 +27,7 @@ use crate::load::{load_branch, load_writable};
 use crate::operation::layers::seal_all::Cut;
 use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::{self, BranchRecord, RepositoryRecord};
+use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::request_context::RequestContext;
 use crate::snapshot_overlay::SnapshotOverlay;
 
@@ -64,6 +64,8 @@ pub(crate) struct BranchUpdate {
     pub(crate) planned: BranchRecord,
     /// Number of the sealed layers in `found` that are folded into the planned base.
     pub(crate) folded: usize,
+    /// The layer that replaces them, if a part of their changes stays uncommitted.
+    pub(crate) kept: Option<SealedLayer>,
     pub(crate) foreign: bool,
     /// The commits that the steps created for it, with their trees.
     pub(crate) made: Vec<(CommitId, TreeId)>,
@@ -174,6 +176,7 @@ impl<'a> Plan<'a> {
             planned: found.clone(),
             found: found.clone(),
             folded: 0,
+            kept: None,
             foreign: false,
             made: Vec::new(),
             clean: false,

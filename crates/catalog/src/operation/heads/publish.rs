@@ -199,6 +199,7 @@ impl BranchUpdate {
         let Some(folded) = take_folded(&self.found, self.folded, &mut left) else {
             return Ok(BranchCheck::Another);
         };
+        left.sealed.splice(..0, self.kept.clone());
         if self.foreign {
             let held = left.open.fence().exclusive(&mut **txn, context.settings.lock_wait).await?;
             if !is_clean(txn, &left).await? {
@@ -222,7 +223,8 @@ impl BranchUpdate {
                 .iter()
                 .for_each(|(id, _)| txn.delete(GcKey::Expiry.key(&self.repository.id, id.as_bytes())));
         }
-        let trees: Vec<_> = self.made.iter().filter_map(|(_, tree)| *tree).collect();
+        let kept = self.kept.as_ref().and_then(|kept| kept.layer.tree());
+        let trees: Vec<_> = self.made.iter().filter_map(|(_, tree)| *tree).chain(kept).collect();
         context.admit_trees(txn, &self.repository, repository, self.found.base, &trees).await
     }
 

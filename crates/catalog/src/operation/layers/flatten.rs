@@ -110,7 +110,7 @@ impl Context {
 }
 
 /// Returns a layer that shows `tree` and hides everything below.
-fn whole(tree: TreeId) -> Layer {
+pub(crate) fn whole(tree: TreeId) -> Layer {
     match tree {
         Some(tree) => Layer::Grafted { prefix: PathPrefix::default(), tree },
         None => Layer::Erased(PathPrefix::default()),

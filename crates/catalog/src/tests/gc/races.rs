@@ -145,6 +145,32 @@ async fn a_commit_at_any_step_keeps_the_dead_tree_that_it_makes_again() {
     panic!("the collection never ended");
 }
 
+#[tokio::test]
+async fn a_commit_of_some_paths_at_any_step_keeps_the_dead_tree_that_stays_uncommitted() {
+    for step in steps(7) {
+        let bucket = Bucket::new().await;
+        let (lake, writer) = (&bucket.lake, bucket.clone());
+        for files in [&["a"][..], &["b", "c"]] {
+            for file in files {
+                bucket.put("main", file).await;
+            }
+            lake.commit("main").await;
+        }
+        lake.world.clock.advance(2 * DAY);
+        lake.delete("main", "b").await;
+        lake.delete("main", "c").await;
+        let commit = async move {
+            writer.lake.commit_paths(&["b"]).await.unwrap();
+        };
+        let Some(ended) = collect_beside(&bucket, step, commit).await else { return };
+        assert_eq!(ended, Ok(GcState::Finished), "step {step}");
+        for (at, count) in [("main", 1), ("main@", 2)] {
+            assert_eq!(bucket.read(at).await.map(|found| found.len()), Ok(count), "step {step}");
+        }
+    }
+    panic!("the collection never ended");
+}
+
 /// Runs `action` once the collection has announced that it deletes, before its next transaction.
 fn while_deleting(bucket: Arc<Bucket>, action: impl Future<Output = ()> + Send + 'static) {
     bucket.lake.world.clone().interrupt_begin(move || async move {

@@ -1,0 +1,100 @@
+//! Tables of Delta Lake, Iceberg and Hudi, as their paths show them.
+//!
+//! A table is a directory. One directory in it, its *log*, says which of its files make up each version.
+
+/// The format of a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TableFormat {
+    Delta,
+    Hudi,
+    Iceberg,
+}
+
+/// A table.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Table {
+    pub(crate) format: TableFormat,
+    /// Its directory, which ends in `/`; empty at the top of a repository.
+    pub(crate) directory: String,
+    /// The directory of its log.
+    pub(crate) log: String,
+}
+
+impl Table {
+    /// Returns the outermost table of whose log `path` is a part.
+    pub(crate) fn of_log_file(path: &str) -> Option<Self> {
+        possible_logs(path).find(|table| {
+            let file = &path[table.log.len()..];
+            // Any directory may be called `metadata`.
+            if table.format == TableFormat::Iceberg { is_iceberg_metadata(file) } else { !file.is_empty() }
+        })
+    }
+
+    /// Returns the pattern that matches all of the table's paths.
+    pub(crate) fn pattern(&self) -> String {
+        match self.directory.as_str() {
+            "" => "**".to_owned(),
+            directory => directory.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?"),
+        }
+    }
+}
+
+/// Returns the directories around `path` that have the name of a log, the outermost first.
+pub(crate) fn possible_logs(path: &str) -> impl Iterator<Item = Table> {
+    path.match_indices('/').filter_map(|(slash, _)| {
+        let start = path[..slash].rfind('/').map_or(0, |before| before + 1);
+        let format = match &path[start..slash] {
+            "_delta_log" => TableFormat::Delta,
+            ".hoodie" => TableFormat::Hudi,
+            "metadata" => TableFormat::Iceberg,
+            _ => return None,
+        };
+        Some(Table { format, directory: path[..start].to_owned(), log: path[..=slash].to_owned() })
+    })
+}
+
+/// Returns whether a file is named as a version of an Iceberg table: `v3.metadata.json`, or with a number and
+/// a UUID. Both can be compressed.
+fn is_iceberg_metadata(file: &str) -> bool {
+    let endings = [".gz.metadata.json", ".metadata.json", ".metadata.json.gz"];
+    let Some(name) = endings.into_iter().find_map(|ending| file.strip_suffix(ending)) else { return false };
+    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let is_uuid = |text: &str| text.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
+    name.strip_prefix('v').is_some_and(is_number)
+        || name.split_once('-').is_some_and(|(number, uuid)| is_number(number) && is_uuid(uuid))
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_types::PathPattern;
+
+    use super::*;
+
+    #[test]
+    fn tables_are_known_by_the_files_of_their_logs() {
+        for (path, directory) in [
+            ("a/t/_delta_log/00000000000000000001.json", Some("a/t/")),
+            ("_delta_log/_last_checkpoint", Some("")),
+            ("metadata/t/_delta_log/1.json", Some("metadata/t/")),
+            ("t/.hoodie/metadata/.hoodie/1.deltacommit", Some("t/")),
+            ("t/metadata/v12.metadata.json", Some("t/")),
+            ("t/metadata/v2.metadata.json.gz", Some("t/")),
+            ("t/metadata/00002-8f1b6c2e-4d3a-4b5c-9e7f-0a1b2c3d4e5f.gz.metadata.json", Some("t/")),
+            ("images/metadata/cat.metadata.json", None),
+            ("images/metadata/2026-12.metadata.json", None),
+            ("t/_delta_log/", None),
+            ("t/my_delta_log/1.json", None),
+            ("t/part-1.parquet", None),
+        ] {
+            assert_eq!(Table::of_log_file(path).map(|table| table.directory).as_deref(), directory, "{path}");
+        }
+    }
+
+    #[test]
+    fn the_pattern_of_a_table_matches_only_its_paths() {
+        let pattern = |path| PathPattern::new(Table::of_log_file(path).unwrap().pattern()).unwrap();
+        assert!(pattern("_delta_log/1.json").matches("a/b"));
+        let odd = pattern(r"a*\?/_delta_log/1.json");
+        assert!(odd.matches(r"a*\?/x") && !odd.matches(r"ab\c/x"));
+    }
+}
