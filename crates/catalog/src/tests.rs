@@ -20,6 +20,7 @@ mod gc;
 mod grouped_model;
 mod groups;
 mod guards;
+mod hook_files;
 mod hooks;
 mod imports;
 mod interleaved;

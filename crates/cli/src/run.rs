@@ -2,7 +2,7 @@
 
 use std::future::Future;
 
-use braid_client::{Client, ClientConfig};
+use braid_client::{Client, ClientConfig, Warnings};
 use futures::future::LocalBoxFuture;
 use indicatif::ProgressBar;
 
@@ -60,8 +60,9 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
             let (random, on_interrupt) = (random.clone(), OnInterrupt::default());
             let interrupted_work = on_interrupt.clone();
             let cache = cache_folder(&environment);
+            let warnings = Warnings::default();
             let session = Session {
-                client: client.accepting_inline(),
+                client: client.accepting_inline().collecting_warnings(&warnings),
                 console: &mut console,
                 stdin,
                 may_ask,
@@ -72,6 +73,9 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
                 on_interrupt,
             };
             let ended = unless_interrupted(interrupted, Box::pin(command.run(session))).await;
+            for warning in warnings.take() {
+                console.note(format_args!("warning: {warning}"));
+            }
             if matches!(ended, Err(Failure::Interrupted)) {
                 advice = interrupted_work.run().await;
             }

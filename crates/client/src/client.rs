@@ -18,6 +18,7 @@ use crate::nodes::Nodes;
 use crate::request_ids::RequestIds;
 use crate::retry::{Retries, RetryPolicy};
 use crate::transport::{Transport, transport};
+use crate::warnings::Warnings;
 use crate::{channel, transfer};
 
 /// A client of one service, on one node or many. Cheap to clone; clones share their connections.
@@ -33,6 +34,7 @@ pub struct Client {
     pub(crate) accepts_inline: bool,
     pub(crate) omits_generations: bool,
     pub(crate) pages_by_name: bool,
+    pub(crate) warnings: Option<Warnings>,
 }
 
 #[derive(Debug)]
@@ -153,6 +155,7 @@ impl Client {
             accepts_inline: false,
             omits_generations: false,
             pages_by_name: false,
+            warnings: None,
         })
     }
 

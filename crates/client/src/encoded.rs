@@ -50,8 +50,14 @@ impl Client {
             let (kind, idle) = (call.kind, client.timeouts().idle);
             let (first, rest) =
                 client.retries().run(|| within(idle, kind, client.attempt_stream(&call))).await?;
-            let rest = stream::try_unfold(rest, move |mut rest| async move {
-                Ok::<_, Error>(within(idle, kind, rest.message()).await?.map(|message| (message, rest)))
+            let rest = stream::try_unfold((rest, client), move |(mut rest, client)| async move {
+                let message = within(idle, kind, rest.message()).await?;
+                if message.is_none()
+                    && let Ok(Some(trailers)) = rest.trailers().await
+                {
+                    client.collect_warnings(&trailers);
+                }
+                Ok::<_, Error>(message.map(|message| (message, (rest, client))))
             });
             Ok::<_, Error>(stream::iter(first.map(Ok)).chain(rest))
         };
@@ -64,7 +70,7 @@ impl Client {
         let response = async {
             self.grpc().await?.unary(request, PathAndQuery::from_static(call.path), Unchanged).await
         };
-        Ok(within(timeout, call.kind, response).await?.into_inner())
+        Ok(self.received(within(timeout, call.kind, response).await?))
     }
 
     async fn attempt_stream(&self, call: &Encoded) -> Result<(Option<Bytes>, Streaming<Bytes>), Status> {

@@ -97,9 +97,8 @@ impl Client {
     pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
         done(match &self.direct.objects {
             Some(objects) => {
-                within(self.timeouts().call, Call::Write, objects.link_upload(self.request(call.clone())))
-                    .await?
-                    .into_inner()
+                let reply = objects.link_upload(self.request(call.clone()));
+                self.received(within(self.timeouts().call, Call::Write, reply).await?)
             }
             None => self.once(call.clone(), object_service::LINK_UPLOAD).await?,
         })

@@ -35,6 +35,7 @@ mod settings;
 mod stat_objects;
 mod transfer;
 mod transport;
+mod warnings;
 
 #[cfg(test)]
 mod tests;
@@ -76,3 +77,4 @@ pub use pages::gather_pages;
 pub use resume::resumed;
 pub use retry::RetryPolicy;
 pub use transfer::{Body, IN_PARTS_ABOVE, Progress, SentParts, TransferError, UploadOptions};
+pub use warnings::Warnings;

@@ -7,6 +7,7 @@ use braid_wire::{
     GetRepository, ListRepositories, MeasureRepositoryData, Page, Repository, RepositoryDataProgress,
     RestoreEvent, RestoreRefs, proto,
 };
+use futures::{StreamExt, stream};
 
 use crate::call::{Entries, answer, done};
 use crate::client::Client;
@@ -103,6 +104,15 @@ impl Client {
     /// # Errors
     /// `repository_not_empty`, `dump_not_found`, `invalid_dump`, and `corrupt` for a damaged one.
     pub fn restore_refs(&self, request: RestoreRefs) -> Entries<RestoreEvent> {
-        self.mutate_with_progress(proto::RestoreRefsRequest::from(request), repository_service::RESTORE_REFS)
+        let message = proto::RestoreRefsRequest::from(request);
+        let events = self.mutate_with_progress(message, repository_service::RESTORE_REFS);
+        Box::pin(stream::unfold(events.fuse(), async |mut events| {
+            let event = events.next().await?;
+            // Warnings follow the result, at which callers stop reading.
+            if matches!(event, Ok(RestoreEvent::Done(_))) {
+                events.next().await;
+            }
+            Some((event, events))
+        }))
     }
 }

@@ -43,6 +43,7 @@ mod structure;
 mod transfer;
 mod usage;
 mod warm;
+mod warning;
 
 #[cfg(test)]
 mod tests;
@@ -126,3 +127,4 @@ pub use transfer::{
 };
 pub use usage::{GetUsage, PrefixUsage, StreamUsage, Usage};
 pub use warm::{Warm, Warmed};
+pub use warning::WARNING_HEADER;

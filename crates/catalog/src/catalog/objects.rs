@@ -3,6 +3,7 @@
 use braid_types::{BranchName, ObjectPath, RepositoryName, Result};
 
 use super::Catalog;
+use crate::hook_files::{is_hook_path, note_hook_files};
 use crate::operation::staging::apply::ApplyRequest;
 use crate::operation::staging::stage::{Applied, StagedChange, StagedOperation};
 use crate::record::RepositoryRecord;
@@ -21,7 +22,9 @@ impl Catalog {
         operations: &[StagedOperation],
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
-        self.staging.stage(repository, None, branch, operations, by).await
+        let applied = self.staging.stage(repository, None, branch, operations, by).await?;
+        note_writes(repository, operations);
+        Ok(applied)
     }
 
     /// Like `stage`, but for exactly this repository: addresses relative to its storage namespace are invalid
@@ -37,14 +40,24 @@ impl Catalog {
         operations: &[StagedOperation],
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
-        self.staging.stage(&repository.name, Some(repository.id), branch, operations, by).await
+        let applied =
+            self.staging.stage(&repository.name, Some(repository.id), branch, operations, by).await?;
+        note_writes(&repository.name, operations);
+        Ok(applied)
     }
 
     /// Applies changes independently, as separate calls of [`stage_in`](Self::stage_in) would, and returns
     /// the results in order. Takes at most [`limits::LINK_EACH_CALLS`](braid_types::limits::LINK_EACH_CALLS)
     /// changes.
     pub async fn stage_each(&self, changes: Vec<StagedChange>) -> Vec<Result<Vec<Applied>>> {
-        self.staging.stage_each(changes).await
+        let of_hooks = changes.iter().enumerate().filter(|(_, change)| writes_hook_file(&change.operation));
+        let of_hooks: Vec<_> =
+            of_hooks.map(|(index, change)| (index, change.repository.name.clone())).collect();
+        let ended = self.staging.stage_each(changes).await;
+        for (_, repository) in of_hooks.iter().filter(|(index, _)| ended[*index].is_ok()) {
+            note_hook_files(repository);
+        }
+        ended
     }
 
     /// Applies operations to up to 1,000 branches atomically. Returns the results in the order of the
@@ -54,7 +67,11 @@ impl Catalog {
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) names the first precondition or operation whose condition
     /// does not hold.
     pub async fn apply(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
-        self.staging.run_job(request.job(by)?).await
+        let applied = self.staging.run_job(request.job(by)?).await?;
+        if let Some(write) = request.operations.iter().find(|write| writes_hook_file(&write.operation)) {
+            note_hook_files(&write.at.repository);
+        }
+        Ok(applied)
     }
 
     /// Moves one object.
@@ -73,5 +90,20 @@ impl Catalog {
     ) -> Result<()> {
         let operation = StagedOperation::Move { source, destination, overwrite };
         self.stage(repository, branch, &[operation], by).await.map(drop)
+    }
+}
+
+fn note_writes(repository: &RepositoryName, operations: &[StagedOperation]) {
+    if operations.iter().any(writes_hook_file) {
+        note_hook_files(repository);
+    }
+}
+
+fn writes_hook_file(operation: &StagedOperation) -> bool {
+    match operation {
+        StagedOperation::Put { path, .. }
+        | StagedOperation::Copy { path, .. }
+        | StagedOperation::Move { destination: path, .. } => is_hook_path(path.as_str()),
+        StagedOperation::Delete { .. } | StagedOperation::Edit { .. } => false,
     }
 }

@@ -11,6 +11,7 @@ use futures::join;
 use super::restructure::{BranchSnapshot, Decision, StructuralChange};
 use super::small_directory::Contents;
 use crate::context::Context;
+use crate::hook_files::{is_hook_path, note_hook_files};
 use crate::operation::parts::check_moved_path;
 use crate::record::Layer;
 use crate::request_context::RequestContext;
@@ -48,7 +49,11 @@ impl Context {
         let (source, destination) = (what.source.as_str(), what.destination.as_str());
         let arguments = [repository.as_str(), what.branch.as_str(), source, destination, overwrite];
         let request = by.of("move directory", &arguments);
-        self.restructure(repository, &what.branch, &request, what).await.map(|_| ())
+        self.restructure(repository, &what.branch, &request, what).await?;
+        if is_hook_path(destination) {
+            note_hook_files(repository);
+        }
+        Ok(())
     }
 }
 

@@ -1,0 +1,76 @@
+//! Warnings about hook files.
+
+use std::sync::atomic::Ordering;
+
+use super::lake::*;
+use crate::*;
+
+const HOOK: &str = "_lakefs_actions/check.yaml";
+
+#[tokio::test]
+async fn writes_of_hook_files_are_noted_and_other_changes_are_not() {
+    let lake = Lake::with_layers().await;
+    let copy = |to| StagedOperation::Copy {
+        source: CopySource { reference: None, path: path("a") },
+        path: path(to),
+        metadata: None,
+        condition: Condition::Always,
+    };
+    let moved =
+        |from, to| StagedOperation::Move { source: path(from), destination: path(to), overwrite: true };
+    for (operation, is_noted) in [
+        (put("a", "1"), false),
+        (put("b/_lakefs_actions/a", "1"), false),
+        (put(HOOK, "1"), true),
+        (put_if_absent(HOOK, "2"), false),
+        (copy(HOOK), true),
+        (moved(HOOK, "c"), false),
+        (moved("c", HOOK), true),
+        (delete(HOOK), false),
+    ] {
+        let operations = [operation];
+        assert_eq!(noting_hook_files(lake.stage("main", &operations)).await.1, is_noted, "{operations:?}");
+        let [operation] = operations;
+        if is_noted && !matches!(operation, StagedOperation::Move { .. }) {
+            let repository = lake.catalog.repository(&repo()).await.unwrap().into();
+            let change = StagedChange {
+                repository,
+                branch: branch("main"),
+                operation: operation.clone(),
+                by: lake.by(),
+            };
+            assert!(noting_hook_files(lake.catalog.stage_each(vec![change])).await.1);
+            let at = BranchAddress::new(&repo(), &branch("main"));
+            let operations = vec![ApplyOperation { at, repository_id: None, operation }];
+            let apply = ApplyRequest { preconditions: Vec::new(), operations };
+            assert!(noting_hook_files(Box::pin(lake.catalog.apply(&apply, &lake.by()))).await.1);
+        }
+    }
+    assert!(noting_hook_files(Box::pin(lake.rename("main", "b/", "_lakefs_actions/"))).await.1);
+}
+
+#[tokio::test]
+async fn a_tree_is_searched_without_the_key_value_store_and_mostly_without_its_ranges() {
+    for (paths, is_noted, reads_a_range) in [
+        (&["a", "b"][..], false, false),
+        (&["A", "B"], false, false),
+        (&[HOOK, "a"], true, false),
+        (&["A", "_lakefs_actions.txt", "a"], false, true),
+        (&["A", HOOK, "a"], true, true),
+    ] {
+        let lake = Lake::new().await;
+        lake.stage("main", &paths.iter().map(|at| put(at, "1")).collect::<Vec<_>>()).await.unwrap();
+        let commit = lake.commit("main").await;
+        let tree = lake.catalog.created_commit(&repo(), commit).await.unwrap().metarange;
+        let counters = &lake.world.counters;
+        let reads = || [&counters.gets, &counters.ranges].map(|counter| counter.swap(0, Ordering::Relaxed));
+        reads();
+        assert_eq!(
+            noting_hook_files(lake.catalog.note_hook_files_in(&repo(), tree)).await.1,
+            is_noted,
+            "{paths:?}"
+        );
+        let [gets, ranges] = reads();
+        assert!(gets == 0 && (reads_a_range || ranges == 0), "{paths:?}: {gets} gets, {ranges} ranges");
+    }
+}
