@@ -3,21 +3,24 @@
 mod committing;
 mod following;
 mod looking;
+mod model;
+mod recovering;
 
 use std::fs;
 use std::io::{Read, Seek};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use braid::{Server, ServerConfig};
+use braid::{Server, ServerConfig, StorageConfig};
 use braid_cli::{Cli, Environment, Exit, Io, Terminals};
 use braid_client::Client;
+use braid_dev_s3::{DevS3, Options, Settings};
 use braid_types::{SystemClock, SystemRandom};
 use clap::{CommandFactory, Parser};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::lake::{commit, create_lake, impatient, write};
+use crate::lake::{branch, commit, create_lake, impatient, lake, path, write};
 
 /// A user with a server and folders.
 struct User {
@@ -39,8 +42,28 @@ struct Ended {
 impl User {
     /// Creates a user and a repository with these objects committed on main.
     async fn with(objects: &[(&str, &str)]) -> Self {
+        Self::on(None, objects).await
+    }
+
+    /// Like `with`, with the repository in this bucket of a local S3.
+    async fn on_s3(bucket: &str, objects: &[(&str, &str)]) -> (Self, DevS3) {
+        let options = Options {
+            buckets: vec![bucket.parse().unwrap()],
+            settings: Settings::instant(),
+            ..Options::default()
+        };
+        let s3 = DevS3::start(options, Arc::new(SystemClock), Arc::new(SystemRandom)).await.unwrap();
+        let (default_prefix, config) =
+            (format!("s3://{bucket}/lake").parse().unwrap(), Box::new(s3.config()));
+        let storage = StorageConfig::S3 { default_prefix, config, express: None, express_data: None };
+        (Self::on(Some(storage), objects).await, s3)
+    }
+
+    async fn on(storage: Option<StorageConfig>, objects: &[(&str, &str)]) -> Self {
         let (data, files) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let server = Server::start(ServerConfig::in_folder(data.path())).await.unwrap();
+        let mut config = ServerConfig::in_folder(data.path());
+        config.storage = storage.unwrap_or(config.storage);
+        let server = Box::pin(Server::start(config)).await.unwrap();
         let key = server.first_key().unwrap();
         let client = impatient(&server.grpc_url(), &key.id, key.secret.expose());
         let variables = [
@@ -66,6 +89,11 @@ impl User {
         }
     }
 
+    /// Stages a deletion on main.
+    async fn delete(&self, at: &str) {
+        assert!(self.client.delete_object(&lake(), &branch("main"), &path(at)).await.unwrap());
+    }
+
     /// Clones main into the folder `name`.
     async fn cloned(&self, name: &str) -> PathBuf {
         let folder = self.files.path().join(name);
@@ -84,28 +112,7 @@ impl User {
         words: &[&str],
         interrupted: impl Future<Output = ()> + Send + 'static,
     ) -> Ended {
-        let cli = Cli::try_parse_from([&["braid"], words].concat()).unwrap();
-        let (mut stdout, mut stderr) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
-        let io = Io {
-            stdin: Box::new(tokio::io::empty()),
-            stdout: Box::new(tokio::fs::File::from_std(stdout.try_clone().unwrap())),
-            stderr: Box::new(stderr.try_clone().unwrap()),
-            terminals: Terminals::default(),
-            environment: self.environment.iter().cloned().collect::<Environment>(),
-            interrupted: Box::pin(interrupted),
-            clock: Arc::new(SystemClock),
-            random: Arc::new(SystemRandom),
-            words: words.iter().map(ToString::to_string).collect(),
-            root: Cli::command(),
-        };
-        let exit = Box::pin(braid_cli::run(cli.command, cli.options, io)).await;
-        let read = |file: &mut fs::File| {
-            let mut text = String::new();
-            file.rewind().unwrap();
-            file.read_to_string(&mut text).unwrap();
-            text
-        };
-        Ended { exit, stdout: read(&mut stdout), stderr: read(&mut stderr) }
+        run(&self.environment, words, interrupted).await
     }
 
     /// Returns the lines of `braid status`, except the last.
@@ -113,6 +120,36 @@ impl User {
         let said = self.run(&[&["status", "-q", folder.to_str().unwrap()], more].concat()).await.done();
         said.lines().map(str::to_owned).collect()
     }
+}
+
+/// Runs `braid` with these variables and arguments, until it ends or is interrupted.
+async fn run(
+    environment: &[(String, String)],
+    words: &[&str],
+    interrupted: impl Future<Output = ()> + Send + 'static,
+) -> Ended {
+    let cli = Cli::try_parse_from([&["braid"], words].concat()).unwrap();
+    let (mut stdout, mut stderr) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
+    let io = Io {
+        stdin: Box::new(tokio::io::empty()),
+        stdout: Box::new(tokio::fs::File::from_std(stdout.try_clone().unwrap())),
+        stderr: Box::new(stderr.try_clone().unwrap()),
+        terminals: Terminals::default(),
+        environment: environment.iter().cloned().collect::<Environment>(),
+        interrupted: Box::pin(interrupted),
+        clock: Arc::new(SystemClock),
+        random: Arc::new(SystemRandom),
+        words: words.iter().map(ToString::to_string).collect(),
+        root: Cli::command(),
+    };
+    let exit = Box::pin(braid_cli::run(cli.command, cli.options, io)).await;
+    let read = |file: &mut fs::File| {
+        let mut text = String::new();
+        file.rewind().unwrap();
+        file.read_to_string(&mut text).unwrap();
+        text
+    };
+    Ended { exit, stdout: read(&mut stdout), stderr: read(&mut stderr) }
 }
 
 impl Ended {
@@ -162,4 +199,11 @@ fn pairs(text: &str) -> Vec<(String, String)> {
     let pair =
         |pair: &str| pair.split_once('=').map(|(path, text)| (path.to_owned(), text.to_owned())).unwrap();
     text.split_whitespace().map(pair).collect()
+}
+
+/// Replaces a file's data and leaves its modification time as it was.
+fn edit_keeping_time(file: &Path, text: &str) {
+    let time = fs::metadata(file).unwrap().modified().unwrap();
+    fs::write(file, text).unwrap();
+    fs::File::options().write(true).open(file).unwrap().set_modified(time).unwrap();
 }

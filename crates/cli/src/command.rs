@@ -74,6 +74,8 @@ pub enum Command {
     Pull(pull::Pull),
     /// Switch a working copy to another branch, tag or commit
     Checkout(checkout::Checkout),
+    /// Put files of a working copy back as they were committed
+    Reset(checkout::reset::Reset),
     /// Commit the changes of a branch or of a working copy
     Commit(commit::Commit),
     /// Import objects from a bucket without copying them
@@ -156,6 +158,7 @@ impl Command {
             Self::Status(command) => Box::pin(command.run(session)).await,
             Self::Pull(command) => Box::pin(command.run(session)).await,
             Self::Checkout(command) => Box::pin(command.run(session)).await,
+            Self::Reset(command) => Box::pin(command.run(session)).await,
             Self::Commit(command) => Box::pin(command.run(session)).await,
             Self::Import(command) => Box::pin(command.run(session)).await,
             Self::CommitSet(command) => Box::pin(command.run(session)).await,

@@ -10,6 +10,7 @@ use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::signal::unix::{SignalKind, signal};
 
 /// A command's process context.
 pub struct Io {
@@ -50,7 +51,7 @@ impl Io {
             terminals: Terminals::of_process(),
             environment: Environment::of_process(),
             words: std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect(),
-            interrupted: interrupted().boxed(),
+            interrupted: interrupted(Terminals::of_process()).boxed(),
             clock: Arc::new(SystemClock),
             random: Arc::new(SystemRandom),
             root,
@@ -64,10 +65,24 @@ impl fmt::Debug for Io {
     }
 }
 
-/// Waits for an interrupt. If signal handlers cannot be installed, the signal ends the process.
-async fn interrupted() {
-    if tokio::signal::ctrl_c().await.is_err() {
-        std::future::pending::<()>().await;
+/// Waits for Ctrl-C, a request to terminate, or the closing of the terminal.
+async fn interrupted(terminals: Terminals) {
+    // `nohup` ignores hangups and redirects the output. A handler would undo the former.
+    let hung_up = async {
+        if terminals.stderr { received(SignalKind::hangup()).await } else { std::future::pending().await }
+    };
+    tokio::select! {
+        () = received(SignalKind::interrupt()) => {}
+        () = received(SignalKind::terminate()) => {}
+        () = hung_up => {}
+    }
+}
+
+/// Waits for a signal. If its handler cannot be installed, the signal ends the process.
+async fn received(kind: SignalKind) {
+    match signal(kind) {
+        Ok(mut signals) => signals.recv().await.unwrap_or_default(),
+        Err(_) => std::future::pending().await,
     }
 }
 

@@ -9,7 +9,7 @@ use super::{User, files, pairs};
 use crate::lake::{history, lake, listing, read, write};
 
 impl User {
-    async fn commit(&self, folder: &std::path::Path) -> super::Ended {
+    pub(super) async fn commit(&self, folder: &std::path::Path) -> super::Ended {
         self.run(&["commit", "-m", "mine", folder.to_str().unwrap()]).await
     }
 
@@ -18,7 +18,7 @@ impl User {
     }
 
     /// Returns all branches, including hidden ones.
-    async fn branches(&self) -> Vec<String> {
+    pub(super) async fn branches(&self) -> Vec<String> {
         let list = ListBranches {
             repository: lake(),
             prefix: String::new(),
@@ -77,7 +77,7 @@ async fn a_branch_that_takes_no_commits_is_left_as_it_is() {
     let folder = user.cloned("folder").await;
     fs::write(folder.join("a"), "mine").unwrap();
     write(&user.client, "main", "b", "uncommitted").await;
-    user.commit(&folder).await.refused("has someone else's uncommitted changes, such as 'b'");
+    user.commit(&folder).await.refused("has uncommitted changes on the server, such as 'b'");
     crate::lake::commit(&user.client, "main").await.unwrap();
     let patterns = vec!["main".to_owned()];
     let protection = SetBranchProtection { repository: lake(), patterns, if_revision: None };
@@ -104,11 +104,82 @@ async fn what_a_failed_commit_uploaded_is_not_uploaded_again() {
     fs::write(folder.join("b"), "1").unwrap();
     fs::remove_file(folder.join("d")).unwrap();
     let committed = user.commit(&folder).await.done();
-    assert!(committed.starts_with("a (10 B)\nuploaded 1 file (10 B)\n"), "{committed}");
+    assert!(committed.starts_with("a (10 B)\nuploaded 1 file (10 B), deleted 1\n"), "{committed}");
     let texts = [("a", "mine again"), ("b", "1"), ("e", "mine")];
     for (path, text) in texts {
         assert_eq!(read(&user.client, "main@", path).await, text, "{path}");
     }
     assert!(listing(&user.client, "main@").await.keys().eq(["a", "b", "e"]));
     assert_eq!(user.branches().await, ["main"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn attributes_stay_through_edits_and_renames_and_their_end_is_told() {
+    let user = User::with(&[("edited", "1"), ("moved", "2"), ("copied", "3"), ("gone", "4")]).await;
+    let folder = user.cloned("folder").await;
+    let source = user.files.path().join("source");
+    fs::write(&source, "1").unwrap();
+    user.run(&["put", source.to_str().unwrap(), "braid://lake/main/edited", "--content-type", "a/b"])
+        .await
+        .done();
+    for name in ["edited", "moved", "copied", "gone"] {
+        user.run(&["attr", "set", &format!("braid://lake/main/{name}"), &format!("label={name}")])
+            .await
+            .done();
+    }
+    crate::lake::commit(&user.client, "main").await.unwrap();
+    fs::write(folder.join("edited"), "mine").unwrap();
+    fs::rename(folder.join("moved"), folder.join("moved.csv")).unwrap();
+    for (file, text) in [("copied.csv", "3"), ("new", "5")] {
+        fs::write(folder.join(file), text).unwrap();
+    }
+    for file in ["copied", "gone"] {
+        fs::remove_file(folder.join(file)).unwrap();
+    }
+    let committed = user.commit(&folder).await;
+    assert_eq!(committed.stderr, "attributes were deleted with their objects: gone\n");
+    assert!(committed.done().contains("uploaded 4 files (7 B), deleted 3\n"));
+    let objects = listing(&user.client, "main@").await;
+    let labels = objects.values().map(|entry| entry.metadata.get("label").map(String::as_str));
+    assert_eq!(labels.collect::<Vec<_>>(), [Some("copied"), Some("edited"), Some("moved"), None]);
+    assert_eq!((&*objects["edited"].content_type, &*objects["moved.csv"].content_type), ("a/b", "text/csv"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_commit_of_some_paths_leaves_the_other_changes() {
+    let user = User::with(&[("a", "1"), ("d/b", "1"), ("d/c", "1")]).await;
+    let folder = user.cloned("folder").await;
+    let (at, head) = (folder.to_str().unwrap(), user.head().await);
+    for file in ["a", "d/b", "d2"] {
+        fs::write(folder.join(file), "mine").unwrap();
+    }
+    fs::remove_file(folder.join("d/c")).unwrap();
+    user.run(&["commit", at, "-m", "no", "--", "a", "typo"]).await.refused("no file at 'typo'");
+    user.run(&["commit", at, "-m", "no", "--", "../a"]).await.refused("outside the working copy");
+    let shown = user.run(&["commit", at, "-m", "no", "--dry-run", "--", "d"]).await.done();
+    assert_eq!(
+        shown,
+        "would upload: d/b (4 B)\nwould delete: d/c\nwould upload 1 file (4 B), would delete 1\n"
+    );
+    assert_eq!((user.head().await, user.branches().await.len()), (head, 1));
+    user.run(&["commit", "-m", "some", "--", &format!("{at}/d/")]).await.done();
+    assert!(listing(&user.client, "main@").await.keys().eq(["a", "d/b"]));
+    assert_eq!(user.status(&folder, &["--remote"]).await, ["~ a", "+ d2"]);
+    user.run(&["commit", at, "-m", "no", "--", "d"]).await.refused("nothing to commit");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_was_ignored_or_half_downloaded_is_not_committed() {
+    let user = User::with(&[(".braidignore", ".env")]).await;
+    let folder = user.cloned("folder").await;
+    for file in [".env", ".braid-0123456789abcdef.part", "new"] {
+        fs::write(folder.join(file), "mine").unwrap();
+    }
+    fs::write(folder.join(".braidignore"), b".env\npriv\xe9").unwrap();
+    user.commit(&folder).await.refused("mend '.braidignore' first: it is not UTF-8 text: see line 2");
+    fs::write(folder.join(".braidignore"), ".env").unwrap();
+    user.publish(&[(".braidignore", "*.log")]).await;
+    user.commit(&folder).await.done();
+    assert!(listing(&user.client, "main@").await.keys().eq([".braidignore", "new"]));
+    assert_eq!(files(&folder), pairs(".braidignore=*.log .env=mine new=mine"));
 }

@@ -91,3 +91,70 @@ async fn what_was_interrupted_goes_on() {
     assert_eq!(files(&folder), pairs("a=2 b=1"));
     assert_eq!(user.status(&folder, &["--remote"]).await, [""; 0]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dry_run_shows_the_steps_and_takes_none() {
+    let user = User::with(&[("a", "1"), ("b", "1")]).await;
+    let folder = user.cloned("folder").await;
+    let at = folder.to_str().unwrap();
+    user.delete("b").await;
+    user.publish(&[("a", "2")]).await;
+    create_branch(&user.client, "side", "main").await;
+    let before = user.run(&["status", at]).await.done();
+    for words in [&["pull", at, "--dry-run"][..], &["checkout", "side", at, "--dry-run"]] {
+        let steps = "would delete: b\nwould download: a (1 B)\nwould download 1 file (1 B), would delete 1\n";
+        assert_eq!(user.run(words).await.done(), steps);
+    }
+    assert_eq!((files(&folder), user.run(&["status", at]).await.done()), (pairs("a=1 b=1"), before));
+    fs::write(folder.join("a"), "mine").unwrap();
+    user.run(&["pull", at, "--dry-run"]).await.refused("1 path changed here and on 'main'");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn single_files_are_put_back() {
+    let user = User::with(&[("a", "1"), ("b", "1"), ("d/c", "1")]).await;
+    user.publish(&[("a", "2")]).await;
+    let folder = user.cloned("folder").await;
+    let at = |path: &str| folder.join(path).to_str().unwrap().to_owned();
+    user.publish(&[("a", "3")]).await;
+    for file in ["a", "b", "d/new"] {
+        fs::write(folder.join(file), "mine").unwrap();
+    }
+    fs::remove_file(folder.join("d/c")).unwrap();
+    user.run(&["reset", &at("a"), &at("d/new")]).await.refused("has no file at 'd/new'");
+    assert!(user.run(&["reset", &at("a"), "--dry-run"]).await.done().starts_with("would download: a (1 B)"));
+    assert_eq!(files(&folder), pairs("a=mine b=mine d/new=mine"));
+    user.run(&["reset", &at("a"), &at("d")]).await.done();
+    assert_eq!(files(&folder), pairs("a=2 b=mine d/c=1 d/new=mine"));
+    user.run(&["reset", &at("a"), "--from", "main~2"]).await.done();
+    assert_eq!(files(&folder), pairs("a=1 b=mine d/c=1 d/new=mine"));
+    assert_eq!(user.status(&folder, &[]).await, ["~ a", "~ b", "+ d/new"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_file_that_is_edited_during_a_pull_stays_even_if_it_is_forced() {
+    let user = User::with(&[("a", "1"), ("b", "1")]).await;
+    let folder = user.cloned("folder").await;
+    user.publish(&[("a", "2"), ("b", "2")]).await;
+    let watched = folder.clone();
+    let edit = std::future::poll_fn(move |_| {
+        if fs::read_to_string(watched.join(".lakefs_ref.yaml")).unwrap().contains("operation: pull") {
+            fs::write(watched.join("b"), "mine").unwrap();
+        }
+        std::task::Poll::Pending
+    });
+    let pulled = user.run_unless(&["pull", folder.to_str().unwrap(), "--force"], edit).await;
+    assert!(pulled.stderr.contains("b: it was changed in the meantime"), "{pulled:?}");
+    assert_eq!(files(&folder), pairs("a=2 b=mine"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hard_links_of_one_file_are_all_replaced() {
+    let user = User::with(&[("a", "1"), ("b", "1")]).await;
+    let folder = user.cloned("folder").await;
+    fs::remove_file(folder.join("b")).unwrap();
+    fs::hard_link(folder.join("a"), folder.join("b")).unwrap();
+    user.publish(&[("a", "2"), ("b", "3")]).await;
+    user.run(&["pull", folder.to_str().unwrap()]).await.done();
+    assert_eq!(files(&folder), pairs("a=2 b=3"));
+}

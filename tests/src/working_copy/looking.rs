@@ -68,3 +68,15 @@ async fn folders_that_are_no_working_copies_and_cannot_become_one_are_named() {
     user.run(&["clone", "braid://lake/main/a", "x"]).await.refused("is an object");
     user.run(&["clone", "braid://gone/main", "x"]).await.refused("'gone'");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clone_of_nothing_says_so() {
+    let user = User::with(&[("images/a", "1")]).await;
+    let folder = user.files.path().join("typo");
+    let cloned = user.run(&["clone", "braid://lake/main/imgaes/", folder.to_str().unwrap()]).await;
+    assert_eq!(
+        cloned.stderr,
+        "the folder is empty: no files are committed under braid://lake/main/imgaes/\n"
+    );
+    cloned.done();
+}

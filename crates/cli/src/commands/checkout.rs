@@ -1,5 +1,7 @@
 //! `checkout`: switching a working copy to another ref.
 
+pub(crate) mod reset;
+
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
@@ -7,11 +9,11 @@ use braid_types::RefExpression;
 use clap::Args;
 
 use crate::arguments::reference;
-use crate::commands::working::{bring, finish};
+use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::working_copy::{Goal, Prefer, Source, WorkingCopy};
+use crate::working_copy::{Access, Goal, Prefer, Source, WorkingCopy};
 
 /// Arguments of `checkout`.
 #[derive(Debug, Args)]
@@ -21,7 +23,7 @@ use crate::working_copy::{Goal, Prefer, Source, WorkingCopy};
   braid checkout main --force                   on main: undo all changes to files that it has
 
 Your own changes stay, and can be committed to the other branch. Where they would be lost, they are listed and nothing is done.
-A folder on a tag or a commit takes no commits; `braid checkout BRANCH` brings it back.")]
+A folder on a tag or a commit takes no commits; `braid checkout BRANCH` brings it back. `braid reset` puts back single files.")]
 pub struct Checkout {
     /// Branch, tag or commit of the same repository
     #[arg(value_name = "REF", value_parser = reference)]
@@ -35,6 +37,10 @@ pub struct Checkout {
     #[arg(long, short)]
     force: bool,
 
+    /// Show what would be downloaded and deleted, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+
     /// Number of parallel downloads
     #[arg(long, value_name = "N", default_value = "16")]
     parallel: NonZeroUsize,
@@ -42,12 +48,12 @@ pub struct Checkout {
 
 impl Checkout {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let mut copy = WorkingCopy::open(&self.folder, session.cache.as_deref(), &session.client).await?;
+        let mut copy =
+            WorkingCopy::open(&self.folder, Access::unless_dry(self.dry_run), &mut session).await?;
         let prefer = if self.force { Prefer::TargetEverywhere } else { Prefer::Neither };
         let source = Source { reference: self.reference, ..copy.link.source.clone() };
         let commit = source.newest(&session.client).await?;
-        finish(&mut copy, prefer, self.parallel, &mut session).await?;
         let goal = Goal { source, commit, prefer, operation: "checkout" };
-        bring(&mut copy, &goal, self.parallel, &mut session).await
+        update(&mut copy, &goal, self.parallel, self.dry_run, session.console).await
     }
 }

@@ -11,11 +11,11 @@ use clap::Args;
 use futures::StreamExt;
 
 use crate::address::{TreeAddress, directory};
-use crate::commands::working::bring;
+use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::working_copy::{CLONE, Goal, Link, Prefer, Source, WorkingCopy};
+use crate::working_copy::{Access, CLONE, Goal, Link, Prefer, Source, WorkingCopy, is_gone};
 
 /// Arguments of `clone`.
 #[derive(Debug, Args)]
@@ -43,27 +43,31 @@ impl Clone {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let source = self.source(&session).await?;
         let folder = self.folder.clone().unwrap_or_else(|| default_folder(&source));
-        let link = match unfinished(&folder, &source)? {
-            Some(link) => link,
-            None => {
-                let resolved = session.client.resolve_ref(&source.repository, &source.reference).await?;
-                let link = Link { source, commit: resolved.commit_id, unfinished: CLONE.to_owned() };
-                make_folder(&folder)?;
-                link.write(&folder)?;
-                link
+        let mut copy = match is_unfinished(&folder, &source)? {
+            true => WorkingCopy::open(&folder, Access::Write, &mut session).await?,
+            false => {
+                let commit = source.newest(&session.client).await?;
+                let link = Link { source: source.clone(), commit, unfinished: CLONE.to_owned() };
+                WorkingCopy::create(make_folder(&folder)?, link, &mut session).await?
             }
         };
-        note_uncommitted(&link.source, &mut session).await;
-        let goal = Goal {
-            source: link.source.clone(),
-            commit: link.commit,
-            prefer: Prefer::Neither,
-            operation: CLONE,
+        note_uncommitted(&source, &mut session).await;
+        let commit = copy.index.toward.unwrap_or(copy.link.commit);
+        let mut goal = Goal { source, commit, prefer: Prefer::Neither, operation: CLONE };
+        let exit = match update(&mut copy, &goal, self.parallel, false, session.console).await {
+            // The commit expired while the clone was interrupted.
+            Err(Failure::Service(error)) if is_gone(&error) => {
+                goal.commit = copy.newest().await?;
+                update(&mut copy, &goal, self.parallel, false, session.console).await?
+            }
+            ended => ended?,
         };
-        let real =
-            fs::canonicalize(&folder).map_err(Failure::local(format!("open '{}'", folder.display())))?;
-        let mut copy = WorkingCopy::load(real, link, session.cache.as_deref(), &session.client).await?;
-        bring(&mut copy, &goal, self.parallel, &mut session).await
+        if exit == Exit::Done && copy.index.rows.is_empty() {
+            session
+                .console
+                .note(format_args!("the folder is empty: no files are committed under {}", goal.source));
+        }
+        Ok(exit)
     }
 
     /// Returns the source that the folder will follow. Fails if the path names an object.
@@ -100,8 +104,8 @@ fn default_folder(source: &Source) -> PathBuf {
     }
 }
 
-/// Returns the link of an unfinished clone into `folder`. Fails if the folder holds anything else.
-fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
+/// Returns whether `folder` is an unfinished clone of `source`. Fails if it holds anything else.
+fn is_unfinished(folder: &Path, source: &Source) -> Result<bool, Failure> {
     let shown = folder.display();
     let is_empty = match fs::read_dir(folder) {
         Ok(mut entries) => entries.next().is_none(),
@@ -109,10 +113,10 @@ fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
         Err(error) => return Err(Failure::local(format!("clone to '{shown}'"))(error)),
     };
     if is_empty {
-        return Ok(None);
+        return Ok(false);
     }
     match Link::read(folder)? {
-        Some(link) if link.unfinished == CLONE && link.source == *source => Ok(Some(link)),
+        Some(link) if link.unfinished == CLONE && link.source == *source => Ok(true),
         Some(link) => Err(Failure::Unfit(format!(
             "'{shown}' is already a working copy of {}: `braid pull {shown}` updates it",
             link.source
@@ -121,9 +125,9 @@ fn unfinished(folder: &Path, source: &Source) -> Result<Option<Link>, Failure> {
     }
 }
 
-/// Creates the folder. It must not be inside another working copy, or it would become part of that one's
-/// data.
-fn make_folder(folder: &Path) -> Result<(), Failure> {
+/// Creates the folder and returns its canonical path. It must not be inside another working copy, or it would
+/// become part of that one's data.
+fn make_folder(folder: &Path) -> Result<PathBuf, Failure> {
     let shown = folder.display();
     let absolute = std::path::absolute(folder).map_err(Failure::local(format!("create folder '{shown}'")))?;
     let there = absolute.ancestors().find(|above| above.exists()).unwrap_or(Path::new("/"));
@@ -133,7 +137,9 @@ fn make_folder(folder: &Path) -> Result<(), Failure> {
             outer.display()
         )));
     }
-    fs::create_dir_all(folder).map_err(Failure::local(format!("create folder '{shown}'")))
+    fs::create_dir_all(folder)
+        .and_then(|()| fs::canonicalize(folder))
+        .map_err(Failure::local(format!("create folder '{shown}'")))
 }
 
 async fn note_uncommitted(source: &Source, session: &mut Session<'_>) {

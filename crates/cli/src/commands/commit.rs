@@ -1,22 +1,22 @@
 //! `commit`: committing the changes of a branch or a working copy.
 
+mod folder;
+
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use braid_client::{CommitBranch, CommitTree};
-use braid_types::{MetarangeId, Time};
+use braid_client::{CommitBranch, CommitTree, DiffBranch, DiffItem};
+use braid_types::{Code, Error, MetarangeId, PathPrefix, Time};
 use clap::Args;
+use futures::TryStreamExt;
 
 use crate::address::{AddressError, BranchAddress};
 use crate::arguments::{Pair, map, pair, time};
-use crate::commands::working::{bring, note_unfit};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::Tally;
-use crate::view::CommitLine;
-use crate::working_copy::{Goal, Prefer, Text, UpdateContext, WorkingCopy};
+use crate::view::{ChangeView, CommitLine};
 
 /// Arguments of `commit`.
 #[derive(Debug, Args)]
@@ -24,6 +24,11 @@ use crate::working_copy::{Goal, Prefer, Text, UpdateContext, WorkingCopy};
   braid commit braid://lake/main -m 'January'
   braid commit braid://lake/main -m 'January' --meta job=42 --date 2026-01-31T12:00:00Z
   braid commit -m 'January'                     in a working copy: what `braid status` shows
+  braid commit -m 'January' -- a.csv images/    only the changes at these paths
+  braid commit braid://lake/main -m 'January' --dry-run -- 2026/01/
+
+Each path after `--` stands for a file or a directory; changes elsewhere stay uncommitted. On a branch, paths start at the top of the
+repository. In a working copy they start at FOLDER, or at the current folder.
 
 With --tree the commit contains the given metarange, which must be in the repository's storage. The branch must then have no
 uncommitted changes.
@@ -33,8 +38,12 @@ other paths are pulled; if the same paths were changed there, nothing is committ
 continue.")]
 pub struct Commit {
     /// braid://repository/branch, or a working copy [default: the one that you are in]
-    #[arg(value_name = "BRANCH|FOLDER", default_value = ".", hide_default_value = true)]
-    place: Place,
+    #[arg(value_name = "BRANCH|FOLDER")]
+    place: Option<Place>,
+
+    /// Commit only the changes at or below these paths
+    #[arg(last = true, value_name = "PATH", conflicts_with = "tree", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    paths: Vec<String>,
 
     /// Commit message
     #[arg(long, short, allow_hyphen_values = true)]
@@ -55,6 +64,10 @@ pub struct Commit {
     /// Commit time, such as 2026-01-31T12:00:00Z [default: now]
     #[arg(long, value_name = "TIME", value_parser = time)]
     date: Option<Time>,
+
+    /// Show what would be committed, and change nothing
+    #[arg(long, conflicts_with = "tree")]
+    dry_run: bool,
 
     /// Number of parallel uploads from a working copy
     #[arg(long, value_name = "N", default_value = "16")]
@@ -80,14 +93,26 @@ impl FromStr for Place {
 }
 
 impl Commit {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        match self.place.clone() {
-            Place::Branch(branch) => self.commit_branch(branch, session).await,
-            Place::Folder(folder) => Box::pin(self.commit_folder(folder, session)).await,
+    pub(crate) async fn run(mut self, session: Session<'_>) -> Result<Exit, Failure> {
+        // `--` may also just end the options.
+        if let (None, [only]) = (&self.place, self.paths.as_slice())
+            && only.contains("://")
+        {
+            self.place = Some(only.parse().map_err(|error: AddressError| Failure::Usage(error.to_string()))?);
+            self.paths.clear();
+        }
+        match self.place.take() {
+            Some(Place::Branch(branch)) if self.dry_run => self.show_branch(branch, session).await,
+            Some(Place::Branch(branch)) => self.commit_branch(branch, session).await,
+            Some(Place::Folder(folder)) => Box::pin(self.commit_folder(Some(&folder), session)).await,
+            None => Box::pin(self.commit_folder(None, session)).await,
         }
     }
 
     async fn commit_branch(self, branch: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
+        if !self.paths.is_empty() {
+            return Err(Failure::Usage("paths need a working copy".into()));
+        }
         let Self { message, allow_empty, date, tree, .. } = self;
         let (repository, branch, metadata) = (branch.repository, branch.reference, map(self.metadata));
         let commit = match tree {
@@ -104,51 +129,29 @@ impl Commit {
         Ok(Exit::Done)
     }
 
-    async fn commit_folder(self, folder: PathBuf, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let about_branch = [
-            ("--tree", self.tree.is_some()),
-            ("--date", self.date.is_some()),
-            ("--allow-empty", self.allow_empty),
-        ];
-        if let Some((option, _)) = about_branch.into_iter().find(|(_, given)| *given) {
-            return Err(Failure::Usage(format!(
-                "{option} needs the address of a branch: braid://repository/branch"
-            )));
-        }
-        let mut copy = WorkingCopy::open(&folder, session.cache.as_deref(), &session.client).await?;
-        let branch = copy.branch(&session.client).await?;
-        let source = copy.link.source.clone();
-        let newest = source.newest(&session.client).await?;
-        if newest != copy.link.commit {
-            let goal =
-                Goal { source: source.clone(), commit: newest, prefer: Prefer::Neither, operation: "pull" };
-            if bring(&mut copy, &goal, self.parallel, &mut session).await? != Exit::Done {
-                return Ok(Exit::Partial);
+    /// Shows the uncommitted changes that a commit of the branch would take.
+    async fn show_branch(self, address: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
+        let (repository, branch) = (address.repository, address.reference);
+        let prefix = PathPrefix::default();
+        let request = DiffBranch { repository, branch: branch.clone(), prefix, delimiter: None, after: None };
+        let (mut changes, mut is_empty) = (session.client.diff_branch(request), true);
+        while let Some(change) = changes.try_next().await? {
+            let DiffItem::Entry(entry) = &change else { continue };
+            if self.paths.is_empty() || self.paths.iter().any(|named| names(named, entry.path.as_str())) {
+                session.console.show(&ChangeView::from(change)).await?;
+                is_empty = false;
             }
         }
-        let scan = copy.scan(session.clock.now()).await?;
-        note_unfit(&scan, session.console);
-        if scan.changes.is_empty() {
-            copy.drop_upload(&session.client).await;
-            let message = format!("nothing to commit: '{}' matches {source}", copy.folder.display());
-            return Err(Failure::Unfit(message));
+        if is_empty && !self.allow_empty {
+            let message = format!("nothing to commit on branch '{branch}'");
+            return Err(Error::new(Code::NothingToCommit, branch.as_str(), message).into());
         }
-        let text = Text { message: self.message, metadata: map(self.metadata) };
-        let Session { client, console, clock, random, .. } = &mut session;
-        let means =
-            UpdateContext { client, clock: &**clock, random: &**random, parallel: self.parallel.get() };
-        let mut uploaded = Tally::new("uploaded");
-        let commit = copy.publish(&branch, &scan.changes, text, &means, (&mut uploaded, console)).await?;
-        if !uploaded.is_empty() {
-            uploaded.finish(console).await?;
-        }
-        let goal = Goal { source, commit: commit.id, prefer: Prefer::Neither, operation: "pull" };
-        let mut downloaded = Tally::new("downloaded");
-        let brought = Box::pin(copy.bring(&goal, &means, &mut downloaded, console)).await;
-        if !brought.is_ok_and(|brought| brought.conflicts.is_empty()) || downloaded.failed() > 0 {
-            console.note("the commit succeeded, but the folder was not updated to it: run `braid pull`");
-        }
-        console.report(&CommitLine::from(commit)).await?;
         Ok(Exit::Done)
     }
+}
+
+/// Returns whether `named` is the object at `path`, or a directory above it.
+fn names(named: &str, path: &str) -> bool {
+    path.strip_prefix(named)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with('/') || named.ends_with('/'))
 }

@@ -1,6 +1,7 @@
 //! `get`: downloading objects as files.
 
 use std::future::ready;
+use std::io;
 use std::num::NonZeroUsize;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -8,6 +9,7 @@ use std::path::{Path, PathBuf};
 use braid_client::{Client, Download};
 use braid_types::{Code, Error, ObjectPath, PathPrefix, Random};
 use clap::Args;
+use tokio::task::spawn_blocking;
 
 use crate::address::{ObjectAddress, TreeAddress, directory};
 use crate::commands::cat::print;
@@ -16,7 +18,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::{
-    Fetching, LocalName, Meter, Outcome, Tally, Target, Transferred, fetch_all, fetch_one, is_unchanged,
+    Fetching, Found, LocalName, Meter, Outcome, Selection, Tally, Target, Transferred, fetch_all, fetch_one,
+    is_unchanged, object_paths, surplus_files,
 };
 
 /// Arguments of `get`.
@@ -27,6 +30,7 @@ use crate::transfer::{
   braid get braid://lake/main/data/a.csv -
   braid get braid://lake/v1.0/data/ data --parallel 32
   braid get braid://lake/main/data/ data --changed
+  braid get braid://lake/main/data/ data --changed --delete --dry-run
   braid get braid://lake/main/data/ data --exclude '*' --include '*.csv'
 
 A path that ends in a slash, or at which there is no object, is a directory, and so is every path with -r. Files appear when
@@ -34,6 +38,9 @@ they are complete; files of the same name are replaced. Empty objects whose name
 outside of the target folder: objects whose names cannot be file names are listed, the others are downloaded, and the exit code is 3.
 
 --changed leaves files alone that are there with the same size and checksum: use it to continue an interrupted download.
+
+--delete first deletes the folder's files that have no object in the directory. Symlinks, `.git` and what patterns or `.braidignore`
+leave out are not deleted, and nothing is if the directory is empty.
 
 Patterns work as with `aws s3`: they are compared with the path of an object below the directory, `*` matches slashes too, and the last
 one that matches decides. A name without wildcards also excludes the folder of that name.")]
@@ -59,12 +66,25 @@ pub struct Get {
     /// Files to download in parallel
     #[arg(long, value_name = "N", default_value = "16")]
     parallel: NonZeroUsize,
+
+    /// Delete the files of the folder that have no object in the directory; the folder must be named
+    #[arg(long, requires = "target")]
+    delete: bool,
+
+    /// Show what would be downloaded and deleted, and change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 impl Get {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let is_directory = self.recursive || is_directory(&self.source.path);
         if self.target.as_os_str() == "-" {
+            if self.delete || self.dry_run {
+                return Err(Failure::Usage(
+                    "--delete and --dry-run are for files, and '-' is standard output".into(),
+                ));
+            }
             return print(&self.object(is_directory)?, session).await;
         }
         if is_directory {
@@ -95,9 +115,18 @@ impl Get {
 
     async fn fetch_object(self, session: &mut Session<'_>, download: Download) -> Result<Exit, Failure> {
         let path = download.object.path.as_str().to_owned();
+        if self.delete {
+            let source = &self.source;
+            return Err(Failure::Usage(format!("--delete is for directories, and '{source}' is an object")));
+        }
         let (target, name) = place(&self.target, &path)?;
         if self.changed && is_unchanged(&target, &name, &download.object).await {
             session.console.report(&Outcome::present(&path, "unchanged")).await?;
+            return Ok(Exit::Done);
+        }
+        if self.dry_run {
+            let fetched = Outcome::Done { path, size: download.object.entry.size };
+            session.console.show(&fetched.planned("download")).await?;
             return Ok(Exit::Done);
         }
         let meter = Meter::start(session.console, Some(download.object.entry.size));
@@ -120,13 +149,22 @@ impl Get {
         missing: Option<Error>,
     ) -> Result<Exit, Failure> {
         let prefix = directory(&self.source.path)?;
-        let target = Target::created(&self.target)?;
+        let target = match self.dry_run {
+            true => self.target.exists().then(|| Target::existing(&self.target)).transpose()?,
+            false => Some(Target::created(&self.target)?),
+        };
         let meter = Meter::start(session.console, None);
+        let (mut tally, parallel) = (Tally::new("downloaded").dry_run(self.dry_run), self.parallel.get());
+        if let Some(target) = target.as_ref().filter(|_| self.delete) {
+            self.delete_surplus(&prefix, target, &mut tally, session).await?;
+        }
         let fetching = self.fetching(&session.client, &*session.random, meter);
         let (transferred, words) = (fetching.transferred.clone(), session.words.clone());
-        session.on_interrupt.set_with_advice(ready(()), move || transferred.advice("downloaded", &words));
-        let (mut tally, parallel) = (Tally::new("downloaded"), self.parallel.get());
-        let fetched = fetch_all(&fetching, &prefix, &target, parallel, &mut tally, session.console).await;
+        if !self.dry_run {
+            session.on_interrupt.set_with_advice(ready(()), move || transferred.advice("downloaded", &words));
+        }
+        let fetched =
+            fetch_all(&fetching, &prefix, target.as_ref(), parallel, &mut tally, session.console).await;
         if fetched.is_err() {
             tally.break_off(session.console);
         }
@@ -136,11 +174,46 @@ impl Get {
         tally.finish(session.console).await
     }
 
+    /// Deletes the files that have no object. This comes before the download, because such a file may be in
+    /// the way of a folder, or have an object's name in another letter case.
+    async fn delete_surplus(
+        &self,
+        prefix: &PathPrefix,
+        target: &Target,
+        tally: &mut Tally,
+        session: &mut Session<'_>,
+    ) -> Result<(), Failure> {
+        let TreeAddress { repository, reference, .. } = &self.source;
+        let objects = object_paths(&session.client, repository, reference, prefix).await?;
+        // A misspelt directory must not empty the folder.
+        if objects.is_empty() {
+            return Err(nothing(&self.source).into());
+        }
+        let selection =
+            Selection { follow: false, ignore_files: true, filter: self.filters.filter().clone() };
+        let folder = self.target.clone();
+        let surplus = spawn_blocking(move || surplus_files(&folder, &selection, &objects)).await;
+        for found in surplus.map_err(io::Error::other).map_err(Failure::local("list files"))? {
+            let outcome = match found {
+                Found::File(path, _) if self.dry_run => Outcome::Deleted { path },
+                Found::File(path, _) => match target.delete(&path) {
+                    Ok(()) => Outcome::Deleted { path },
+                    Err(error) => Outcome::Failed { path, reason: format!("it cannot be deleted: {error}") },
+                },
+                Found::Skipped { path, reason } | Found::Unfit { path, reason } => {
+                    Outcome::Skipped { path, reason }
+                }
+            };
+            tally.take(outcome, session.console).await?;
+        }
+        Ok(())
+    }
+
     fn fetching<'a>(&'a self, client: &'a Client, random: &'a dyn Random, meter: Meter) -> Fetching<'a> {
         let (repository, reference) = (&self.source.repository, self.source.reference.clone());
-        let (filter, changed) = (self.filters.filter(), self.changed);
+        let (filter, changed, dry_run) = (self.filters.filter(), self.changed, self.dry_run);
         let transferred = Transferred::default();
-        Fetching { client, repository, reference, random, filter, changed, meter, transferred }
+        Fetching { client, repository, reference, random, filter, changed, dry_run, meter, transferred }
     }
 }
 

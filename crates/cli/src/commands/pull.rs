@@ -5,20 +5,21 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::commands::working::{bring, finish};
+use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::working_copy::{Goal, Prefer, WorkingCopy};
+use crate::working_copy::{Access, Goal, Prefer, WorkingCopy};
 
 /// Arguments of `pull`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   braid pull
+  braid pull data --dry-run
   braid pull data --force
 
-Your own changes stay. Where the branch changed the same paths, they are listed and nothing is done. Say then whose change counts
-there: with --force the branch's files replace yours, with --keep yours stay and the next commit has them.")]
+Your own changes stay, and so do ignored files. Where the branch changed the same paths, they are listed and nothing is done. Say then
+whose change counts there: with --force the branch's files replace yours, with --keep yours stay and the next commit has them.")]
 pub struct Pull {
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]
@@ -32,6 +33,10 @@ pub struct Pull {
     #[arg(long, conflicts_with = "force")]
     keep: bool,
 
+    /// Show what would be downloaded and deleted, and change nothing
+    #[arg(long)]
+    dry_run: bool,
+
     /// Number of parallel downloads
     #[arg(long, value_name = "N", default_value = "16")]
     parallel: NonZeroUsize,
@@ -39,15 +44,15 @@ pub struct Pull {
 
 impl Pull {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let mut copy = WorkingCopy::open(&self.folder, session.cache.as_deref(), &session.client).await?;
+        let mut copy =
+            WorkingCopy::open(&self.folder, Access::unless_dry(self.dry_run), &mut session).await?;
         let prefer = match (self.force, self.keep) {
             (true, _) => Prefer::Target,
             (false, true) => Prefer::Folder,
             (false, false) => Prefer::Neither,
         };
-        finish(&mut copy, prefer, self.parallel, &mut session).await?;
-        let commit = copy.link.source.newest(&session.client).await?;
+        let commit = copy.newest().await?;
         let goal = Goal { source: copy.link.source.clone(), commit, prefer, operation: "pull" };
-        bring(&mut copy, &goal, self.parallel, &mut session).await
+        update(&mut copy, &goal, self.parallel, self.dry_run, session.console).await
     }
 }

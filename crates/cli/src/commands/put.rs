@@ -2,11 +2,14 @@
 
 mod single;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::io;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use braid_client::{Client, UploadOptions};
+use braid_types::{ObjectPath, PathPrefix, RefExpression, limits};
 use clap::Args;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
@@ -19,7 +22,10 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Size;
-use crate::transfer::{Meter, Selection, Sending, Skip, Tally, UploadLog, git_bytes, send_all};
+use crate::transfer::{
+    Meter, Outcome, Selection, Sending, Skip, Tally, UploadLog, git_bytes, object_paths, send_all,
+    surplus_objects,
+};
 
 /// Arguments of `put`.
 #[derive(Debug, Args)]
@@ -28,6 +34,7 @@ use crate::transfer::{Meter, Selection, Sending, Skip, Tally, UploadLog, git_byt
   braid put a.csv braid://lake/main/data/
   braid put data braid://lake/main/data/ --parallel 32
   braid put data braid://lake/main/data/ --changed
+  braid put data braid://lake/main/data/ --changed --delete --dry-run
   braid put data braid://lake/main/data/ --exclude '*' --include '*.csv'
   gzip -c a.csv | braid put - braid://lake/main/data/a.csv.gz
   braid put a.csv braid://lake/main/data/a.csv --if-absent
@@ -37,6 +44,9 @@ others are uploaded, and the exit code is 3. Symlinks are skipped unless --follo
 
 --changed and --if-absent skip files before their data is sent: use them to continue an interrupted upload. --changed compares size and
 checksum, not content type or metadata.
+
+--delete then deletes the directory's objects that have no file in the folder, unless an upload failed. What patterns or `.braidignore`
+leave out is not deleted.
 
 Patterns work as with `aws s3`: they are compared with the path of a file in the folder, `*` matches slashes too, and the last one that
 matches decides. A name without wildcards also excludes the folder of that name. A file `.braidignore` in a folder, with the syntax of
@@ -86,6 +96,14 @@ pub struct Put {
     /// Overwrite only this version of an object, as `braid stat` shows it, or none if 0; for a single file
     #[arg(long, value_name = "N", conflicts_with = "if_etag")]
     if_generation: Option<u64>,
+
+    /// Delete the objects of the directory that have no file in the folder
+    #[arg(long)]
+    delete: bool,
+
+    /// Show what would be uploaded and deleted, and change nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 impl Put {
@@ -106,20 +124,70 @@ impl Put {
 
     async fn send_folder(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
         self.refuse_for_a_folder()?;
+        self.check_branch(&session.client).await?;
         let prefix = directory(&self.target.path)?;
         let selection =
             Selection { follow: self.follow, ignore_files: true, filter: self.filters.filter().clone() };
         note_git(&self.source, &selection, session.console).await;
         let meter = Meter::start(session.console, None);
-        let mut tally = Tally::new("uploaded");
+        let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
+        // Listed before the upload, so that what others write meanwhile stays.
+        let objects = self.deletable(&session.client, &prefix).await?;
         let sending = self.sending(&session.client, meter);
-        self.prepare_for_interrupt(session, &sending.log);
+        if !self.dry_run {
+            self.prepare_for_interrupt(session, &sending.log);
+        }
         let sent = send_all(&sending, &self.source, &selection, &prefix, &mut tally, session.console).await;
         if sent.is_err() {
             tally.break_off(session.console);
         }
         sent?;
+        if self.delete && tally.failed() > 0 {
+            session.console.note("nothing is deleted, because some files failed");
+        } else if self.delete {
+            let folder = self.source.clone();
+            let surplus = spawn_blocking(move || surplus_objects(&folder, &selection, objects)).await;
+            let surplus = surplus.map_err(io::Error::other).map_err(Failure::local("list files"))?;
+            self.delete_all(&prefix, surplus, &mut tally, session).await?;
+        }
         tally.finish(session.console).await
+    }
+
+    /// Fails if there is no such branch. Without a dry run, the first upload tells that.
+    async fn check_branch(&self, client: &Client) -> Result<(), Failure> {
+        if self.dry_run {
+            client.get_branch(&self.target.repository, &self.target.reference).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the objects that `--delete` looks at.
+    async fn deletable(&self, client: &Client, prefix: &PathPrefix) -> Result<BTreeSet<String>, Failure> {
+        let (repository, branch) = (&self.target.repository, &self.target.reference);
+        if !self.delete {
+            return Ok(BTreeSet::new());
+        }
+        Ok(object_paths(client, repository, &RefExpression::parse(branch.as_str())?, prefix).await?)
+    }
+
+    async fn delete_all(
+        &self,
+        prefix: &PathPrefix,
+        paths: BTreeSet<String>,
+        tally: &mut Tally,
+        session: &mut Session<'_>,
+    ) -> Result<(), Failure> {
+        let paths = paths.into_iter().map(|path| ObjectPath::existing(format!("{prefix}{path}")));
+        for paths in paths.collect::<Result<Vec<_>, _>>()?.chunks(limits::PAGE_ITEMS) {
+            if !self.dry_run {
+                let (repository, branch) = (&self.target.repository, &self.target.reference);
+                session.client.delete_objects(repository, branch, paths.to_vec()).await?;
+            }
+            for path in paths {
+                tally.take(Outcome::Deleted { path: path.to_string() }, session.console).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Sets the work for an interrupt: link the uploaded files, and tell the user how to upload the rest.
@@ -166,6 +234,8 @@ impl Put {
             branch: &self.target.reference,
             content_type: self.content_type.clone(),
             options,
+            attributes: BTreeMap::new(),
+            dry_run: self.dry_run,
             skip,
             notes_times: false,
             meter,

@@ -9,7 +9,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::view::{FileChangeView, StatusView};
-use crate::working_copy::{Prefer, WorkingCopy};
+use crate::working_copy::{Access, Goal, Prefer, WorkingCopy};
 
 /// Arguments of `status`.
 #[derive(Debug, Args)]
@@ -18,7 +18,7 @@ use crate::working_copy::{Prefer, WorkingCopy};
   braid status data --remote
 
 `+` was added, `-` removed, `~` modified. With --remote, changes of the branch are shown as well, and `!` marks paths that both
-changed. Files are compared by size and time, and read only where these do not tell.")]
+changed. A file is read only if it has its old size and was touched since the last look.")]
 pub struct Status {
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]
@@ -30,25 +30,24 @@ pub struct Status {
 }
 
 impl Status {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let Session { client, console, clock, cache, .. } = session;
-        let mut copy = WorkingCopy::open(&self.folder, cache.as_deref(), &client).await?;
-        let now = clock.now();
-        let scan = copy.scan(now).await?;
-        note_unfit(&scan, console);
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let mut copy = WorkingCopy::open(&self.folder, Access::Read, &mut session).await?;
+        let console = session.console;
         let changes = if self.remote {
-            let commit = copy.link.source.newest(&client).await?;
-            let source = copy.link.source.clone();
-            let outlook =
-                copy.look_ahead(&source, &commit, Prefer::Neither, &scan.changes, &client, now).await?;
-            FileChangeView::of_plan(&scan.changes, &copy.index.rows, &outlook.plan)
+            let (source, commit) = (copy.link.source.clone(), copy.newest().await?);
+            let goal = Goal { source, commit, prefer: Prefer::Neither, operation: "pull" };
+            let preview = Box::pin(copy.look_ahead(&goal, console)).await?;
+            note_unfit(&preview.scan, console);
+            FileChangeView::of_plan(&preview.scan.changes, &copy.index.rows, &preview.plan)
         } else {
+            let scan = copy.scan(console).await?;
+            note_unfit(&scan, console);
             FileChangeView::of_changes(&scan.changes)
         };
         for change in &changes {
             console.show(change).await?;
         }
-        console.report(&StatusView::new(&copy.link, &changes)).await?;
+        console.report(&StatusView::new(&copy, &changes)).await?;
         Ok(Exit::Done)
     }
 }

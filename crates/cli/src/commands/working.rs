@@ -1,92 +1,126 @@
 //! Code shared by the commands on working copies.
 
+use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
-
-use braid_types::Code;
 
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::session::Session;
 use crate::text::{Count, Few};
-use crate::transfer::Tally;
+use crate::transfer::{Outcome, Tally, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
-use crate::working_copy::{Goal, Prefer, Scan, UpdateContext, UpdateResult, WorkingCopy};
+use crate::working_copy::{Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
 
-/// Number of conflicting paths named in an error. The full list is printed before it.
+/// Number of paths named in a message.
 const NAMED: usize = 3;
 
-/// Updates the working copy to `goal` and reports the result.
+/// Works out how to update the working copy to `goal`.
 ///
 /// # Errors
 /// [`Failure::Unfit`] if local changes would be lost; each path has been printed.
-pub(crate) async fn bring(
+pub(crate) async fn look_ahead(
+    copy: &mut WorkingCopy,
+    goal: &Goal,
+    console: &mut Console,
+) -> Result<Preview, Failure> {
+    let preview = Box::pin(copy.look_ahead(goal, console)).await?;
+    for (path, reason) in &preview.left_out {
+        console.note(format_args!("left out: {path}: {reason}"));
+    }
+    let Some(paths) = show_conflicts(&preview.plan, console).await? else { return Ok(preview) };
+    let way_out = match (goal.prefer, goal.operation) {
+        _ if preview.plan.conflicts.iter().any(|path| is_of_git(path)) => {
+            "No option deletes a Git repository: move it away"
+        }
+        (Prefer::Neither, "checkout") => {
+            "Commit your changes first, or discard them with `braid checkout --force`"
+        }
+        _ => "`braid pull --keep` keeps yours there, `braid pull --force` takes the branch's",
+    };
+    let (count, reference) = (Count(preview.plan.conflicts.len() as u64, "path"), &goal.source.reference);
+    Err(Failure::Unfit(format!(
+        "{count} changed here and on '{reference}', so nothing was done: {paths}. {way_out}"
+    )))
+}
+
+/// Updates the working copy to `goal` and reports the result. A dry run shows the steps instead.
+///
+/// # Errors
+/// Those of [`look_ahead`].
+pub(crate) async fn update(
     copy: &mut WorkingCopy,
     goal: &Goal,
     parallel: NonZeroUsize,
-    session: &mut Session<'_>,
+    dry_run: bool,
+    console: &mut Console,
 ) -> Result<Exit, Failure> {
-    let Session { client, console, clock, random, .. } = session;
-    let means = UpdateContext { client, clock: &**clock, random: &**random, parallel: parallel.get() };
-    let mut tally = Tally::new("downloaded");
-    let brought = Box::pin(copy.bring(goal, &means, &mut tally, console)).await;
-    if brought.is_err() {
-        tally.break_off(console);
+    let preview = look_ahead(copy, goal, console).await?;
+    if dry_run {
+        return show_plan(&preview.plan, console).await;
     }
-    let brought = brought?;
-    refuse_conflicts(&brought, goal, console).await?;
-    let exit = if tally.is_empty() { Exit::Done } else { tally.finish(console).await? };
-    if exit == Exit::Done {
-        console.report(&BroughtView::new(copy, &brought)).await?;
-    } else {
-        console.note("`braid pull` retries the failed files");
+    let exit = bring(copy, goal, &preview, parallel, console).await?;
+    if preview.scan.files.is_empty() && !preview.plan.kept.is_empty() {
+        let folder = copy.folder.display();
+        console.note(format_args!("all files were deleted here: `braid reset {folder}` puts them back"));
     }
     Ok(exit)
 }
 
-/// Finishes an interrupted operation, unless its target commit no longer exists.
-pub(crate) async fn finish(
+/// Carries out a preview and reports the result.
+pub(crate) async fn bring(
     copy: &mut WorkingCopy,
-    prefer: Prefer,
+    goal: &Goal,
+    preview: &Preview,
     parallel: NonZeroUsize,
-    session: &mut Session<'_>,
-) -> Result<(), Failure> {
-    let Some(commit) = copy.index.toward.as_deref().and_then(|commit| commit.parse().ok()) else {
-        return Ok(());
-    };
-    let goal = Goal { source: copy.link.source.clone(), commit, prefer, operation: "pull" };
-    match Box::pin(bring(copy, &goal, parallel, session)).await {
-        Err(Failure::Service(error)) if error.code() == Code::RefNotFound => Ok(()),
-        Ok(Exit::Done) => Ok(()),
-        Ok(_) => Err(Failure::Unfit("some files of the last pull still cannot be downloaded".into())),
-        Err(failure) => Err(failure),
+    console: &mut Console,
+) -> Result<Exit, Failure> {
+    let mut tally = Tally::new("downloaded");
+    let brought = Box::pin(copy.bring(goal, preview, parallel.get(), &mut tally, console)).await;
+    if brought.is_err() {
+        tally.break_off(console);
     }
+    brought?;
+    let exit = if tally.is_empty() { Exit::Done } else { tally.finish(console).await? };
+    if exit == Exit::Done {
+        console.report(&BroughtView::new(copy, &preview.plan)).await?;
+    } else {
+        console.note("`braid pull` goes on, to whichever commit is the newest then");
+    }
+    Ok(exit)
 }
 
-async fn refuse_conflicts(brought: &UpdateResult, goal: &Goal, console: &mut Console) -> Result<(), Failure> {
-    if brought.conflicts.is_empty() {
-        return Ok(());
+/// Shows the steps of a plan as a dry run.
+pub(crate) async fn show_plan(plan: &Plan, console: &mut Console) -> Result<Exit, Failure> {
+    let mut tally = Tally::new("downloaded").dry_run(true);
+    for path in &plan.delete {
+        tally.take(Outcome::Deleted { path: path.clone() }, console).await?;
     }
-    for path in &brought.conflicts {
+    for (path, version) in &plan.fetch {
+        tally.take(Outcome::Done { path: path.clone(), size: version.size }, console).await?;
+    }
+    tally.finish(console).await
+}
+
+/// Prints the conflicts of a plan. If there are any, returns the first few, for a message.
+pub(crate) async fn show_conflicts(plan: &Plan, console: &mut Console) -> Result<Option<String>, Failure> {
+    for path in &plan.conflicts {
         console.show(&FileChangeView::conflict(path)).await?;
     }
-    let named: Vec<&String> = brought.conflicts.iter().take(NAMED).collect();
-    let count = brought.conflicts.len() as u64;
-    Err(Failure::Unfit(format!(
-        "{} changed here and on '{}', so nothing was done: {}. {}",
-        Count(count, "path"),
-        goal.source.reference,
-        Few(&named, count),
-        match goal.operation {
-            "checkout" => "Commit your changes first, or discard them with `braid checkout --force`",
-            _ => "`braid pull --keep` keeps yours there, `braid pull --force` takes the branch's",
-        },
-    )))
+    Ok(few(&plan.conflicts))
+}
+
+/// Returns the first few of `paths`, for a message, if there are any.
+pub(crate) fn few(paths: &BTreeSet<String>) -> Option<String> {
+    let named: Vec<&String> = paths.iter().take(NAMED).collect();
+    (!named.is_empty()).then(|| Few(&named, paths.len() as u64).to_string())
 }
 
 /// Prints a note on the folder's files that cannot be committed.
 pub(crate) fn note_unfit(scan: &Scan, console: &mut Console) {
     for (path, reason) in &scan.unfit {
         console.note(format_args!("left out: {path}: {reason}"));
+    }
+    if let Some((path, reason)) = &scan.faulty_ignore_file {
+        console.note(format_args!("{path}: {reason}"));
     }
 }

@@ -273,3 +273,44 @@ async fn what_is_not_a_branch_is_pinned_to_its_commit() {
         assert_eq!(asked.last().unwrap().reference, asked_for);
     }
 }
+
+#[tokio::test]
+async fn files_without_an_object_are_deleted_unless_they_are_left_out() {
+    let lake = Lake::start().await.with(&[("d/a", "1"), ("d/b/c", "2")]);
+    let folder = tempfile::tempdir().unwrap();
+    let (root, to) = (folder.path(), folder.path().to_str().unwrap());
+    let spared = [".braidignore", ".git/HEAD", "spared.csv", "x.log"];
+    for file in spared.into_iter().chain(["a/old", "b", "old/deep/x"]) {
+        fs::create_dir_all(root.join(file).parent().unwrap()).unwrap();
+        fs::write(root.join(file), "*.log").unwrap();
+    }
+    let get = async |from: &str, more: &[&str]| {
+        ran(&lake, &[&["get", from, to, "--delete", "--exclude", "*.csv"], more].concat()).await
+    };
+    assert!(get("braid://lake/main/typo/", &[]).await.stderr.contains("there is nothing under"));
+    assert_eq!(get("braid://lake/main/d/a", &[]).await.exit, Exit::Usage);
+    let shown = get("braid://lake/main/d/", &["--dry-run"]).await;
+    assert!(shown.stdout.ends_with("would download 2 files (2 B), would delete 3\n"), "{shown:?}");
+    assert!(root.join("a/old").exists() && root.join("old/deep/x").exists());
+    let got = get("braid://lake/main/d/", &[]).await;
+    assert!(got.stdout.ends_with("downloaded 2 files (2 B), deleted 3\n"), "{got:?}");
+    assert!(
+        spared.iter().chain(&["a", "b/c"]).all(|file| root.join(file).is_file())
+            && !root.join("old").exists()
+    );
+    let unnamed =
+        <crate::Cli as clap::Parser>::try_parse_from(["braid", "get", "braid://lake/main/", "--delete"]);
+    assert!(unnamed.is_err(), "the current folder is not emptied by default");
+}
+
+#[tokio::test]
+async fn a_dry_run_creates_nothing() {
+    let lake = Lake::start().await.with(&[("d/a", "1")]);
+    let folder = tempfile::tempdir().unwrap();
+    let to = folder.path().join("new");
+    for from in ["braid://lake/main/d/", "braid://lake/main/d/a"] {
+        let shown = ran(&lake, &["get", from, to.to_str().unwrap(), "--dry-run", "-o", "json"]).await;
+        let step = serde_json::json!({"outcome": "planned", "action": "download", "path": "d/a", "size": 1});
+        assert_eq!((&shown.json()[0], to.exists()), (&step, false));
+    }
+}

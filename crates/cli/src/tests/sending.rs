@@ -172,3 +172,35 @@ async fn pipes_and_missing_files_are_refused_before_anything_is_asked() {
     assert!(gone.stderr.contains("No such file"), "{}", gone.stderr);
     assert_eq!(lake.calls(), 0);
 }
+
+#[tokio::test]
+async fn objects_without_a_file_are_deleted_unless_they_are_left_out() {
+    let paths =
+        ["d/a", "d/build/x", "d/gone", "d/link/x", "d/old/", "d/spared.csv", "d/sub/", "d2", "d/sub/x.log"];
+    let lake = Lake::start().await.with(&paths.map(|path| (path, "")));
+    let folder = folder(&["a", "sub/b"]);
+    fs::write(folder.path().join(".braidignore"), "*.log\nbuild/\n").unwrap();
+    symlink("nowhere", folder.path().join("link")).unwrap();
+    let (before, options) = (lake.objects(), ["--delete", "--exclude", "*.csv", "--dry-run"]);
+    let branch = proto::Branch { name: "main".into(), commit_id: "c".repeat(64) };
+    lake.on("RefService/GetBranch", Reply::ok(&branch));
+    let shown = put(&lake, folder.path(), "braid://lake/main/d/", &options).await;
+    let end = "would delete: d/gone\nwould delete: d/old/\nwould upload 3 files (19 B), would delete 2, skipped 1\n";
+    assert!(shown.stdout.ends_with(end) && shown.stdout.contains("would upload: d/a (1 B)\n"), "{shown:?}");
+    assert_eq!(lake.objects(), before);
+    let sent = put(&lake, folder.path(), "braid://lake/main/d/", &options[..3]).await;
+    assert!(sent.stdout.ends_with("uploaded 3 files (19 B), deleted 2, skipped 1\n"), "{sent:?}");
+    let left = ".braidignore a build/x link/x spared.csv sub/ sub/b sub/x.log".split(' ');
+    assert_eq!(lake.paths(), left.map(|path| format!("d/{path}")).chain(["d2".into()]).collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn nothing_is_deleted_after_a_failure_or_for_a_single_file() {
+    let lake = Lake::start().await.with(&[("old", "")]);
+    let folder = folder(&["new"]);
+    lake.refuse("new");
+    let sent = put(&lake, folder.path(), "braid://lake/main/", &["--delete"]).await;
+    assert!(sent.exit == Exit::Partial && sent.stderr.contains("nothing is deleted"), "{sent:?}");
+    let single = put(&lake, &folder.path().join("new"), "braid://lake/main/", &["--delete"]).await;
+    assert_eq!((single.exit, lake.paths()), (Exit::Usage, vec!["old".to_owned()]));
+}

@@ -7,6 +7,9 @@ use braid_types::{Code, Error};
 
 use crate::failure::Failure;
 
+/// The operation that fails for a name which the file system does not take.
+const USE_NAME: &str = "use its name on this disk";
+
 /// The error of a file transfer.
 #[derive(Debug)]
 pub(crate) enum TransferError {
@@ -20,6 +23,11 @@ impl TransferError {
     /// Creates an error that affects only this file.
     pub(crate) fn file(reason: impl std::fmt::Display) -> Self {
         Self::File(Failure::Unfit(reason.to_string()))
+    }
+
+    /// Returns whether the file system does not take the file's name, so that no retry can succeed.
+    pub(crate) fn is_about_the_name(&self) -> bool {
+        matches!(self, Self::File(Failure::Local { what, .. }) if what == USE_NAME)
     }
 
     /// Converts the error into the failure of a single-file command. `action` describes what failed: "upload
@@ -36,6 +44,9 @@ impl From<io::Error> for TransferError {
     fn from(error: io::Error) -> Self {
         if is_fatal(error.kind()) {
             return Self::All(Failure::Local { what: "go on".into(), source: error });
+        }
+        if matches!(error.kind(), io::ErrorKind::InvalidInput | io::ErrorKind::InvalidFilename) {
+            return Self::File(Failure::Local { what: USE_NAME.into(), source: error });
         }
         Self::file(error)
     }
@@ -85,6 +96,14 @@ mod tests {
             assert!(!fails_all(Error::new(code, "", "")), "{code}");
         }
         assert!(fails_all(Error::new(Code::Internal, "", "").that_may_have_happened()));
+    }
+
+    #[test]
+    fn a_name_that_the_disk_refuses_is_told_from_other_failures() {
+        let is_name =
+            |errno: rustix::io::Errno| TransferError::from(io::Error::from(errno)).is_about_the_name();
+        assert!(is_name(rustix::io::Errno::INVAL) && is_name(rustix::io::Errno::NAMETOOLONG));
+        assert!(!is_name(rustix::io::Errno::ACCESS));
     }
 
     #[test]

@@ -25,6 +25,8 @@ pub(crate) struct Fetching<'a> {
     pub(crate) filter: &'a Filter,
     /// Whether to skip existing files that have the same data.
     pub(crate) changed: bool,
+    /// Whether to write nothing, and report the files as if they were written.
+    pub(crate) dry_run: bool,
     pub(crate) meter: Meter,
     /// Progress so far.
     pub(crate) transferred: Transferred,
@@ -39,13 +41,14 @@ enum Place {
 
 /// Downloads everything selected under `prefix` into `target`, `parallel` files at a time. A failed file is
 /// counted and printed, and does not stop the others. Returns whether there was any object, selected or not.
+/// Only a dry run may be without a target.
 ///
 /// # Errors
 /// An error that affects all files.
 pub(crate) async fn fetch_all(
     fetching: &Fetching<'_>,
     prefix: &PathPrefix,
-    target: &Target,
+    target: Option<&Target>,
     parallel: usize,
     tally: &mut Tally,
     console: &mut Console,
@@ -86,17 +89,22 @@ pub(crate) async fn fetch_all(
 
 async fn settle(
     fetching: &Fetching<'_>,
-    target: &Target,
+    target: Option<&Target>,
     (download, place): (Download, Result<Place, TransferError>),
 ) -> Result<Outcome, Failure> {
     let path = path_of(&download).to_owned();
-    let ended = match place {
-        Ok(Place::File(name)) if fetching.changed && is_unchanged(target, &name, &download.object).await => {
-            return Ok(Outcome::present(&path, "unchanged"));
-        }
-        Ok(Place::File(name)) => Box::pin(fetch_one(fetching, target, name, download)).await,
-        Ok(Place::Folder(names)) => target.make_folder(names).await.map(|()| 0),
-        Err(refused) => Err(refused),
+    let size = download.object.entry.size;
+    if let (true, Some(target), Ok(Place::File(name))) = (fetching.changed, target, &place)
+        && is_unchanged(target, name, &download.object).await
+    {
+        fetching.meter.compared(size);
+        return Ok(Outcome::present(&path, "unchanged"));
+    }
+    let ended = match (place, target.filter(|_| !fetching.dry_run)) {
+        (Err(refused), _) => Err(refused),
+        (Ok(_), None) => Ok(size),
+        (Ok(Place::File(name)), Some(target)) => Box::pin(fetch_one(fetching, target, name, download)).await,
+        (Ok(Place::Folder(names)), Some(target)) => target.make_folder(names).await.map(|()| 0),
     };
     Outcome::of(path, ended)
 }

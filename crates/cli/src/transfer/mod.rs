@@ -4,6 +4,7 @@ mod batch;
 mod error;
 mod fetch;
 mod filter;
+mod ignores;
 mod local_file;
 mod meter;
 mod names;
@@ -11,6 +12,7 @@ mod present;
 mod report;
 mod send;
 mod send_one;
+mod surplus;
 mod target;
 mod transferred;
 mod upload_log;
@@ -19,13 +21,18 @@ mod walk;
 pub(crate) use error::TransferError;
 pub(crate) use fetch::{Fetching, fetch_all, fetch_one, is_unchanged};
 pub(crate) use filter::{Action, Filter};
+pub(crate) use ignores::IGNORE_FILE;
 pub(crate) use local_file::{LocalFile, open};
 pub(crate) use meter::Meter;
-pub(crate) use names::LocalName;
+pub(crate) use names::{
+    LINK_FILE, LocalName, file_name, folders_above, is_disposable, is_of_git, is_passed_over, is_temporary,
+    temporary_name,
+};
 pub(crate) use present::Skip;
 pub(crate) use report::{Outcome, Tally};
 pub(crate) use send::{Sending, send_all, send_files};
-pub(crate) use send_one::{MODIFIED_KEY, send_one};
+pub(crate) use send_one::{Attributes, MODIFIED_KEY, send_one};
+pub(crate) use surplus::{object_paths, path_of_item, surplus_files, surplus_objects};
 pub(crate) use target::Target;
 pub(crate) use transferred::Transferred;
 pub(crate) use upload_log::UploadLog;

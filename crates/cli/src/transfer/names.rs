@@ -6,6 +6,11 @@
 
 use std::ffi::OsString;
 
+use braid_types::Random;
+
+/// Name of the file that marks a folder as a working copy.
+pub(crate) const LINK_FILE: &str = ".lakefs_ref.yaml";
+
 /// Maximum length of a file or folder name on file systems, in bytes.
 const COMPONENT_BYTES: usize = 255;
 
@@ -55,6 +60,42 @@ fn component(text: &str) -> Result<OsString, Refusal> {
         _ if text.len() > COMPONENT_BYTES => Err(Refusal::LongComponent(text.len())),
         _ => Ok(text.into()),
     }
+}
+
+/// Returns the folders above `path`, from the top: `a` and `a/b` for `a/b/c`.
+pub(crate) fn folders_above(path: &str) -> impl DoubleEndedIterator<Item = &str> {
+    path.match_indices('/').map(|(at, _)| &path[..at])
+}
+
+/// Returns the last component of `path`.
+pub(crate) fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+/// Returns a name for a file that is being written.
+pub(crate) fn temporary_name(random: &dyn Random) -> String {
+    format!(".braid-{}.part", hex::encode(random.bytes::<8>()))
+}
+
+/// Returns whether the file at `path` has a [`temporary_name`]. A process that is killed leaves such files.
+pub(crate) fn is_temporary(path: &str) -> bool {
+    let digits = file_name(path).strip_prefix(".braid-").and_then(|rest| rest.strip_suffix(".part"));
+    digits.is_some_and(|digits| digits.len() == 16 && digits.bytes().all(|byte| byte.is_ascii_hexdigit()))
+}
+
+/// Returns whether nothing is lost with the file at `path`.
+pub(crate) fn is_disposable(path: &str) -> bool {
+    file_name(path) == ".DS_Store" || is_temporary(path)
+}
+
+/// Returns whether `path` is in a Git repository's own folder.
+pub(crate) fn is_of_git(path: &str) -> bool {
+    path.split('/').any(|part| part.eq_ignore_ascii_case(".git"))
+}
+
+/// Returns whether the file at `path` belongs to a tool and not to the user's data.
+pub(crate) fn is_passed_over(path: &str) -> bool {
+    file_name(path).eq_ignore_ascii_case(LINK_FILE) || is_disposable(path) || is_of_git(path)
 }
 
 /// Accepts names that come in byte order; refuses those below a name that was accepted as a file.

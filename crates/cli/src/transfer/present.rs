@@ -60,7 +60,9 @@ async fn reason(sending: &Sending<'_>, file: &LocalFile, found: &ObjectSummary) 
         Skip::Present => Some(PRESENT),
         Skip::Unchanged => {
             let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
-            is_unchanged(file, found.size, &found.checksum).await.then_some("unchanged")
+            let is_unchanged = is_unchanged(file, found.size, &found.checksum).await;
+            sending.meter.compared(file.size);
+            is_unchanged.then_some("unchanged")
         }
     }
 }

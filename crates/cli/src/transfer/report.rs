@@ -24,12 +24,30 @@ pub(crate) enum Outcome {
     Present { path: String, reason: &'static str },
     /// It was not transferred.
     Failed { path: String, reason: String },
+    /// It was deleted, because the source lacks it.
+    Deleted { path: String },
+    /// A dry run would `upload`, `download` or `delete` it.
+    Planned {
+        action: &'static str,
+        path: String,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        size: Option<u64>,
+    },
 }
 
 impl Outcome {
     /// Returns the outcome of a file that already exists.
     pub(crate) fn present(path: &str, reason: &'static str) -> Self {
         Self::Present { path: path.to_owned(), reason }
+    }
+
+    /// Returns the outcome as a dry run shows it. `action` is `upload` or `download`.
+    pub(crate) fn planned(self, action: &'static str) -> Self {
+        match self {
+            Self::Done { path, size } => Self::Planned { action, path, size: Some(size) },
+            Self::Deleted { path } => Self::Planned { action: "delete", path, size: None },
+            other => other,
+        }
     }
 
     /// Returns the outcome for the file at `path`, whose transfer `ended` with its size or with an error.
@@ -54,6 +72,11 @@ impl fmt::Display for Outcome {
             Self::Present { path, reason } => write!(f, "skipped: {}: {reason}", Plain(path)),
             Self::Skipped { path, reason } => write!(f, "skipped: {}: {}", Plain(path), Plain(reason)),
             Self::Failed { path, reason } => write!(f, "failed: {}: {}", Plain(path), Plain(reason)),
+            Self::Deleted { path } => write!(f, "deleted: {}", Plain(path)),
+            Self::Planned { action, path, size: None } => write!(f, "would {action}: {}", Plain(path)),
+            Self::Planned { action, path, size: Some(size) } => {
+                write!(f, "would {action}: {} ({})", Plain(path), Size(*size))
+            }
         }
     }
 }
@@ -70,6 +93,10 @@ pub(crate) struct Tally {
     folders: u64,
     skipped: u64,
     failed: u64,
+    #[serde(skip_serializing_if = "is_zero")]
+    deleted: u64,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    dry_run: bool,
 }
 
 fn is_zero(number: &u64) -> bool {
@@ -84,12 +111,27 @@ struct Summary<'a> {
 impl Tally {
     /// Creates an empty tally. `verb` is `uploaded` or `downloaded`.
     pub(crate) fn new(verb: &'static str) -> Self {
-        Self { verb, files: 0, bytes: 0, folders: 0, skipped: 0, failed: 0 }
+        Self { verb, files: 0, bytes: 0, folders: 0, skipped: 0, failed: 0, deleted: 0, dry_run: false }
+    }
+
+    /// Sets whether outcomes are shown as what would be done.
+    pub(crate) fn dry_run(self, dry_run: bool) -> Self {
+        Self { dry_run, ..self }
+    }
+
+    /// Counts deletions that are not shown one by one.
+    pub(crate) fn add_deleted(&mut self, count: u64) {
+        self.deleted += count;
+    }
+
+    /// Returns `upload` or `download`.
+    fn action(&self) -> &'static str {
+        self.verb.trim_end_matches("ed")
     }
 
     /// Returns whether there was no file at all.
     pub(crate) fn is_empty(&self) -> bool {
-        self.files + self.folders + self.skipped + self.failed == 0
+        self.files + self.folders + self.skipped + self.failed + self.deleted == 0
     }
 
     /// Returns the number of files that failed.
@@ -101,9 +143,11 @@ impl Tally {
     pub(crate) async fn take(&mut self, outcome: Outcome, console: &mut Console) -> Result<(), Failure> {
         self.count(&outcome);
         let json = console.format == OutputFormat::Json;
+        let outcome = if self.dry_run { outcome.planned(self.action()) } else { outcome };
         match &outcome {
             Outcome::Done { .. } if console.draws => return Ok(()),
-            Outcome::Done { .. } => console.report(&outcome).await?,
+            Outcome::Done { .. } | Outcome::Deleted { .. } => console.report(&outcome).await?,
+            Outcome::Planned { .. } => console.show(&outcome).await?,
             _ if json => console.show(&outcome).await?,
             Outcome::Present { .. } => return Ok(()),
             Outcome::Skipped { .. } => console.note(&outcome),
@@ -121,6 +165,8 @@ impl Tally {
             }
             Outcome::Skipped { .. } | Outcome::Present { .. } => self.skipped += 1,
             Outcome::Failed { .. } => self.failed += 1,
+            Outcome::Deleted { .. } => self.deleted += 1,
+            Outcome::Planned { .. } => {}
         }
     }
 
@@ -133,7 +179,7 @@ impl Tally {
 
     /// Notes how many files were transferred before the command failed.
     pub(crate) fn break_off(&self, console: &mut Console) {
-        if self.files > 0 {
+        if self.files > 0 && !self.dry_run {
             console.note(format_args!("{} were {} before this failed", Count(self.files, "file"), self.verb));
         }
     }
@@ -142,9 +188,16 @@ impl Tally {
 impl fmt::Display for Summary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let tally = self.summary;
-        write!(f, "{} {} ({})", tally.verb, Count(tally.files, "file"), Size(tally.bytes))?;
+        let (verb, deleted) = match tally.dry_run {
+            true => (format!("would {}", tally.action()), "would delete"),
+            false => (tally.verb.to_owned(), "deleted"),
+        };
+        write!(f, "{verb} {} ({})", Count(tally.files, "file"), Size(tally.bytes))?;
         if tally.folders > 0 {
             write!(f, ", {}", Count(tally.folders, "folder"))?;
+        }
+        if tally.deleted > 0 {
+            write!(f, ", {deleted} {}", tally.deleted)?;
         }
         if tally.skipped > 0 {
             write!(f, ", skipped {}", tally.skipped)?;

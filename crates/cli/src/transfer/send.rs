@@ -5,6 +5,7 @@
 //! in one transaction; no file is visible before that. Large files use multipart uploads, one file at a time,
 //! and are linked individually.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::pin::pin;
 
@@ -20,7 +21,7 @@ use crate::transfer::present::{PRESENT, Skip, leave_out_present};
 use crate::transfer::report::Outcome;
 use crate::transfer::send_one::{put, send_one, target};
 use crate::transfer::upload_log::UploadLog;
-use crate::transfer::{LocalFile, Meter, Selection, Tally, TransferError, open};
+use crate::transfer::{Attributes, LocalFile, Meter, Selection, Tally, TransferError, open};
 
 /// Number of batches in flight: the next batch starts while the last files of the previous one are sent.
 const BATCHES: usize = 2;
@@ -34,6 +35,10 @@ pub(crate) struct Sending<'a> {
     pub(crate) content_type: Option<String>,
     /// Metadata and precondition of every object.
     pub(crate) options: UploadOptions,
+    /// Attributes of single objects.
+    pub(crate) attributes: BTreeMap<ObjectPath, Attributes>,
+    /// Whether to send nothing, and report the files as if they were sent.
+    pub(crate) dry_run: bool,
     /// The files of a folder to skip.
     pub(crate) skip: Skip,
     /// Whether to record each file's modification time with its object.
@@ -94,6 +99,11 @@ async fn send_batches(
 async fn send_batch(sending: &Sending<'_>, batch: Batch) -> Result<Vec<Outcome>, Failure> {
     let mut outcomes = batch.outcomes;
     let files = leave_out_present(sending, batch.files, &mut outcomes).await?;
+    if sending.dry_run {
+        let sent = |Planned { path, file }| Outcome::Done { path: path.to_string(), size: file.size };
+        outcomes.extend(files.into_iter().map(sent));
+        return Ok(outcomes);
+    }
     let is_large = |planned: &Planned| planned.file.size > IN_PARTS_ABOVE;
     let (large, small): (Vec<_>, Vec<_>) = files.into_iter().partition(is_large);
     let placed = place(sending, small, &mut outcomes).await?;

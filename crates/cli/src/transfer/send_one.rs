@@ -1,5 +1,7 @@
 //! Uploading a single object.
 
+use std::collections::BTreeMap;
+
 use braid_client::{Body, IN_PARTS_ABOVE, Link, Object, Upload, UploadOptions, UploadTarget};
 use braid_types::{ObjectPath, content_type};
 
@@ -8,6 +10,15 @@ use crate::transfer::{Sending, TransferError};
 /// Metadata key for the modification time of an uploaded file, in Unix seconds. lakeFS's tools use the same
 /// key.
 pub(crate) const MODIFIED_KEY: &str = "::lakefs::client-mtime";
+
+/// What describes an object besides its data.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Attributes {
+    /// The content type, unless it is to be guessed from the name.
+    pub(crate) content_type: Option<String>,
+    /// Metadata, without [`MODIFIED_KEY`].
+    pub(crate) metadata: BTreeMap<String, String>,
+}
 
 /// Uploads `body`, whose file was modified at `modified`, to `path`. Then links it, unless `is_whole` fails.
 pub(crate) async fn send_one(
@@ -49,6 +60,7 @@ pub(super) async fn put(
 fn options(sending: &Sending<'_>, path: &ObjectPath, modified: Option<i64>) -> UploadOptions {
     let (content_type, progress) = (content_type(sending, path), Some(sending.meter.of_one()));
     let mut options = UploadOptions { content_type, progress, ..sending.options.clone() };
+    options.metadata.extend(sending.attributes.get(path).map(|own| own.metadata.clone()).unwrap_or_default());
     let modified = modified.filter(|_| sending.notes_times);
     options.metadata.extend(modified.map(|seconds| (MODIFIED_KEY.to_owned(), seconds.to_string())));
     options
@@ -57,7 +69,8 @@ fn options(sending: &Sending<'_>, path: &ObjectPath, modified: Option<i64>) -> U
 /// Returns the content type that the user chose, or else one guessed from the object's name.
 fn content_type(sending: &Sending<'_>, path: &ObjectPath) -> String {
     let by_name = || content_type::by_path(path.as_str()).unwrap_or_default().to_owned();
-    sending.content_type.clone().unwrap_or_else(by_name)
+    let own = sending.attributes.get(path).and_then(|own| own.content_type.clone());
+    own.or_else(|| sending.content_type.clone()).unwrap_or_else(by_name)
 }
 
 pub(super) fn target(sending: &Sending<'_>, path: &ObjectPath, size: u64) -> UploadTarget {

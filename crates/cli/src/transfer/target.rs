@@ -16,7 +16,7 @@ use cap_std::fs::{Dir, FileType, OpenOptions};
 use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
-use crate::transfer::{LocalName, TransferError};
+use crate::transfer::{LocalName, TransferError, folders_above, temporary_name};
 
 /// The destination folder of a download. Clones share the same handle.
 #[derive(Debug, Clone)]
@@ -63,13 +63,26 @@ impl Target {
         .flatten()
     }
 
+    /// Deletes the file at `path`, and the folders that become empty.
+    pub(crate) fn delete(&self, path: &str) -> io::Result<()> {
+        let (folders, file) = path.rsplit_once('/').unwrap_or(("", path));
+        let mut parts = folders.split('/').filter(|part| !part.is_empty());
+        let folder = parts.try_fold(self.0.try_clone()?, |folder, part| folder.open_dir_nofollow(part));
+        match folder.and_then(|folder| folder.remove_file(file)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+            _ => {}
+        }
+        let _ = folders_above(path).rev().try_for_each(|above| self.0.remove_dir(above));
+        Ok(())
+    }
+
     /// Starts to write the file `name`. An existing file stays until the new one is complete.
     ///
     /// # Errors
     /// [`TransferError::File`] if something is in the way.
     pub(crate) async fn begin(&self, name: LocalName, random: &dyn Random) -> Result<Partial, TransferError> {
         let root = Arc::clone(&self.0);
-        let temporary = format!(".braid-{}.part", hex::encode(random.bytes::<8>()));
+        let temporary = temporary_name(random);
         let began = spawn_blocking(move || begin(&root, name, temporary.into())).await;
         began.map_err(io::Error::other)?
     }
@@ -153,8 +166,12 @@ impl Partial {
 
     /// Renames the complete file to its final name, replacing any file of that name.
     pub(crate) async fn keep(self) -> io::Result<()> {
-        let renamed = spawn_blocking(move || self.folder.rename(&self.temporary, &self.folder, &self.name));
-        renamed.await.map_err(io::Error::other)?
+        spawn_blocking(move || self.keep_now()).await.map_err(io::Error::other)?
+    }
+
+    /// Like [`Self::keep`], but no interrupt can come between the rename and what the caller does next.
+    pub(crate) fn keep_now(self) -> io::Result<()> {
+        self.folder.rename(&self.temporary, &self.folder, &self.name)
     }
 }
 

@@ -1,17 +1,14 @@
 //! Walking a folder to find the files to upload.
 
-use std::error::Error as _;
+use std::collections::BTreeMap;
 use std::fs::FileType;
 use std::os::unix::fs::FileTypeExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use ignore::{DirEntry, Error, WalkBuilder};
+use walkdir::{DirEntry, Error, WalkDir};
 
-use crate::transfer::{Filter, LocalFile};
-
-/// Name of the file with patterns to ignore, in gitignore syntax. It applies to its folder and all
-/// subfolders.
-const IGNORE_FILE: &str = ".braidignore";
+use crate::transfer::ignores::{Fault, Ignores};
+use crate::transfer::{Filter, IGNORE_FILE, LocalFile, is_temporary};
 
 /// Selects the files of a folder to upload.
 #[derive(Debug, Clone, Default)]
@@ -43,9 +40,30 @@ impl Found {
     }
 }
 
+/// The selected entries of a folder and its subfolders. Only ignore files hide files; `.gitignore` and a
+/// leading dot do not.
+pub(crate) struct Walk {
+    root: PathBuf,
+    selection: Selection,
+    /// The only entry of the root to visit.
+    only: Option<&'static str>,
+    entries: walkdir::IntoIter,
+    ignores: Ignores,
+    /// Folders whose ignore file cannot be read, with the report of that. It is given in place of the first
+    /// selected entry of the folder, and the others are dropped.
+    withheld: BTreeMap<PathBuf, Option<Found>>,
+}
+
 /// Returns all selected entries of `folder` and its subfolders.
-pub(crate) fn walk(folder: &Path, selection: &Selection) -> impl Iterator<Item = Found> + use<> {
-    found_by(&builder(folder, selection), folder, selection)
+pub(crate) fn walk(folder: &Path, selection: &Selection) -> Walk {
+    Walk {
+        root: folder.to_owned(),
+        selection: selection.clone(),
+        only: None,
+        entries: WalkDir::new(folder).follow_links(selection.follow).into_iter(),
+        ignores: Ignores::default(),
+        withheld: BTreeMap::new(),
+    }
 }
 
 /// Returns the total size of the selected files in `folder`'s own `.git`, or `None` if there is none.
@@ -53,37 +71,79 @@ pub(crate) fn git_bytes(folder: &Path, selection: &Selection) -> Option<u64> {
     if !folder.join(".git").is_dir() {
         return None;
     }
-    let mut builder = builder(folder, selection);
-    builder.filter_entry(|entry| entry.depth() != 1 || entry.file_name() == ".git");
-    let sizes = found_by(&builder, folder, selection).filter_map(|found| match found {
+    let sizes = Walk { only: Some(".git"), ..walk(folder, selection) }.filter_map(|found| match found {
         Found::File(_, file) => Some(file.size),
         _ => None,
     });
     sizes.reduce(|sum, size| sum + size)
 }
 
-/// Configures the walk. Only the ignore file hides files from an upload; `.gitignore` and a leading dot do
-/// not.
-fn builder(folder: &Path, selection: &Selection) -> WalkBuilder {
-    let mut builder = WalkBuilder::new(folder);
-    builder.standard_filters(false).follow_links(selection.follow);
-    if selection.ignore_files {
-        builder.add_custom_ignore_filename(IGNORE_FILE);
+impl Iterator for Walk {
+    type Item = Found;
+
+    fn next(&mut self) -> Option<Found> {
+        loop {
+            let (path, found) = match self.entries.next()? {
+                Ok(entry) => (self.below(entry.path()), self.visit(&entry)),
+                Err(error) => {
+                    let path = self.below(error.path().unwrap_or(&self.root));
+                    let is_ignored = self.ignores.matches(&path, false);
+                    (path, (!is_ignored).then(|| unreadable(&self.root, &error)))
+                }
+            };
+            let Some(found) = found.filter(|found| is_selected(&self.selection.filter, found)) else {
+                continue;
+            };
+            match self.withheld.iter_mut().find(|(folder, _)| path.starts_with(folder)) {
+                None => return Some(found),
+                Some((_, None)) => {}
+                Some((_, report)) => return report.take(),
+            }
+        }
     }
-    builder
 }
 
-fn found_by(
-    builder: &WalkBuilder,
-    folder: &Path,
-    selection: &Selection,
-) -> impl Iterator<Item = Found> + use<> {
-    let (root, selection) = (folder.to_owned(), selection.clone());
-    let entries = builder.build().flat_map(move |entry| match entry {
-        Ok(entry) => [invalid_patterns(&root, &entry), found(&root, &entry, selection.follow)],
-        Err(error) => [Some(unreadable(&root, &error)), None],
-    });
-    entries.flatten().filter(move |found| is_selected(&selection.filter, found))
+impl Walk {
+    /// Returns whether the ignore files that the walk has passed leave out a file at `path`.
+    pub(crate) fn leaves_out(&self, path: &str) -> bool {
+        let path = Path::new(path);
+        self.ignores.covers(path) || self.withheld.keys().any(|folder| path.starts_with(folder))
+    }
+
+    fn below(&self, path: &Path) -> PathBuf {
+        path.strip_prefix(&self.root).unwrap_or(path).to_owned()
+    }
+
+    fn visit(&mut self, entry: &DirEntry) -> Option<Found> {
+        let (path, is_folder) = (self.below(entry.path()), entry.file_type().is_dir());
+        if entry.depth() == 0 {
+            return self.enter(path);
+        }
+        if self.only.is_some_and(|only| !path.starts_with(only)) || self.ignores.matches(&path, is_folder) {
+            if is_folder {
+                self.entries.skip_current_dir();
+            }
+            return None;
+        }
+        if is_folder { self.enter(path) } else { Some(found(&self.root, entry, self.selection.follow)) }
+    }
+
+    /// Reads the ignore file of a folder. Reports an invalid pattern, which may have been meant to exclude
+    /// files.
+    fn enter(&mut self, folder: PathBuf) -> Option<Found> {
+        if !self.selection.ignore_files {
+            return None;
+        }
+        let fault = self.ignores.read(&self.root, &folder).err()?;
+        let path = folder.join(IGNORE_FILE).to_string_lossy().into_owned();
+        match fault {
+            Fault::Pattern(reason) => Some(Found::Unfit { path, reason }),
+            Fault::Unreadable(reason) => {
+                self.withheld.insert(folder, Some(Found::Unfit { path, reason }));
+                None
+            }
+        }
+    }
 }
 
 /// Returns whether `found` passes the filter. An unreadable entry may be a folder, so a pattern for its
@@ -94,61 +154,34 @@ fn is_selected(filter: &Filter, found: &Found) -> bool {
     path.is_empty() || (filter.accepts(path) && as_folder())
 }
 
-fn found(root: &Path, entry: &DirEntry, follow: bool) -> Option<Found> {
-    let path = shown(root, entry.path());
-    let kind = entry.file_type()?;
-    if kind.is_dir() {
-        return None;
-    }
+fn found(root: &Path, entry: &DirEntry, follow: bool) -> Found {
+    let (path, kind) = (shown(root, entry.path()), entry.file_type());
     if kind.is_symlink() {
-        return Some(Found::Skipped { path, reason: "it is a symlink; --follow follows them".into() });
+        return Found::Skipped { path, reason: "it is a symlink; --follow follows them".into() };
     }
     if !kind.is_file() {
-        return Some(Found::Unfit { path, reason: format!("it is {}", special(kind)) });
+        return Found::Unfit { path, reason: format!("it is {}", special(kind)) };
+    }
+    if is_temporary(&path) {
+        return Found::Skipped { path, reason: "it is an unfinished download".into() };
     }
     let Some(relative) = relative(root, entry.path()) else {
-        return Some(Found::Unfit { path, reason: "its name is not UTF-8".into() });
+        return Found::Unfit { path, reason: "its name is not UTF-8".into() };
     };
-    Some(match entry.metadata() {
+    match entry.metadata() {
         Ok(metadata) => {
-            let file = LocalFile { path: entry.path().to_owned(), size: metadata.len(), follow };
-            Found::File(relative, file)
+            Found::File(relative, LocalFile { path: entry.path().to_owned(), size: metadata.len(), follow })
         }
         Err(error) => unreadable(root, &error),
-    })
-}
-
-/// Reports an ignore file with an invalid pattern, which may have been meant to exclude files.
-fn invalid_patterns(root: &Path, entry: &DirEntry) -> Option<Found> {
-    let error = entry.error()?;
-    let path = shown(root, &entry.path().join(IGNORE_FILE));
-    Some(Found::Unfit { path, reason: format!("it has an invalid pattern: {}", innermost(error).1) })
+    }
 }
 
 fn unreadable(root: &Path, error: &Error) -> Found {
-    let (path, error) = innermost(error);
-    let path = shown(root, path.unwrap_or(root));
-    let reason = match error {
-        Error::Loop { .. } => "it links back to a parent folder".to_owned(),
-        // The cause without the path, which the error of the directory walk repeats.
-        Error::Io(error) => match error.source() {
-            Some(cause) => format!("it cannot be read: {cause}"),
-            None => format!("it cannot be read: {error}"),
-        },
-        error => error.to_string(),
+    let reason = match error.io_error() {
+        Some(cause) => format!("it cannot be read: {cause}"),
+        None => "it links back to a parent folder".to_owned(),
     };
-    Found::Unfit { path, reason }
-}
-
-/// Returns the innermost error and the path that it refers to.
-fn innermost(error: &Error) -> (Option<&Path>, &Error) {
-    match error {
-        Error::WithPath { path, err } => (Some(path), innermost(err).1),
-        Error::WithDepth { err, .. } => innermost(err),
-        Error::Partial(errors) if errors.len() == 1 => innermost(&errors[0]),
-        Error::Loop { child, .. } => (Some(child), error),
-        _ => (None, error),
-    }
+    Found::Unfit { path: shown(root, error.path().unwrap_or(root)), reason }
 }
 
 fn special(kind: FileType) -> &'static str {

@@ -1,12 +1,11 @@
 //! Working copies.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::Serialize;
 
 use crate::text::{Count, Plain};
-use crate::working_copy::{Change, Changes, Link, Plan, Row, UpdateResult, WorkingCopy};
+use crate::working_copy::{Change, Changes, Plan, Rows, WorkingCopy};
 
 /// Number of digits of a commit id in text output.
 const SHORT_ID: usize = 12;
@@ -28,7 +27,7 @@ impl FileChangeView {
     }
 
     /// Returns the local changes and those that the plan would apply.
-    pub(crate) fn of_plan(changes: &Changes, rows: &BTreeMap<String, Row>, plan: &Plan) -> Vec<Self> {
+    pub(crate) fn of_plan(changes: &Changes, rows: &Rows, plan: &Plan) -> Vec<Self> {
         let remote = |path: &String, change| Self { path: path.clone(), change, source: "remote" };
         let kept = plan.kept.iter().map(|path| Self::local(path, &changes[path]));
         let fetched = plan.fetch.keys().map(|path| {
@@ -73,6 +72,8 @@ impl fmt::Display for FileChangeView {
 #[derive(Serialize)]
 pub(crate) struct StatusView {
     summary: Status,
+    #[serde(skip)]
+    way_out: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -88,7 +89,9 @@ struct Status {
 }
 
 impl StatusView {
-    pub(crate) fn new(link: &Link, changes: &[FileChangeView]) -> Self {
+    pub(crate) fn new(copy: &WorkingCopy, changes: &[FileChangeView]) -> Self {
+        let link = &copy.link;
+        let is_behind = link.unfinished.is_empty() && copy.is_unfinished();
         let count =
             |fits: fn(&FileChangeView) -> bool| changes.iter().filter(|change| fits(change)).count() as u64;
         let conflicts = count(|change| change.change == "conflict");
@@ -96,18 +99,19 @@ impl StatusView {
             summary: Status {
                 source: link.source.to_string(),
                 commit_id: link.commit.to_hex(),
-                unfinished: link.unfinished.clone(),
+                unfinished: if is_behind { "pull".to_owned() } else { link.unfinished.clone() },
                 local: count(|change| change.source == "local") - conflicts,
                 remote: count(|change| change.source == "remote"),
                 conflicts,
             },
+            way_out: copy.way_out(),
         }
     }
 }
 
 impl fmt::Display for StatusView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Status { source, commit_id, unfinished, local, remote, conflicts } = &self.summary;
+        let Status { source, commit_id, local, remote, conflicts, .. } = &self.summary;
         write!(f, "{} at {}: ", Plain(source), &commit_id[..SHORT_ID])?;
         match local {
             0 => write!(f, "nothing to commit")?,
@@ -119,8 +123,8 @@ impl fmt::Display for StatusView {
         if *conflicts > 0 {
             write!(f, ", {}", Count(*conflicts, "conflict"))?;
         }
-        if !unfinished.is_empty() {
-            write!(f, "\nthe last {unfinished} was interrupted: `braid pull` finishes it")?;
+        if let Some(way_out) = &self.way_out {
+            write!(f, "\n{}", Plain(way_out))?;
         }
         Ok(())
     }
@@ -142,14 +146,14 @@ struct Place {
 }
 
 impl BroughtView {
-    pub(crate) fn new(copy: &WorkingCopy, brought: &UpdateResult) -> Self {
+    pub(crate) fn new(copy: &WorkingCopy, plan: &Plan) -> Self {
         Self {
             working_copy: Place {
                 folder: copy.folder.to_string_lossy().into_owned(),
                 source: copy.link.source.to_string(),
                 commit_id: copy.link.commit.to_hex(),
-                deleted: brought.deleted,
-                kept: brought.kept,
+                deleted: plan.delete.len() as u64,
+                kept: plan.kept.len() as u64,
             },
         }
     }

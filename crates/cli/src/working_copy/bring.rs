@@ -2,31 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_client::Client;
-use braid_types::{Clock, CommitId, Random, Time};
+use braid_types::CommitId;
 
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{Meter, Tally};
 use crate::working_copy::WorkingCopy;
-use crate::working_copy::carry_out::PlanExecutor;
-use crate::working_copy::changes::{Change, Changes};
+use crate::working_copy::carry_out::{Done, PlanExecutor};
+use crate::working_copy::changes::Change;
+use crate::working_copy::compare::{Likeness, Pair};
 use crate::working_copy::decide::Prefer;
-use crate::working_copy::index::{Row, Seen, Tree};
+use crate::working_copy::disk::Entry;
+use crate::working_copy::index::Tree;
 use crate::working_copy::link::{Link, Source};
 use crate::working_copy::names::leave_out;
 use crate::working_copy::plan::{Plan, plan};
-use crate::working_copy::remote::{self, Targets};
-use crate::working_copy::stamp::Stamp;
-
-/// Dependencies of an update.
-pub(crate) struct UpdateContext<'a> {
-    pub(crate) client: &'a Client,
-    pub(crate) clock: &'a dyn Clock,
-    pub(crate) random: &'a dyn Random,
-    /// Number of concurrent downloads.
-    pub(crate) parallel: usize,
-}
+use crate::working_copy::remote::{self, Files, Targets, is_gone, named};
+use crate::working_copy::scan::Scan;
+use crate::working_copy::stamp::{FINE_STEP, Stamp};
 
 /// Target of an update.
 #[derive(Debug, Clone)]
@@ -40,161 +33,193 @@ pub(crate) struct Goal {
     pub(crate) operation: &'static str,
 }
 
-/// Result of an update.
-#[derive(Debug, Default)]
-pub(crate) struct UpdateResult {
-    /// Paths at which the folder and the commit both have changes. If there are any, nothing was done.
-    pub(crate) conflicts: BTreeSet<String>,
-    /// Number of deleted files.
-    pub(crate) deleted: u64,
-    /// Number of local changes that were preserved.
-    pub(crate) kept: u64,
-}
-
 /// The work needed to update a folder to a commit.
-#[derive(Debug)]
-pub(crate) struct UpdatePreview {
+#[derive(Debug, Default)]
+pub(crate) struct Preview {
     pub(crate) plan: Plan,
-    /// Differences between the recorded commit and the target commit.
-    targets: Targets,
-    /// Stamps of changed files that already have the target commit's data.
-    stamps: BTreeMap<String, Stamp>,
-    /// Paths that a folder cannot hold, with the reason.
-    left_out: Vec<(String, String)>,
+    /// The folder as the plan found it.
+    pub(crate) scan: Scan,
+    /// Objects that the folder cannot hold, with the reason.
+    pub(crate) left_out: Vec<(String, String)>,
+    /// Differences between the rows and the commit.
+    pub(super) targets: Targets,
+    /// Changed files that already have the commit's data, with stamps that prove it.
+    pub(super) alike: Vec<(String, Stamp)>,
 }
 
 impl WorkingCopy {
-    /// Updates the folder to a commit. Local changes are preserved unless the update is forced.
+    /// Works out how to update the folder to a commit. Changes nothing.
+    pub(crate) async fn look_ahead(
+        &mut self,
+        goal: &Goal,
+        console: &mut Console,
+    ) -> Result<Preview, Failure> {
+        let mut scan = self.scan(console).await?;
+        if goal.prefer == Prefer::TargetEverywhere {
+            scan.miss_what_is_hidden();
+        }
+        let (mut targets, mut left_out) = (Targets::new(), Vec::new());
+        if goal.commit != self.link.commit || self.index.toward.is_some() {
+            let mut files = self.files_at(&goal.commit).await?;
+            left_out = leave_out(&mut files, self.ignores_case);
+            targets = self.index.differences(files);
+        }
+        let mut preview = Preview { scan, targets, left_out, ..Preview::default() };
+        Box::pin(self.make_plan(&mut preview, &goal.commit, goal.prefer, console)).await?;
+        Ok(preview)
+    }
+
+    /// Returns the files of a commit. A diff is enough if the rows are all files of a commit that still exists.
+    async fn files_at(&self, commit: &CommitId) -> Result<Files, Failure> {
+        let source = &self.link.source;
+        if self.index.is_complete && self.index.toward.is_none() {
+            match remote::changes(&self.client, source, &self.link.commit, commit).await {
+                Err(error) if is_gone(&error) => {}
+                changes => {
+                    let mut files = self.index.files();
+                    for (path, target) in changes? {
+                        match target {
+                            Some(version) => drop(files.insert(path, version)),
+                            None => drop(files.remove(&path)),
+                        }
+                    }
+                    return Ok(files);
+                }
+            }
+        }
+        Ok(remote::files(&self.client, source, commit).await?)
+    }
+
+    /// Completes a preview that has its scan and its targets, which are of `commit`.
+    async fn make_plan(
+        &self,
+        preview: &mut Preview,
+        commit: &CommitId,
+        prefer: Prefer,
+        console: &mut Console,
+    ) -> Result<(), Failure> {
+        let Preview { scan, targets, .. } = preview;
+        let (mut disk, now, mut pairs) = (self.disk(), self.clock.now(), Vec::new());
+        for (path, version) in targets.iter().filter_map(|(path, target)| Some((path, target.as_ref()?))) {
+            // An ignored file is a change like any other where the commit has its path.
+            if !scan.files.contains_key(path)
+                && let Entry::File(stamp) = disk.find(path)?
+            {
+                scan.files.insert(path.clone(), stamp);
+                scan.changes.insert(path.clone(), Change::Added(stamp));
+            }
+            let stamp = scan.changes.get(path).and_then(Change::stamp);
+            pairs.extend(stamp.map(|stamp| Pair { path: path.clone(), stamp, version: version.clone() }));
+        }
+        let mut alike = BTreeMap::new();
+        let take = |pair: Pair, likeness| {
+            alike.extend((likeness == Likeness::Same).then_some((pair.path, pair.stamp)));
+        };
+        let meter = |bytes| Meter::start(console, Some(bytes));
+        self.comparer(named(commit)?).compare_all(pairs, meter, take).await?;
+        let are_alike: BTreeSet<String> = alike.keys().cloned().collect();
+        let mut plan = plan(&self.index.rows, &scan.changes, targets, &are_alike, prefer);
+        for path in std::mem::take(&mut plan.delete) {
+            // A symlink that took the place of a file is the user's.
+            if matches!(disk.find(&path)?, Entry::File(_)) {
+                plan.delete.insert(path);
+            }
+        }
+        plan.make_way(disk.obstacles(plan.fetch.keys())?, prefer);
+        for path in &plan.delete {
+            if !scan.files.contains_key(path)
+                && let Ok(found) = self.folder.join(path).symlink_metadata()
+            {
+                scan.files.insert(path.clone(), Stamp::of(&found));
+            }
+        }
+        preview.alike = alike.into_iter().filter(|(_, stamp)| stamp.is_settled(now)).collect();
+        preview.plan = plan;
+        Ok(())
+    }
+
+    /// Carries out a preview without conflicts.
     ///
     /// An interrupt leaves only complete files, some from the new commit, and a link that records the
-    /// unfinished update; running it again resumes it. The same holds after failed downloads, which `tally`
-    /// counts.
+    /// unfinished update. The same holds after failed downloads, which `tally` counts.
     ///
     /// # Errors
     /// An error that affects all files.
     pub(crate) async fn bring(
         &mut self,
         goal: &Goal,
-        means: &UpdateContext<'_>,
+        preview: &Preview,
+        parallel: usize,
         tally: &mut Tally,
         console: &mut Console,
-    ) -> Result<UpdateResult, Failure> {
-        let now = means.clock.now();
-        let changes = self.scan(now).await?.changes;
-        let (source, commit) = (&goal.source, &goal.commit);
-        let outlook = self.look_ahead(source, commit, goal.prefer, &changes, means.client, now).await?;
-        let UpdatePreview { plan, targets, mut stamps, left_out } = outlook;
-        for (path, reason) in left_out {
-            console.note(format_args!("left out: {path}: {reason}"));
+    ) -> Result<(), Failure> {
+        assert!(preview.plan.conflicts.is_empty(), "a plan with conflicts is never carried out");
+        for path in &preview.scan.leftovers {
+            // One that stays is still no change.
+            let _ = std::fs::remove_file(self.folder.join(path));
         }
-        if !plan.conflicts.is_empty() {
-            return Ok(UpdateResult { conflicts: plan.conflicts, ..UpdateResult::default() });
+        let (failed, mut refused) = (tally.failed(), BTreeSet::new());
+        if !preview.plan.is_empty() {
+            self.begin(goal, &preview.plan)?;
+            let executor = PlanExecutor::new(self, goal.commit, &preview.scan.files, parallel)?;
+            let record = |done| match done {
+                Done::Deleted(path) => self.index.set(path, None),
+                Done::Fetched(path, stamp) => {
+                    self.index.set(path.clone(), Some(preview.plan.fetch[&path].clone()));
+                    self.written.push((path, stamp));
+                }
+                Done::Refused(path) => drop(refused.insert(path)),
+            };
+            Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await?;
         }
-        let (deleted, kept) = (plan.delete.len() as u64, plan.kept.len() as u64);
-        let failed = tally.failed();
-        if !plan.is_empty() {
-            self.begin(goal)?;
-            stamps.extend(self.carry_out(&plan, goal, means, tally, console).await?);
+        if tally.failed() > failed {
+            return Ok(());
         }
-        if tally.failed() == failed {
-            self.arrive(goal, targets, &stamps, now)?;
+        if goal.commit != self.link.commit || self.index.toward.is_some() {
+            self.index.is_complete = preview.left_out.is_empty() && refused.is_empty();
         }
-        Ok(UpdateResult { deleted, kept, ..UpdateResult::default() })
+        self.settle().await;
+        for (path, target) in preview.targets.iter().filter(|(path, _)| !refused.contains(*path)) {
+            self.index.set(path.clone(), target.clone());
+        }
+        self.written.extend(preview.alike.iter().cloned());
+        self.arrive(goal.source.clone(), goal.commit)
     }
 
-    /// Computes the work needed to update the folder, which has these changes, to a commit.
-    pub(crate) async fn look_ahead(
-        &self,
-        source: &Source,
-        commit: &CommitId,
-        prefer: Prefer,
-        changes: &Changes,
-        client: &Client,
-        now: Time,
-    ) -> Result<UpdatePreview, Failure> {
-        let mut targets = match self.is_cloning() {
-            true => remote::files(client, source, commit).await?,
-            false => remote::changes(client, source, &self.link.commit, commit).await?,
-        };
-        let left_out = leave_out(&self.index.rows, &mut targets);
-        let alike = self.alike(changes, &targets, now).await?;
-        let plan = plan(&self.index.rows, changes, &targets, &alike, prefer);
-        Ok(UpdatePreview { plan, stamps: stamps_of(changes, &alike), targets, left_out })
-    }
-
-    fn begin(&mut self, goal: &Goal) -> Result<(), Failure> {
-        self.index.toward = Some(goal.commit.to_hex());
+    /// Records the steps to come. Only the file keeps them: a process that lives to save the index again has
+    /// moved the rows on itself.
+    fn begin(&mut self, goal: &Goal, plan: &Plan) -> Result<(), Failure> {
+        let deleted = plan.delete.iter().map(|path| (path.clone(), None));
+        let fetched = plan.fetch.iter().map(|(path, version)| (path.clone(), Some(version.clone())));
+        (self.index.toward, self.index.pending) = (Some(goal.commit), deleted.chain(fetched).collect());
         self.save_index();
+        self.index.pending.clear();
+        self.is_unsaved = true;
         if !self.is_cloning() {
             self.link.unfinished = goal.operation.to_owned();
         }
         self.link.source = goal.source.clone();
-        self.link.write(&self.folder)
+        self.write_link()
     }
 
-    async fn carry_out(
-        &self,
-        plan: &Plan,
-        goal: &Goal,
-        means: &UpdateContext<'_>,
-        tally: &mut Tally,
-        console: &mut Console,
-    ) -> Result<BTreeMap<String, Stamp>, Failure> {
-        let bytes = plan.fetch.values().map(|version| version.size).sum();
-        let carrying = PlanExecutor {
-            client: means.client,
-            folder: &self.folder,
-            source: &goal.source,
-            commit: goal.commit,
-            rows: &self.index.rows,
-            is_forced: matches!(goal.prefer, Prefer::Target | Prefer::TargetEverywhere),
-            clock: means.clock,
-            random: means.random,
-            meter: Meter::start(console, Some(bytes)),
-            parallel: means.parallel,
-        };
-        let carried = Box::pin(carrying.carry_out(plan, tally, console)).await;
-        console.bar.finish_and_clear();
-        carried
+    /// Lets the stamps of the last files settle, so that the next scan need not read them.
+    pub(super) async fn settle(&self) {
+        let now = self.clock.now();
+        if self.written.iter().any(|(_, stamp)| !stamp.is_settled(now)) {
+            tokio::time::sleep(FINE_STEP).await;
+        }
     }
 
-    /// Records that the update is complete.
-    fn arrive(
-        &mut self,
-        goal: &Goal,
-        targets: Targets,
-        stamps: &BTreeMap<String, Stamp>,
-        now: Time,
-    ) -> Result<(), Failure> {
-        for (path, target) in targets {
-            match target {
-                None => drop(self.index.rows.remove(&path)),
-                Some(version) => drop(self.index.rows.insert(path, Row { version, seen: None })),
-            }
+    /// Records that the rows are those of `commit`.
+    pub(super) fn arrive(&mut self, source: Source, commit: CommitId) -> Result<(), Failure> {
+        // If the link cannot be written, the rows must not pass for those of its commit.
+        (self.index.toward, self.is_unsaved) = (Some(commit), true);
+        let link = Link { source, commit, unfinished: String::new() };
+        if link != self.link {
+            link.write(&self.folder, &*self.random)?;
         }
-        for (path, stamp) in stamps.iter().filter(|(_, stamp)| stamp.is_settled(now)) {
-            if let Some(row) = self.index.rows.get_mut(path) {
-                row.seen = Some(Seen { stamp: *stamp, is_same: true });
-            }
-        }
-        let Goal { source, commit, .. } = goal.clone();
-        self.index.tree = Tree::new(&source.repository, &commit, &source.prefix);
-        self.index.toward = None;
-        self.sent.clear();
-        self.link = Link { source, commit, unfinished: String::new() };
-        self.link.write(&self.folder)?;
+        (self.index.tree, self.index.toward, self.link) = (Tree::of(&link), None, link);
         self.save_index();
         Ok(())
     }
-}
-
-/// Returns the stamps of files that already have the target's data.
-fn stamps_of(changes: &Changes, alike: &BTreeSet<String>) -> BTreeMap<String, Stamp> {
-    let stamps = changes.iter().filter_map(|(path, change)| match change {
-        Change::Added(stamp) | Change::Modified(stamp) if alike.contains(path) => {
-            Some((path.clone(), *stamp))
-        }
-        _ => None,
-    });
-    stamps.collect()
 }

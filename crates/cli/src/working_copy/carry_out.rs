@@ -1,171 +1,184 @@
 //! Applying a plan to a folder.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use braid_client::{Client, Download, StreamDownloads, resumed};
-use braid_types::{Clock, CommitId, Error, ObjectPath, Random};
-use cap_std::ambient_authority;
-use cap_std::fs::Dir;
+use braid_types::{CommitId, Error, ObjectPath, Random, RefExpression};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use walkdir::WalkDir;
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::{Meter, Outcome, Tally, Target, TransferError};
-use crate::working_copy::index::Row;
+use crate::transfer::{LocalName, Meter, Outcome, Tally, Target, TransferError, is_disposable};
+use crate::working_copy::WorkingCopy;
 use crate::working_copy::link::Source;
-use crate::working_copy::names::{Place, place};
 use crate::working_copy::plan::Plan;
-use crate::working_copy::remote::named;
-use crate::working_copy::scan::has_data;
+use crate::working_copy::remote::{is_few, named};
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
-/// Download URLs are requested individually for up to this many files, or a tenth of all files if that is
-/// more. Above that, the URLs of the whole directory are streamed.
-const ASKED_ONE_BY_ONE: usize = 200;
-
-/// Parameters for applying a plan.
-pub(crate) struct PlanExecutor<'a> {
-    pub(crate) client: &'a Client,
-    pub(crate) folder: &'a Path,
-    pub(crate) source: &'a Source,
-    /// The commit whose objects are fetched.
-    pub(crate) commit: CommitId,
-    /// Index rows of the existing files.
-    pub(crate) rows: &'a BTreeMap<String, Row>,
-    /// Whether local changes may be overwritten.
-    pub(crate) is_forced: bool,
-    pub(crate) clock: &'a dyn Clock,
-    pub(crate) random: &'a dyn Random,
-    pub(crate) meter: Meter,
-    /// Number of concurrent downloads.
-    pub(crate) parallel: usize,
+/// A step that was taken. It is reported before an interrupt can come.
+pub(crate) enum Done {
+    Deleted(String),
+    /// The file was written, and has this stamp.
+    Fetched(String, Stamp),
+    /// The disk does not take the file's name.
+    Refused(String),
 }
 
-impl PlanExecutor<'_> {
-    /// Deletes files, then downloads the others. A failure at one path is counted and printed, and does not
-    /// stop the rest. Returns the stamps of the new files.
+/// Applies plans to a folder.
+pub(crate) struct PlanExecutor<'a> {
+    client: Client,
+    random: Arc<dyn Random>,
+    folder: PathBuf,
+    target: Target,
+    source: Source,
+    /// The commit whose objects are fetched.
+    commit: RefExpression,
+    /// Stamps of the files that the plan has seen. No other file is replaced or deleted.
+    known: &'a BTreeMap<String, Stamp>,
+    /// Inodes that lost a name, which changes the ctime of their other hard links.
+    unlinked: Mutex<BTreeSet<u64>>,
+    /// Number of concurrent downloads.
+    parallel: usize,
+}
+
+impl<'a> PlanExecutor<'a> {
+    pub(crate) fn new(
+        copy: &WorkingCopy,
+        commit: CommitId,
+        known: &'a BTreeMap<String, Stamp>,
+        parallel: usize,
+    ) -> Result<Self, Failure> {
+        Ok(Self {
+            client: copy.client.clone(),
+            random: copy.random.clone(),
+            folder: copy.folder.clone(),
+            target: Target::existing(&copy.folder)?,
+            source: copy.link.source.clone(),
+            commit: named(&commit)?,
+            known,
+            unlinked: Mutex::default(),
+            parallel,
+        })
+    }
+
+    /// Deletes files, then downloads the others, and passes each step to `record`. A failure at one path is
+    /// counted and printed, and does not stop the rest.
     ///
     /// # Errors
     /// An error that affects all files.
     pub(crate) async fn carry_out(
         &self,
         plan: &Plan,
+        mut record: impl FnMut(Done),
         tally: &mut Tally,
         console: &mut Console,
-    ) -> Result<BTreeMap<String, Stamp>, Failure> {
-        let opened = Dir::open_ambient_dir(self.folder, ambient_authority());
-        let folder = opened.map_err(Failure::local(format!("open folder '{}'", self.folder.display())))?;
+    ) -> Result<(), Failure> {
+        let meter = Meter::start(console, Some(plan.fetch.values().map(|version| version.size).sum()));
         for path in &plan.delete {
-            if let Err(error) = self.delete(&folder, path).await {
-                tally.take(Outcome::of(path, Err(error))?, console).await?;
+            match self.check_unchanged(path).and_then(|()| Ok(self.target.delete(path)?)) {
+                Ok(()) => record(Done::Deleted(path.clone())),
+                Err(error) => tally.take(Outcome::of(path, Err(error))?, console).await?,
             }
         }
-        let target = Target::existing(self.folder)?;
-        let fetched = self.downloads(plan)?.map(|download| async {
+        plan.clear.iter().for_each(|folder| self.clear(folder, plan));
+        let fetched = self.downloads(plan).map(|download| async {
             let download = download?;
             let path = self.relative(&download).to_owned();
-            let fetched = Box::pin(self.fetch(&target, &path, download)).await;
+            let fetched = Box::pin(self.fetch(&path, download, &meter)).await;
             Ok::<_, Failure>((path, fetched))
         });
         let mut fetched = fetched.buffer_unordered(self.parallel);
-        let mut stamps = BTreeMap::new();
         while let Some((path, fetched)) = fetched.try_next().await? {
-            let fetched = fetched.map(|stamp| {
-                stamps.insert(path.clone(), stamp);
-                stamp.size
-            });
-            tally.take(Outcome::of(path, fetched)?, console).await?;
+            if let Ok(stamp) = &fetched {
+                record(Done::Fetched(path.clone(), *stamp));
+            }
+            let outcome = match fetched {
+                Err(error) if error.is_about_the_name() => {
+                    record(Done::Refused(path.clone()));
+                    Outcome::Skipped { path, reason: "this disk does not take its name".to_owned() }
+                }
+                fetched => Outcome::of(path, fetched.map(|stamp| stamp.size))?,
+            };
+            tally.take(outcome, console).await?;
         }
-        Ok(stamps)
+        meter.finish();
+        Ok(())
+    }
+
+    /// Removes a folder that has nothing left but folders and disposable files. If that fails, so does the
+    /// download that it is in the way of.
+    fn clear(&self, folder: &str, plan: &Plan) {
+        let entries = WalkDir::new(self.folder.join(folder)).follow_root_links(false).contents_first(true);
+        for entry in entries.into_iter().flatten() {
+            let path = entry.path().strip_prefix(&self.folder).unwrap_or(entry.path());
+            // The plan has a name that is not UTF-8 in a form by which it cannot be deleted.
+            let is_given_up =
+                path.to_str().map_or_else(|| plan.delete.contains(&*path.to_string_lossy()), is_disposable);
+            if entry.file_type().is_dir() {
+                let _ = fs::remove_dir(entry.path());
+            } else if is_given_up {
+                let _ = fs::remove_file(entry.path());
+            }
+        }
     }
 
     /// Returns the downloads of all files of the plan.
-    fn downloads<'a>(&'a self, plan: &'a Plan) -> Result<BoxStream<'a, Result<Download, Failure>>, Failure> {
-        let (repository, reference) = (&self.source.repository, named(&self.commit)?);
-        if plan.fetch.len() <= ASKED_ONE_BY_ONE.max(self.rows.len() / 10) {
-            let asked = stream::iter(plan.fetch.keys()).map(move |path| {
-                let reference = reference.clone();
-                async move {
-                    let path = ObjectPath::existing(format!("{}{path}", self.source.prefix))?;
-                    Ok(self.client.get_download_url(repository, &reference, &path).await?)
-                }
+    fn downloads<'b>(&'b self, plan: &'b Plan) -> BoxStream<'b, Result<Download, Failure>> {
+        let Source { repository, prefix, .. } = &self.source;
+        if is_few(plan.fetch.len(), self.known.len()) {
+            let asked = stream::iter(plan.fetch.keys()).map(move |path| async move {
+                let path = ObjectPath::existing(format!("{prefix}{path}"))?;
+                Ok(self.client.get_download_url(repository, &self.commit, &path).await?)
             });
-            return Ok(asked.buffered(self.parallel).boxed());
+            return asked.buffered(self.parallel).boxed();
         }
         let open = move |after| {
-            self.client.stream_downloads(StreamDownloads {
-                repository: repository.clone(),
-                reference: reference.clone(),
-                prefix: self.source.prefix.clone(),
-                after,
-            })
+            let (repository, reference, prefix) = (repository.clone(), self.commit.clone(), prefix.clone());
+            self.client.stream_downloads(StreamDownloads { repository, reference, prefix, after })
         };
         let all = resumed(open, |download: &Download| download.object.path.as_str());
         let wanted =
             all.try_filter(|download| std::future::ready(plan.fetch.contains_key(self.relative(download))));
-        Ok(wanted.map_err(|error: Error| error.into()).boxed())
+        wanted.map_err(|error: Error| error.into()).boxed()
     }
 
-    fn relative<'a>(&self, download: &'a Download) -> &'a str {
+    fn relative<'b>(&self, download: &'b Download) -> &'b str {
         let path = download.object.path.as_str();
         path.strip_prefix(self.source.prefix.as_str()).unwrap_or(path)
     }
 
     /// Downloads a file and sets its modification time to that of its object.
-    async fn fetch(&self, target: &Target, path: &str, download: Download) -> Result<Stamp, TransferError> {
+    async fn fetch(&self, path: &str, download: Download, meter: &Meter) -> Result<Stamp, TransferError> {
         let version = Version::of(&download.object.entry);
-        let name = match place(path, version.size) {
-            Place::File(name) => name,
-            Place::Unfit(reason) => return Err(TransferError::file(reason)),
-            Place::Nowhere => return Err(TransferError::file("it is not a file")),
-        };
-        let mut partial = target.begin(name, self.random).await?;
-        let mut writer = partial.writer();
-        let (repository, reference) = (&self.source.repository, named(&self.commit)?);
-        let progress = Some(self.meter.of_one());
-        Box::pin(self.client.get(repository, &reference, download, &mut writer, progress)).await?;
-        writer.into_std().await.set_modified(time(version.modified))?;
-        self.check_unchanged(path).await?;
-        partial.keep().await?;
+        let name = LocalName::new(path).map_err(TransferError::file)?;
+        let mut partial = self.target.begin(name, &*self.random).await?;
+        let (mut writer, progress) = (partial.writer(), Some(meter.of_one()));
+        Box::pin(self.client.get(&self.source.repository, &self.commit, download, &mut writer, progress))
+            .await?;
+        writer.into_std().await.set_modified(time(version.modified)).map_err(TransferError::file)?;
+        self.check_unchanged(path)?;
+        partial.keep_now()?;
         Ok(Stamp::of(&fs::symlink_metadata(self.folder.join(path))?))
     }
 
-    async fn delete(&self, folder: &Dir, path: &str) -> Result<(), TransferError> {
-        self.check_unchanged(path).await?;
-        match folder.remove_file(path) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
-            _ => {}
-        }
-        // Remove the folders that became empty.
-        let mut above = Path::new(path).parent();
-        while let Some(parent) = above.filter(|parent| !parent.as_os_str().is_empty()) {
-            if folder.remove_dir(parent).is_err() {
-                break;
-            }
-            above = parent.parent();
-        }
-        Ok(())
-    }
-
-    /// Refuses to replace a file that changed since the folder was scanned.
-    async fn check_unchanged(&self, path: &str) -> Result<(), TransferError> {
+    /// Refuses to replace or delete a file that changed since the plan was made, even if the plan is forced.
+    fn check_unchanged(&self, path: &str) -> Result<(), TransferError> {
         let found = match fs::symlink_metadata(self.folder.join(path)) {
-            Err(_) => return Ok(()),
-            Ok(found) => Stamp::of(&found),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+            found => Stamp::of(&found?),
         };
-        if self.is_forced {
-            return Ok(());
-        }
-        let is_known = match self.rows.get(path) {
-            Some(row) => has_data(self.folder, path, row, &found, self.clock.now()).await,
-            None => Ok(false),
+        let is_other_link = !self.unlinked.lock().unwrap_or_else(PoisonError::into_inner).insert(found.inode);
+        let is_known = |known: &Stamp| {
+            *known == found || (is_other_link && Stamp { touched: found.touched, ..*known } == found)
         };
-        match is_known.map_err(TransferError::File)? {
+        match self.known.get(path).is_some_and(is_known) {
             true => Ok(()),
             false => Err(TransferError::file("it was changed in the meantime")),
         }

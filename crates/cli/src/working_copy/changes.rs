@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::Time;
-
-use crate::working_copy::index::{Row, Seen};
+use crate::working_copy::index::{Row, Rows};
 use crate::working_copy::stamp::Stamp;
 
 /// A file's difference from the recorded commit.
@@ -47,62 +45,42 @@ pub(crate) struct Compared {
     pub(crate) changes: Changes,
     /// Files whose data has to be compared.
     pub(crate) unclear: Vec<(String, Stamp)>,
-    /// Unchanged files whose stamp is not in the index yet.
-    pub(crate) fresh: Vec<(String, Stamp)>,
 }
 
-/// Compares `files` with `rows` by size and time. Files must come in order of paths.
-pub(crate) fn compare(
-    rows: &BTreeMap<String, Row>,
-    files: impl IntoIterator<Item = (String, Stamp)>,
-    now: Time,
-) -> Compared {
+/// Compares `files` with `rows` by their stamps.
+pub(crate) fn compare(rows: &Rows, files: &BTreeMap<String, Stamp>) -> Compared {
     let mut compared = Compared::default();
     let mut rows = rows.iter().peekable();
-    for (path, stamp) in files {
-        while let Some((gone, _)) = rows.next_if(|(row, _)| **row < path) {
+    for (path, &stamp) in files {
+        while let Some((gone, _)) = rows.next_if(|(row, _)| *row < path) {
             compared.changes.insert(gone.clone(), Change::Removed);
         }
-        let Some((_, row)) = rows.next_if(|(row, _)| **row == path) else {
-            compared.changes.insert(path, Change::Added(stamp));
-            continue;
-        };
-        match judge(row, &stamp, now) {
-            Verdict::Same if row.seen.as_ref().is_some_and(|seen| seen.stamp == stamp) => {}
-            Verdict::Same => compared.fresh.push((path, stamp)),
-            Verdict::Other => drop(compared.changes.insert(path, Change::Modified(stamp))),
-            Verdict::Unclear => compared.unclear.push((path, stamp)),
+        match rows.next_if(|(row, _)| *row == path).map(|(_, row)| judge(row, &stamp)) {
+            None => drop(compared.changes.insert(path.clone(), Change::Added(stamp))),
+            Some(Verdict::Same) => {}
+            Some(Verdict::Other) => drop(compared.changes.insert(path.clone(), Change::Modified(stamp))),
+            Some(Verdict::Unclear) => compared.unclear.push((path.clone(), stamp)),
         }
     }
     compared.changes.extend(rows.map(|(gone, _)| (gone.clone(), Change::Removed)));
     compared
 }
 
-/// Classifies a file by its stamp. A known stamp keeps its earlier verdict. Otherwise the size decides, and
-/// then the time, if it is a whole second: downloads set the object's time, and any later write sets a
-/// different one.
-pub(crate) fn judge(row: &Row, stamp: &Stamp, now: Time) -> Verdict {
-    if stamp.size != row.version.size {
-        return Verdict::Other;
-    }
-    match &row.seen {
-        Some(Seen { stamp: seen, is_same }) if seen == stamp => {
-            if *is_same {
-                Verdict::Same
-            } else {
-                Verdict::Other
-            }
-        }
-        _ => {
-            let has_time = stamp.is_whole_second() && stamp.modified_seconds() == row.version.modified;
-            if has_time && stamp.is_settled(now) { Verdict::Same } else { Verdict::Unclear }
-        }
+/// Classifies a file by its stamp. A known stamp keeps its earlier verdict. The object's size and time prove
+/// nothing: a rename keeps them, and so do some editors.
+pub(crate) fn judge(row: &Row, stamp: &Stamp) -> Verdict {
+    match row.seen.filter(|seen| seen.stamp == *stamp) {
+        _ if stamp.size != row.version.size => Verdict::Other,
+        Some(seen) if seen.is_same => Verdict::Same,
+        Some(_) => Verdict::Other,
+        None => Verdict::Unclear,
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::working_copy::index::Seen;
     use crate::working_copy::version::Version;
 
     const SECOND: i64 = 1_000_000_000;
@@ -117,8 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_and_times_come_before_data() {
-        let now = Time::from_seconds(100);
+    fn only_a_size_or_a_known_stamp_spares_the_reading() {
         let (known, other_time) = (stamp(3, 7 * SECOND + 1), stamp(3, 8 * SECOND + 1));
         for (row, stamp, verdict) in [
             (row(Some((known, true))), known, Verdict::Same),
@@ -127,15 +104,13 @@ mod tests {
             (row(Some((known, true))), other_time, Verdict::Unclear),
             (row(Some((known, true))), Stamp { touched: 1, ..known }, Verdict::Unclear),
             (row(Some((known, true))), Stamp { inode: 2, ..known }, Verdict::Unclear),
-            (row(None), stamp(3, 5 * SECOND), Verdict::Same),
+            (row(None), stamp(3, 5 * SECOND), Verdict::Unclear),
             (row(None), stamp(3, 5 * SECOND + 1), Verdict::Unclear),
             (row(None), stamp(3, 6 * SECOND), Verdict::Unclear),
             (row(None), stamp(2, 5 * SECOND), Verdict::Other),
         ] {
-            assert_eq!(judge(&row, &stamp, now), verdict, "{row:?} {stamp:?}");
+            assert_eq!(judge(&row, &stamp), verdict, "{row:?} {stamp:?}");
         }
-        let soon = Time::from_seconds(6);
-        assert_eq!(judge(&row(None), &stamp(3, 5 * SECOND), soon), Verdict::Unclear, "it may change unseen");
     }
 
     #[test]
@@ -144,7 +119,7 @@ mod tests {
         let known = stamp(3, 5 * SECOND);
         let files = [("b", known), ("c", known), ("d", stamp(4, 0)), ("e", known)];
         let files = files.map(|(path, stamp)| (path.to_owned(), stamp));
-        let compared = compare(&BTreeMap::from(rows), files, Time::from_seconds(100));
+        let compared = compare(&BTreeMap::from(rows), &files.into());
         let changes = [
             ("a", Change::Removed),
             ("b", Change::Added(known)),
@@ -153,7 +128,6 @@ mod tests {
             ("f", Change::Removed),
         ];
         assert_eq!(compared.changes, changes.map(|(path, change)| (path.to_owned(), change)).into());
-        assert_eq!(compared.fresh, [("c".to_owned(), known)]);
-        assert_eq!(compared.unclear, []);
+        assert_eq!(compared.unclear, [("c".to_owned(), known)]);
     }
 }

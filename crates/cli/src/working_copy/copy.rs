@@ -1,34 +1,65 @@
 //! A working copy: a folder, its source, and the index of its files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
 
 use braid_client::Client;
-use braid_types::{Error, Time};
+use braid_types::{Clock, Code, CommitId, Error, Random, RefExpression};
 
+use crate::console::Console;
 use crate::failure::Failure;
-use crate::working_copy::changes::Changes;
-use crate::working_copy::index::{self, Index, Row, Tree};
+use crate::session::Session;
+use crate::transfer::Meter;
+use crate::working_copy::compare::{Comparer, Objects};
+use crate::working_copy::disk::{Disk, ignores_case};
+use crate::working_copy::index::{self, Index, Seen};
 use crate::working_copy::link::Link;
-use crate::working_copy::names::leave_out;
-use crate::working_copy::remote::{self, Targets};
-use crate::working_copy::scan::{Scan, has_data, scan};
+use crate::working_copy::remote::named;
+use crate::working_copy::scan::{Scan, Scanner};
 use crate::working_copy::stamp::Stamp;
 
 /// Operation names, recorded in the link while the operation is in progress.
 pub(crate) const CLONE: &str = "clone";
 
-/// A working copy.
-#[derive(Debug)]
+/// Time between attempts to lock a folder.
+const LOCK_INTERVAL: Duration = Duration::from_millis(50);
+
+/// What a command does with a working copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// It only looks, and does not wait for other commands.
+    Read,
+    /// It changes the folder or commits it, when no other command does.
+    Write,
+}
+
+impl Access {
+    /// Returns the access of a command that changes the folder unless it is a dry run.
+    pub(crate) fn unless_dry(dry_run: bool) -> Self {
+        if dry_run { Self::Read } else { Self::Write }
+    }
+}
+
+/// A working copy. When it is dropped, as on an interrupt, the index is saved.
 pub(crate) struct WorkingCopy {
     /// The folder's canonical path.
     pub(crate) folder: PathBuf,
     pub(crate) link: Link,
     pub(crate) index: Index,
-    /// Committed files, with their stamps at the time of the commit.
-    pub(crate) sent: BTreeMap<String, Stamp>,
-    /// Path of the index file, if there is one.
+    pub(super) client: Client,
+    pub(super) clock: Arc<dyn Clock>,
+    pub(super) random: Arc<dyn Random>,
+    pub(super) ignores_case: bool,
+    /// Stamps of files that were just given the data of their rows. Those that have settled when the index is
+    /// saved go into it.
+    pub(super) written: Vec<(String, Stamp)>,
+    /// Whether the index differs from its file.
+    pub(super) is_unsaved: bool,
+    /// Path of the index file, unless there is no cache or another command has the lock.
     place: Option<PathBuf>,
+    _lock: Option<File>,
 }
 
 impl WorkingCopy {
@@ -37,78 +68,150 @@ impl WorkingCopy {
     ///
     /// # Errors
     /// Those of [`Link::find`], and of the server.
-    pub(crate) async fn open(path: &Path, cache: Option<&Path>, client: &Client) -> Result<Self, Failure> {
-        let (folder, link) = Link::find(path)?;
-        Self::load(folder, link, cache, client).await
+    pub(crate) async fn open(
+        path: &Path,
+        access: Access,
+        session: &mut Session<'_>,
+    ) -> Result<Self, Failure> {
+        let (folder, _) = Link::find(path)?;
+        let lock = lock(&folder, access, session.console).await?;
+        // The command that had the lock may have moved the link.
+        let (folder, link) = Link::find(&folder)?;
+        let found = session.cache.as_deref().and_then(|cache| Index::load(&index::place(cache, &folder)));
+        let mut copy = Self::new(folder, link, lock, session);
+        Box::pin(copy.recover(found, session.console)).await?;
+        Ok(copy)
     }
 
-    /// Loads the working copy in `folder` with this link.
-    pub(crate) async fn load(
+    /// Makes the empty `folder`, given by its canonical path, an unfinished clone.
+    pub(crate) async fn create(
         folder: PathBuf,
         link: Link,
-        cache: Option<&Path>,
-        client: &Client,
+        session: &mut Session<'_>,
     ) -> Result<Self, Failure> {
-        let place = cache.map(|cache| index::place(cache, &folder));
-        let found = place.as_deref().and_then(Index::load);
-        let tree = Tree::new(&link.source.repository, &link.commit, &link.source.prefix);
-        let index = match found {
-            _ if link.unfinished == CLONE => Index { toward: Some(link.commit.to_hex()), ..Index::new(tree) },
-            Some(found) if found.tree == tree => found,
-            found => rebuild_index(client, &link, tree, found).await?,
-        };
-        Ok(Self { folder, link, index, sent: BTreeMap::new(), place })
+        let lock = lock(&folder, Access::Write, session.console).await?;
+        let mut copy = Self::new(folder, link, lock, session);
+        copy.index.toward = Some(copy.link.commit);
+        // First, since an earlier working copy at this path may have left an index.
+        copy.save_index();
+        copy.write_link()?;
+        copy.ignores_case = ignores_case(&copy.folder);
+        Ok(copy)
     }
 
-    /// Returns whether the clone is unfinished, so that no file is certain to exist.
+    fn new(folder: PathBuf, link: Link, lock: Option<File>, session: &Session<'_>) -> Self {
+        let cache = session.cache.as_deref().filter(|_| lock.is_some());
+        Self {
+            index: Index::new(&link, &folder),
+            client: session.client.clone(),
+            clock: session.clock.clone(),
+            random: session.random.clone(),
+            ignores_case: ignores_case(&folder),
+            written: Vec::new(),
+            is_unsaved: false,
+            place: cache.map(|cache| index::place(cache, &folder)),
+            _lock: lock,
+            folder,
+            link,
+        }
+    }
+
+    /// Returns whether the clone is unfinished.
     pub(crate) fn is_cloning(&self) -> bool {
         self.link.unfinished == CLONE
     }
 
-    /// Compares the folder with the recorded commit.
-    pub(crate) async fn scan(&mut self, now: Time) -> Result<Scan, Failure> {
-        let scan = scan(&self.folder, &mut self.index.rows, now).await?;
-        if scan.has_learned {
-            self.save_index();
-        }
-        Ok(scan)
+    /// Returns whether the folder is between two commits.
+    pub(crate) fn is_unfinished(&self) -> bool {
+        self.index.toward.is_some() || !matches!(self.link.unfinished.as_str(), "" | "commit")
     }
 
-    /// Saves the index. Errors are ignored: unsaved information is recomputed next time.
-    pub(crate) fn save_index(&self) {
+    /// Returns the reason why the folder is between two commits, and the way out.
+    pub(crate) fn way_out(&self) -> Option<String> {
+        match self.link.unfinished.as_str() {
+            "" if self.index.toward.is_none() => None,
+            "" => Some("the folder is behind its link file: `braid pull` updates it".to_owned()),
+            operation => Some(format!("the last {operation} was interrupted: `braid pull` finishes it")),
+        }
+    }
+
+    /// Returns the commit that the folder's source is at.
+    pub(crate) async fn newest(&self) -> Result<CommitId, Failure> {
+        match self.link.source.newest(&self.client).await {
+            Err(error) if error.code() == Code::RefNotFound => {
+                let message = format!("{}: `braid checkout BRANCH` follows another ref", error.message());
+                Err(Error::new(error.code(), error.subject(), message).into())
+            }
+            newest => Ok(newest?),
+        }
+    }
+
+    /// Compares the folder with the rows.
+    pub(crate) async fn scan(&mut self, console: &mut Console) -> Result<Scan, Failure> {
+        let commits = [Some(self.link.commit), self.index.toward];
+        let references = commits.iter().flatten().map(named).collect::<Result<_, _>>()?;
+        let objects = Objects { client: &self.client, source: &self.link.source, references };
+        let scanner = Scanner {
+            folder: &self.folder,
+            ignores_case: self.ignores_case,
+            comparer: Comparer::new(&self.folder, Some(objects)),
+            now: self.clock.now(),
+        };
+        let meter = |bytes| Meter::start(console, Some(bytes));
+        Box::pin(scanner.scan(&mut self.index.rows, &mut self.is_unsaved, meter)).await
+    }
+
+    /// Returns a comparer of the folder's files with the objects at `reference`.
+    pub(super) fn comparer(&self, reference: RefExpression) -> Comparer<'_> {
+        let objects =
+            Objects { client: &self.client, source: &self.link.source, references: vec![reference] };
+        Comparer::new(&self.folder, Some(objects))
+    }
+
+    pub(super) fn disk(&self) -> Disk<'_> {
+        Disk::new(&self.folder, self.ignores_case)
+    }
+
+    pub(super) fn write_link(&self) -> Result<(), Failure> {
+        self.link.write(&self.folder, &*self.random)
+    }
+
+    /// Saves the index. Errors are ignored: without an index, no file is taken for unchanged that is not.
+    pub(super) fn save_index(&mut self) {
+        let now = self.clock.now();
+        for (path, stamp) in self.written.drain(..).filter(|(_, stamp)| stamp.is_settled(now)) {
+            if let Some(row) = self.index.rows.get_mut(&path) {
+                row.seen = Some(Seen { stamp, is_same: true });
+            }
+        }
         if let Some(place) = &self.place {
             let _ = self.index.save(place);
         }
-    }
-
-    /// Returns the local changes that match the target.
-    pub(crate) async fn alike(
-        &self,
-        changes: &Changes,
-        targets: &Targets,
-        now: Time,
-    ) -> Result<BTreeSet<String>, Failure> {
-        let mut alike = BTreeSet::new();
-        for (path, change) in changes {
-            let (Some(stamp), Some(Some(version))) = (change.stamp(), targets.get(path)) else { continue };
-            let row = Row { version: version.clone(), seen: None };
-            if self.sent.get(path) == Some(&stamp) || has_data(&self.folder, path, &row, &stamp, now).await? {
-                alike.insert(path.clone());
-            }
-        }
-        Ok(alike)
+        self.is_unsaved = false;
     }
 }
 
-/// Rebuilds the index from the server. File stamps from an older index remain valid.
-async fn rebuild_index(client: &Client, link: &Link, tree: Tree, old: Option<Index>) -> Result<Index, Error> {
-    let mut old = old.unwrap_or_else(|| Index::new(tree.clone()));
-    let mut files = remote::files(client, &link.source, &link.commit).await?;
-    leave_out(&BTreeMap::new(), &mut files);
-    let rows = files.into_iter().filter_map(|(path, version)| {
-        let (version, known) = (version?, old.rows.remove(&path));
-        let seen = known.filter(|known| known.version.is_same_data(&version)).and_then(|known| known.seen);
-        Some((path, Row { version, seen }))
-    });
-    Ok(Index { tree, rows: rows.collect(), toward: None, upload: old.upload })
+impl Drop for WorkingCopy {
+    fn drop(&mut self) {
+        if self.is_unsaved {
+            self.save_index();
+        }
+    }
+}
+
+/// Locks the folder until the file is closed. Returns `None` to a reader if another command has the lock.
+async fn lock(folder: &Path, access: Access, console: &mut Console) -> Result<Option<File>, Failure> {
+    let file = File::open(folder).map_err(Failure::local(format!("open '{}'", folder.display())))?;
+    // Any other error comes from a file system without locks, where commands run without them.
+    let is_taken = || matches!(file.try_lock(), Err(TryLockError::WouldBlock));
+    if is_taken() {
+        if access == Access::Read {
+            return Ok(None);
+        }
+        console.note(format_args!("waiting for another command in '{}'", folder.display()));
+        while is_taken() {
+            tokio::time::sleep(LOCK_INTERVAL).await;
+        }
+    }
+    Ok(Some(file))
 }

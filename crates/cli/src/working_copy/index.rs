@@ -1,5 +1,5 @@
-//! The index of a working copy: for each path, the version in the recorded commit and the file's stamp at the
-//! last comparison. It makes a scan of 100,000 files fast, and is rebuilt if lost.
+//! The index of a working copy: for each path, the version that the file came from and its stamp at the last
+//! comparison. It makes a scan of 100,000 files fast, and is rebuilt if lost.
 //!
 //! It is stored in the user's cache folder, not next to the files, where `lakectl local` would treat it as
 //! data.
@@ -8,21 +8,35 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, BufWriter, Write};
 use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
-use braid_types::{CommitId, IdentityHasher, PathPrefix, RepositoryName};
+use braid_types::{CommitId, IdentityHasher};
 use serde::{Deserialize, Serialize};
 
+use crate::working_copy::changes::{Verdict, judge};
+use crate::working_copy::link::Link;
+use crate::working_copy::remote::{Files, Targets};
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
-/// Version of the file layout. An index of another version is rebuilt.
-const FORMAT: u32 = 1;
+/// Version of the file layout. An index of an unknown version is rebuilt.
+const FORMAT: u32 = 2;
+
+/// The layout without pending steps, in which a file with its object's size and time passed for unchanged.
+const OLD_FORMAT: u32 = 1;
+
+/// Rows by path, relative to the folder.
+pub(crate) type Rows = BTreeMap<String, Row>;
+
+/// Inode and creation time of a folder, which tell it from another that had its path.
+pub(crate) type Birth = (u64, u64);
 
 /// The index entry of a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Row {
-    /// The version in the commit.
+    /// The version that the file came from.
     pub(crate) version: Version,
     /// Result of the last comparison of the file.
     pub(crate) seen: Option<Seen>,
@@ -47,14 +61,21 @@ pub(crate) struct Tree {
 /// The index of a working copy's files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Index {
-    /// The tree that the rows describe.
+    /// The tree of the link that the index belongs to.
     pub(crate) tree: Tree,
-    /// Rows by path, relative to the folder.
-    pub(crate) rows: BTreeMap<String, Row>,
-    /// The target commit of an update in progress.
-    pub(crate) toward: Option<String>,
+    /// The folder that the index belongs to.
+    pub(crate) birth: Option<Birth>,
+    pub(crate) rows: Rows,
+    /// Whether no object of the tree was left out because the folder cannot hold it.
+    pub(crate) is_complete: bool,
+    /// The target commit of an unfinished update. Without one, the rows are those of the tree.
+    pub(crate) toward: Option<CommitId>,
+    /// Steps of that update that may have been taken, although the rows do not show it.
+    pub(crate) pending: Targets,
     /// The hidden branch of an unfinished commit.
     pub(crate) upload: Option<String>,
+    /// Whether it was read from a file of [`OLD_FORMAT`].
+    pub(crate) is_old_format: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -64,6 +85,13 @@ struct Header {
     toward: Option<String>,
     upload: Option<String>,
     rows: usize,
+    #[serde(default)]
+    birth: Option<Birth>,
+    #[serde(default)]
+    is_complete: bool,
+    /// Size, checksum and time of the object to download; none for a file to delete.
+    #[serde(default)]
+    pending: BTreeMap<String, Option<(u64, String, i64)>>,
 }
 
 /// Path, size, checksum and time of the object; stamp of the file, and whether it has the object's data.
@@ -71,13 +99,30 @@ struct Header {
 struct Line(String, u64, String, i64, Option<(Stamp, bool)>);
 
 impl Tree {
-    pub(crate) fn new(repository: &RepositoryName, commit: &CommitId, prefix: &PathPrefix) -> Self {
+    /// Returns the tree that a link names.
+    pub(crate) fn of(link: &Link) -> Self {
         Self {
-            repository: repository.as_str().to_owned(),
-            commit: commit.to_hex(),
-            prefix: prefix.as_str().to_owned(),
+            repository: link.source.repository.as_str().to_owned(),
+            commit: link.commit.to_hex(),
+            prefix: link.source.prefix.as_str().to_owned(),
         }
     }
+
+    pub(crate) fn commit(&self) -> Option<CommitId> {
+        self.commit.parse().ok()
+    }
+
+    /// Returns whether both are of one directory, in whichever commits.
+    pub(crate) fn is_same_directory(&self, other: &Self) -> bool {
+        (&self.repository, &self.prefix) == (&other.repository, &other.prefix)
+    }
+}
+
+fn birth(folder: &Path) -> Option<Birth> {
+    let found = fs::metadata(folder).ok()?;
+    let created =
+        found.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+    Some((found.ino(), u64::try_from(created.as_nanos()).unwrap_or_default()))
 }
 
 /// Returns the path, below the cache folder, of the index of the working copy in `folder`.
@@ -87,21 +132,71 @@ pub(crate) fn place(cache: &Path, folder: &Path) -> PathBuf {
 }
 
 impl Index {
-    /// Creates an empty index for `tree`.
-    pub(crate) fn new(tree: Tree) -> Self {
-        Self { tree, rows: BTreeMap::new(), toward: None, upload: None }
+    /// Creates an empty index for the working copy in `folder`.
+    pub(crate) fn new(link: &Link, folder: &Path) -> Self {
+        Self {
+            tree: Tree::of(link),
+            birth: birth(folder),
+            rows: Rows::new(),
+            is_complete: false,
+            toward: None,
+            pending: Targets::new(),
+            upload: None,
+            is_old_format: false,
+        }
+    }
+
+    /// Returns the versions of the rows.
+    pub(crate) fn files(&self) -> Files {
+        self.rows.iter().map(|(path, row)| (path.clone(), row.version.clone())).collect()
+    }
+
+    /// Returns where `files` differ from the rows.
+    pub(crate) fn differences(&self, files: Files) -> Targets {
+        let gone = self.rows.keys().filter(|path| !files.contains_key(*path));
+        let mut targets: Targets = gone.map(|path| (path.clone(), None)).collect();
+        let differs = |(path, version): &(String, Version)| {
+            self.rows.get(path).is_none_or(|row| row.version != *version)
+        };
+        targets.extend(files.into_iter().filter(differs).map(|(path, version)| (path, Some(version))));
+        targets
+    }
+
+    /// Sets or removes the row of a path. What is known of the file stays if the data is the same.
+    pub(crate) fn set(&mut self, path: String, version: Option<Version>) {
+        let old = self.rows.remove(&path);
+        if let Some(version) = version {
+            let seen = old.filter(|old| old.version.is_same_data(&version)).and_then(|old| old.seen);
+            self.rows.insert(path, Row { version, seen });
+        }
+    }
+
+    /// Returns whether the file with this stamp has the data of `version`, if its row tells.
+    pub(crate) fn knows(&self, path: &str, stamp: &Stamp, version: &Version) -> Option<bool> {
+        let row = self.rows.get(path).filter(|row| judge(row, stamp) == Verdict::Same)?;
+        Some(row.version.is_same_data(version))
     }
 
     /// Reads the index at `place`. Returns `None` if it is missing or invalid.
     pub(crate) fn load(place: &Path) -> Option<Self> {
         let text = fs::read_to_string(place).ok()?;
         let (header, lines) = text.split_once('\n')?;
-        let header: Header = serde_json::from_str(header).ok()?;
-        let rows: BTreeMap<String, Row> = lines.lines().map(read).collect::<Option<_>>()?;
+        let Header { format, tree, toward, upload, rows: count, birth, is_complete, pending } =
+            serde_json::from_str(header).ok()?;
+        let mut rows: Rows = lines.lines().map(read).collect::<Option<_>>()?;
         // A crash may have truncated it.
-        let is_whole = header.format == FORMAT && rows.len() == header.rows;
-        let Header { tree, toward, upload, .. } = header;
-        is_whole.then_some(Self { tree, rows, toward, upload })
+        if ![FORMAT, OLD_FORMAT].contains(&format) || rows.len() != count {
+            return None;
+        }
+        let is_old_format = format == OLD_FORMAT;
+        if is_old_format {
+            rows.values_mut()
+                .for_each(|row| row.seen = row.seen.filter(|seen| !seen.stamp.is_whole_second()));
+        }
+        let toward = toward.map(|commit| commit.parse()).transpose().ok()?;
+        let version = |(size, checksum, modified)| Version { size, checksum, modified };
+        let pending = pending.into_iter().map(|(path, target)| (path, target.map(version))).collect();
+        Some(Self { tree, birth, rows, is_complete, toward, pending, upload, is_old_format })
     }
 
     /// Writes the index to `place`.
@@ -118,12 +213,23 @@ impl Index {
         writer.into_inner().map_err(io::IntoInnerError::into_error)?.persist(place)?;
         Ok(())
     }
-}
 
-impl Index {
     fn header(&self) -> Header {
-        let (tree, toward, upload) = (self.tree.clone(), self.toward.clone(), self.upload.clone());
-        Header { format: FORMAT, tree, toward, upload, rows: self.rows.len() }
+        let stored = |Version { size, checksum, modified }| (size, checksum, modified);
+        Header {
+            format: FORMAT,
+            tree: self.tree.clone(),
+            toward: self.toward.map(|commit| commit.to_hex()),
+            upload: self.upload.clone(),
+            rows: self.rows.len(),
+            birth: self.birth,
+            is_complete: self.is_complete,
+            pending: self
+                .pending
+                .iter()
+                .map(|(path, target)| (path.clone(), target.clone().map(stored)))
+                .collect(),
+        }
     }
 }
 
@@ -149,11 +255,22 @@ mod tests {
     }
 
     fn index() -> Index {
-        let (repository, prefix) = (RepositoryName::new("lake").unwrap(), PathPrefix::new("a/").unwrap());
-        let tree = Tree::new(&repository, &CommitId::from_bytes([1; 32]), &prefix);
+        let commit = CommitId::from_bytes([1; 32]);
+        let tree = Tree { repository: "lake".to_owned(), commit: commit.to_hex(), prefix: "a/".to_owned() };
         let rows = [("a\n\"é", row("1", None)), ("b", row("1", Some(true))), ("c", row("1", Some(false)))];
         let rows = rows.into_iter().map(|(path, row)| (path.to_owned(), row)).collect();
-        Index { tree, rows, toward: Some("c".to_owned()), upload: Some("b".to_owned()) }
+        let pending = [("b".to_owned(), None), ("d".to_owned(), Some(row("2", None).version))].into();
+        let (toward, upload) = (Some(commit), Some("b".to_owned()));
+        Index {
+            tree,
+            birth: Some((1, 2)),
+            rows,
+            is_complete: true,
+            toward,
+            pending,
+            upload,
+            is_old_format: false,
+        }
     }
 
     #[test]
@@ -163,6 +280,18 @@ mod tests {
         assert_eq!(Index::load(&place), None);
         index().save(&place).unwrap();
         assert_eq!(Index::load(&place), Some(index()));
+    }
+
+    /// The file is of a folder in which `a` and `b` were swapped, and `c` was committed.
+    #[test]
+    fn format_1_is_read_without_the_stamps_that_were_trusted_for_their_time() {
+        let place = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&place, include_str!("index-format-1.jsonl")).unwrap();
+        let index = Index::load(place.path()).unwrap();
+        let known = index.rows.iter().map(|(path, row)| (path.as_str(), row.seen.is_some()));
+        assert!(known.eq([("a", false), ("b", false), ("c", true)]), "{index:?}");
+        assert_eq!(index.rows["a"].version.checksum, "c4ca4238a0b923820dcc509a6f75849b");
+        assert!(index.is_old_format && !index.is_complete && index.toward.is_none());
     }
 
     #[test]

@@ -7,12 +7,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use braid_client::Client;
-use braid_types::{CommitId, PathPrefix, RefExpression, RepositoryName};
+use braid_types::{CommitId, PathPrefix, Random, RefExpression, RepositoryName};
 
 use crate::failure::Failure;
-
-/// The file's name.
-pub(crate) const LINK_FILE: &str = ".lakefs_ref.yaml";
+use crate::transfer::{LINK_FILE, temporary_name};
 
 const SCHEME: &str = "lakefs://";
 
@@ -88,13 +86,17 @@ impl Link {
     }
 
     /// Writes the file atomically.
-    pub(crate) fn write(&self, folder: &Path) -> Result<(), Failure> {
-        let written = tempfile::Builder::new().prefix(LINK_FILE).tempfile_in(folder).and_then(|mut file| {
-            file.write_all(self.text().as_bytes())?;
-            let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
-            file.as_file().set_permissions(mode)?;
-            Ok(file.persist(folder.join(LINK_FILE))?)
-        });
+    pub(crate) fn write(&self, folder: &Path, random: &dyn Random) -> Result<(), Failure> {
+        let name = temporary_name(random);
+        let written =
+            tempfile::Builder::new().prefix(&name).rand_bytes(0).tempfile_in(folder).and_then(|mut file| {
+                file.write_all(self.text().as_bytes())?;
+                let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
+                file.as_file().set_permissions(mode)?;
+                // Nothing can rebuild a link that a power loss has emptied.
+                file.as_file().sync_data()?;
+                Ok(file.persist(folder.join(LINK_FILE))?)
+            });
         written.map_err(Failure::local(format!("write '{}'", folder.join(LINK_FILE).display())))?;
         Ok(())
     }
@@ -222,7 +224,7 @@ mod tests {
         let refused = Link::find(&below).unwrap_err().to_string();
         assert!(refused.contains("is not in a working copy"), "{refused}");
         let written = link("lakefs://lake/main/");
-        written.write(folder.path()).unwrap();
+        written.write(folder.path(), &braid_types::SeededRandom::new(1)).unwrap();
         assert_eq!(Link::find(&below).unwrap(), (folder.path().canonicalize().unwrap(), written));
     }
 }

@@ -1,32 +1,43 @@
 //! Working copies: folders that follow a directory of a branch, a tag or a commit.
 //!
 //! A *link* file in the folder records its source and the commit that it was last updated to. An *index* in
-//! the user's cache records that commit's objects and the stamps of the files at the last comparison.
-//! *Changes* are the folder's differences from the commit. To update (*bring*) a folder to another commit,
-//! the recorded commit, the folder and the other commit are compared, and the resulting *plan* is applied.
-//! Clone, pull and checkout all work this way.
+//! the user's cache has a *row* for each file: the version that the file came from, and its stamp at the last
+//! comparison. *Changes* are the folder's differences from the rows. To update (*bring*) a folder to another
+//! commit, the rows, the folder and that commit are compared, and the resulting *plan* is applied. Clone, pull
+//! and checkout all work this way.
+//!
+//! An update moves the rows on file by file. Wherever it stops, they tell local changes from downloads, so the
+//! next update may go to any commit, and needs no other.
 
+mod attributes;
 mod bring;
 mod carry_out;
 mod changes;
+mod compare;
 mod copy;
 mod decide;
+mod disk;
 mod index;
 mod link;
 mod names;
+mod paths;
 mod plan;
 mod publish;
+mod put_back;
+mod recover;
 mod remote;
 mod scan;
 mod stamp;
 mod version;
 
-pub(crate) use bring::{Goal, UpdateContext, UpdateResult};
+pub(crate) use bring::{Goal, Preview};
 pub(crate) use changes::{Change, Changes};
-pub(crate) use copy::{CLONE, WorkingCopy};
+pub(crate) use copy::{Access, CLONE, WorkingCopy};
 pub(crate) use decide::Prefer;
-pub(crate) use index::Row;
+pub(crate) use index::Rows;
 pub(crate) use link::{Link, Source};
+pub(crate) use paths::{Paths, folder_around};
 pub(crate) use plan::Plan;
 pub(crate) use publish::Text;
+pub(crate) use remote::is_gone;
 pub(crate) use scan::Scan;

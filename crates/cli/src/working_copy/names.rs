@@ -1,20 +1,15 @@
-//! Rules for which objects become files of a working copy, and which files are ignored.
+//! Rules for which objects become files of a working copy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeSet, HashMap};
 
-use crate::transfer::LocalName;
-use crate::working_copy::index::Row;
-use crate::working_copy::link::LINK_FILE;
-use crate::working_copy::remote::Targets;
-
-/// File names that are never committed, in any folder. `lakectl local` ignores them too.
-const PASSED_OVER: [&str; 2] = [LINK_FILE, ".DS_Store"];
+use crate::transfer::{LocalName, folders_above, is_passed_over};
+use crate::working_copy::remote::Files;
 
 /// The local form of an object.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+enum Place {
     /// A file.
-    File(LocalName),
+    File,
     /// Silently omitted: a directory marker or an ignored name.
     Nowhere,
     /// A folder cannot hold it, for this reason.
@@ -22,60 +17,88 @@ pub(crate) enum Place {
 }
 
 /// Returns the local form of the object at `path`, relative to the directory.
-pub(crate) fn place(path: &str, size: u64) -> Place {
+fn place(path: &str, size: u64) -> Place {
     let is_marker = path.is_empty() || (path.ends_with('/') && size == 0);
     if is_marker || is_passed_over(path) {
         return Place::Nowhere;
     }
     match LocalName::new(path) {
-        Ok(name) => Place::File(name),
+        Ok(_) => Place::File,
         Err(refusal) => Place::Unfit(refusal.to_string()),
     }
 }
 
-/// Returns whether the file at `path`, relative to the folder, belongs to a tool and not to the user's data.
-pub(crate) fn is_passed_over(path: &str) -> bool {
-    let name = path.rsplit('/').next().unwrap_or(path);
-    PASSED_OVER.contains(&name) || path.split('/').any(|part| part == ".git")
-}
-
-/// Removes from `targets` the paths that a folder with these `rows` cannot hold, and returns them with the
-/// reasons. If both `a` and `a/b` are objects, `a` becomes the file.
-pub(crate) fn leave_out(rows: &BTreeMap<String, Row>, targets: &mut Targets) -> Vec<(String, String)> {
-    let is_file = |path: &str| match targets.get(path) {
-        Some(target) => target.is_some(),
-        None => rows.contains_key(path),
-    };
+/// Removes from `files` those that a folder cannot hold. Returns them with the reasons, except markers and
+/// files of tools. Of two that cannot be in a folder together, the first in the order of paths stays.
+pub(crate) fn leave_out(files: &mut Files, ignores_case: bool) -> Vec<(String, String)> {
+    let (mut taken, mut spellings) = (BTreeSet::new(), Spellings::default());
     let mut left_out = Vec::new();
-    for (path, target) in targets.iter().filter_map(|(path, target)| Some((path, target.as_ref()?))) {
-        let above = path.match_indices('/').map(|(at, _)| &path[..at]).find(|above| is_file(above));
-        match (place(path, target.size), above) {
-            (Place::Unfit(reason), _) => left_out.push((path.clone(), reason)),
-            (Place::Nowhere, _) => left_out.push((path.clone(), String::new())),
-            (Place::File(_), Some(above)) => left_out.push((path.clone(), under_file(above))),
-            (Place::File(_), None) => {
-                let below = format!("{path}/");
-                let rows = rows.range(below.clone()..).map(|(row, _)| row);
-                let rows =
-                    rows.take_while(|row| row.starts_with(&below)).filter(|row| !targets.contains_key(*row));
-                left_out.extend(rows.map(|row| (row.clone(), under_file(path))));
-            }
+    for (path, version) in files.iter() {
+        let reason =
+            match (place(path, version.size), folders_above(path).find(|above| taken.contains(above))) {
+                (Place::Nowhere, _) => Some(String::new()),
+                (Place::Unfit(reason), _) => Some(reason),
+                (Place::File, Some(file)) => {
+                    Some(format!("'{file}' is an object too, and cannot be both a file and a folder"))
+                }
+                (Place::File, None) if ignores_case => spellings.take(path).map(|first| {
+                    format!("this disk cannot tell it from '{first}', as it ignores letter case")
+                }),
+                (Place::File, None) => None,
+            };
+        match reason {
+            Some(reason) => left_out.push((path.clone(), reason)),
+            None => drop(taken.insert(path.as_str())),
         }
     }
-    for (path, _) in &left_out {
-        targets.insert(path.clone(), None);
-    }
-    left_out.retain(|(_, reason)| !reason.is_empty());
+    left_out.retain(|(path, reason)| files.remove(path).is_some() && !reason.is_empty());
     left_out
 }
 
-fn under_file(file: &str) -> String {
-    format!("'{file}' is an object too, and cannot be both a file and a folder")
+/// Paths of files and folders, by their form in lower case.
+#[derive(Default)]
+struct Spellings<'a>(HashMap<String, &'a str>);
+
+impl<'a> Spellings<'a> {
+    /// Adds `path` and the folders above it, unless one of them is known in another spelling. Returns that.
+    fn take(&mut self, path: &'a str) -> Option<&'a str> {
+        let parts = folders_above(path).chain([path]);
+        parts
+            .map(|part| (*self.0.entry(part.to_lowercase()).or_insert(part), part))
+            .find_map(|(first, part)| (first != part).then_some(first))
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::transfer::LINK_FILE;
+    use crate::working_copy::version::Version;
+
+    fn left_out(paths: &[&str], ignores_case: bool) -> Vec<String> {
+        let version = Version { size: 1, checksum: String::new(), modified: 0 };
+        let mut files: Files = paths.iter().map(|path| (path.to_string(), version.clone())).collect();
+        let left_out = leave_out(&mut files, ignores_case);
+        assert_eq!(files.len() + left_out.len(), paths.len());
+        left_out.into_iter().map(|(path, reason)| format!("{path}: {reason}")).collect()
+    }
+
+    #[test]
+    fn twins_in_letter_case_are_left_out_where_the_disk_cannot_tell_them_apart() {
+        let paths = ["Cats/a", "Cats/c", "FILE", "cats/b", "file", "file2", "\u{c9}", "\u{e9}/x"];
+        assert_eq!(left_out(&paths, false), [""; 0]);
+        let twins = [("cats/b", "Cats"), ("file", "FILE"), ("\u{e9}/x", "\u{c9}")];
+        let twin = |(path, first)| {
+            format!("{path}: this disk cannot tell it from '{first}', as it ignores letter case")
+        };
+        assert_eq!(left_out(&paths, true), twins.map(twin));
+    }
+
+    #[test]
+    fn a_file_wins_over_a_folder() {
+        let reason = "'a' is an object too, and cannot be both a file and a folder";
+        assert_eq!(left_out(&["a", "a-b", "a/b/c"], false), [format!("a/b/c: {reason}")]);
+    }
 
     #[test]
     fn markers_and_files_of_tools_are_not_missed() {
@@ -83,7 +106,7 @@ mod tests {
             assert_eq!(place(path, size), Place::Nowhere, "{path}");
         }
         for path in ["a/b", ".hidden", ".gitignore", "a.git/b"] {
-            assert!(matches!(place(path, 0), Place::File(_)), "{path}");
+            assert!(place(path, 0) == Place::File, "{path}");
         }
         for path in ["a/", "/a", "../a", "a//b"] {
             assert!(matches!(place(path, 1), Place::Unfit(_)), "{path}");

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::transfer::is_of_git;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::decide::{Prefer, Step, step};
-use crate::working_copy::index::Row;
+use crate::working_copy::index::Rows;
 use crate::working_copy::remote::Targets;
 use crate::working_copy::version::Version;
 
@@ -15,10 +16,23 @@ pub(crate) struct Plan {
     pub(crate) fetch: BTreeMap<String, Version>,
     /// Files to delete.
     pub(crate) delete: BTreeSet<String>,
+    /// Folders in the way of a file, which have no files left after the deletions.
+    pub(crate) clear: BTreeSet<String>,
     /// Paths at which local changes would be lost. The plan may be applied only if there are none.
     pub(crate) conflicts: BTreeSet<String>,
     /// Local changes that are preserved.
     pub(crate) kept: BTreeSet<String>,
+}
+
+/// Something on the disk that keeps files from being written.
+#[derive(Debug)]
+pub(crate) struct Obstacle {
+    /// Its path, if it is a folder.
+    pub(crate) folder: Option<String>,
+    /// All that it consists of, except folders.
+    pub(crate) files: Vec<String>,
+    /// The files that it is in the way of.
+    pub(crate) blocks: Vec<String>,
 }
 
 /// The content of a path, compared by data only.
@@ -40,7 +54,7 @@ impl PartialEq for Data<'_> {
 /// differs or is absent in the target. `changes` are the local changes since the rows; those that `are_alike`
 /// already have the target's data.
 pub(crate) fn plan(
-    rows: &BTreeMap<String, Row>,
+    rows: &Rows,
     changes: &Changes,
     targets: &Targets,
     are_alike: &BTreeSet<String>,
@@ -68,7 +82,6 @@ pub(crate) fn plan(
             (Step::Conflict, _) => drop(plan.conflicts.insert(path)),
         }
     }
-    plan.make_way(changes, prefer);
     plan
 }
 
@@ -78,30 +91,26 @@ impl Plan {
         self.fetch.is_empty() && self.delete.is_empty()
     }
 
-    /// Resolves clashes between a file and a folder at the same path: the local one is either reported as a
-    /// conflict or deleted.
-    fn make_way(&mut self, changes: &Changes, prefer: Prefer) {
-        let stays = |path: &&String| changes.get(*path).is_some_and(|change| *change != Change::Removed);
-        let staying: BTreeSet<String> = self.kept.iter().filter(stays).cloned().collect();
-        let mut in_the_way = BTreeSet::new();
-        for path in self.fetch.keys() {
-            in_the_way.extend(clashing(&staying, path));
-        }
-        for path in in_the_way {
-            self.kept.remove(&path);
-            let is_given_up = matches!(prefer, Prefer::Target | Prefer::TargetEverywhere);
-            let set = if is_given_up { &mut self.delete } else { &mut self.conflicts };
-            set.insert(path);
+    /// Decides about what is in the way of the files to write, unless it is deleted anyway. If the folder wins,
+    /// these files are not written, and count as removed.
+    pub(crate) fn make_way(&mut self, obstacles: Vec<Obstacle>, prefer: Prefer) {
+        for Obstacle { folder, mut files, blocks } in obstacles {
+            files.retain(|file| !self.delete.contains(file));
+            if prefer == Prefer::Folder && !files.is_empty() {
+                blocks.iter().for_each(|path| drop(self.fetch.remove(path)));
+                self.kept.extend(blocks);
+                continue;
+            }
+            for file in files {
+                self.kept.remove(&file);
+                let is_given_up =
+                    matches!(prefer, Prefer::Target | Prefer::TargetEverywhere) && !is_of_git(&file);
+                let set = if is_given_up { &mut self.delete } else { &mut self.conflicts };
+                set.insert(file);
+            }
+            self.clear.extend(folder);
         }
     }
-}
-
-/// Returns those of `files` that cannot coexist with a file at `path`.
-fn clashing(files: &BTreeSet<String>, path: &str) -> Vec<String> {
-    let above = path.match_indices('/').map(|(at, _)| &path[..at]).filter(|above| files.contains(*above));
-    let folder = format!("{path}/");
-    let below = files.range(folder.clone()..).take_while(|file| file.starts_with(&folder));
-    above.map(str::to_owned).chain(below.cloned()).collect()
 }
 
 #[cfg(test)]
@@ -109,7 +118,15 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::transfer::folders_above;
+    use crate::working_copy::index::Row;
     use crate::working_copy::stamp::Stamp;
+
+    /// Returns those of `files` that cannot coexist with a file at `path`.
+    fn clashing(files: &BTreeSet<String>, path: &str) -> Vec<String> {
+        let is_above = |one: &str, other: &str| folders_above(other).any(|above| above == one);
+        files.iter().filter(|file| is_above(file, path) || is_above(path, file)).cloned().collect()
+    }
 
     const STAMP: Stamp = Stamp { size: 1, modified: 0, touched: 0, inode: 0 };
 
@@ -141,7 +158,14 @@ mod tests {
                 alike.insert(path.clone());
             }
         }
-        let plan = plan(&rows.collect(), &changes, &targets, &alike, prefer);
+        let mut plan = plan(&rows.collect(), &changes, &targets, &alike, prefer);
+        let names = folder.keys().cloned().collect();
+        let obstacle = |path: &String| Obstacle {
+            folder: None,
+            files: clashing(&names, path),
+            blocks: vec![path.clone()],
+        };
+        plan.make_way(plan.fetch.keys().map(obstacle).collect(), prefer);
         let mut files = folder.clone();
         files.retain(|path, _| !plan.delete.contains(path));
         files.extend(plan.fetch.keys().map(|path| (path.clone(), target[path])));
@@ -162,9 +186,17 @@ mod tests {
             assert!(refused.conflicts.iter().eq(files(folder).keys()), "{refused:?}");
             let (forced, _) = moved(&files(""), &files(folder), &files(target), Prefer::Target);
             assert_eq!(forced, files(target));
+            let (kept, plan) = moved(&files(""), &files(folder), &files(target), Prefer::Folder);
+            assert_eq!((kept, plan.conflicts), (files(folder), BTreeSet::new()));
         }
         let (swapped, plan) = moved(&files("a=1"), &files("a=1"), &files("a/b=2"), Prefer::Neither);
         assert_eq!((swapped, plan.conflicts), (files("a/b=2"), BTreeSet::new()));
+    }
+
+    #[test]
+    fn no_force_deletes_a_git_repository() {
+        let (_, plan) = moved(&files(""), &files("a/.git/HEAD=u"), &files("a=t"), Prefer::TargetEverywhere);
+        assert!(plan.conflicts.iter().eq(["a/.git/HEAD"]) && plan.delete.is_empty(), "{plan:?}");
     }
 
     #[test]

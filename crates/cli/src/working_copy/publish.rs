@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_client::{
-    Client, CommitBranch, CommitInfo, CommitSet, CreateBranch, DiffBranch, DiffItem, Entries, Merge,
-    MergeStrategy, ResetScope, SetMember, UploadOptions,
+    CommitBranch, CommitInfo, CommitSet, CreateBranch, DiffBranch, DiffItem, Entries, Merge, MergeStrategy,
+    ResetScope, SetMember, UploadOptions,
 };
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, limits};
 use futures::TryStreamExt;
@@ -16,14 +16,13 @@ use tokio::sync::Semaphore;
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::{LocalFile, Meter, Sending, Skip, Tally, UploadLog, send_files};
+use crate::transfer::{Attributes, LINK_FILE, LocalFile, Meter, Sending, Skip, Tally, UploadLog, send_files};
 use crate::working_copy::WorkingCopy;
-use crate::working_copy::bring::UpdateContext;
+use crate::working_copy::attributes::attributes_of;
 use crate::working_copy::changes::{Change, Changes};
-use crate::working_copy::index::Row;
-use crate::working_copy::link::{LINK_FILE, Source};
-use crate::working_copy::remote::named;
-use crate::working_copy::scan::has_data;
+use crate::working_copy::compare::{Likeness, Pair};
+use crate::working_copy::link::Source;
+use crate::working_copy::remote::{self, named};
 use crate::working_copy::stamp::Stamp;
 use crate::working_copy::version::Version;
 
@@ -38,15 +37,13 @@ impl WorkingCopy {
     /// Returns the branch that the folder follows.
     ///
     /// # Errors
-    /// [`Failure::Unfit`] if it follows a tag or a commit, or if an unfinished operation must be completed
-    /// first.
-    pub(crate) async fn branch(&self, client: &Client) -> Result<BranchName, Failure> {
-        let source = &self.link.source;
-        let unfinished = self.link.unfinished.as_str();
-        if !matches!(unfinished, "" | "commit") {
-            return Err(Failure::Unfit(format!(
-                "the last {unfinished} was interrupted: `braid pull` finishes it"
-            )));
+    /// [`Failure::Unfit`] if it follows a tag or a commit, or if a clone or a checkout must be finished first.
+    pub(crate) async fn branch(&self) -> Result<BranchName, Failure> {
+        let (client, source) = (&self.client, &self.link.source);
+        if let Some(way_out) =
+            self.way_out().filter(|_| !matches!(&*self.link.unfinished, "" | "commit" | "pull"))
+        {
+            return Err(Failure::Unfit(way_out));
         }
         let no_branch = || {
             Failure::Unfit(format!(
@@ -62,40 +59,60 @@ impl WorkingCopy {
         }
     }
 
-    /// Commits the folder's `changes` since the recorded commit. The caller must then update the folder to
-    /// the new commit.
+    /// Commits `changes`, with `attributes` for some of the files. The caller must then call
+    /// [`Self::take_commit`].
     ///
     /// # Errors
-    /// `dirty_branch`, `protected_branch`; [`Failure::Unfit`] if a file cannot be uploaded, or if the branch changed the same
-    /// paths meanwhile. Nothing is committed then.
+    /// [`Failure::Unfit`] if a file cannot be uploaded, or if the branch changed the same paths meanwhile.
+    /// Nothing is committed then.
     pub(crate) async fn publish(
         &mut self,
         branch: &BranchName,
-        changes: &Changes,
+        (changes, attributes): (&Changes, &BTreeMap<String, Attributes>),
         text: Text,
-        means: &UpdateContext<'_>,
+        parallel: usize,
         (tally, console): (&mut Tally, &mut Console),
     ) -> Result<CommitInfo, Failure> {
-        self.check_branch(branch, means.client).await?;
-        let upload = self.upload_branch(means).await?;
-        let staged = self.staged(&upload, changes, means).await?;
+        let upload = self.upload_branch().await?;
+        let staged = self.staged(&upload, changes, attributes, console).await?;
         let is_missing = |(path, _): &(&String, &Change)| !staged.contains(*path);
         let missing: Vec<(&String, &Change)> = changes.iter().filter(is_missing).collect();
-        self.send(&upload, &missing, means, tally, console).await?;
+        self.send(&upload, &missing, attributes, parallel, tally, console).await?;
         if tally.failed() > 0 {
             let message =
                 "nothing was committed, because some files could not be uploaded: run `braid commit` again";
             return Err(Failure::Unfit(message.into()));
         }
-        let commit = self.merge(branch, &upload, text, means.client).await?;
-        self.sent =
-            changes.iter().filter_map(|(path, change)| Some((path.clone(), change.stamp()?))).collect();
-        self.drop_upload(means.client).await;
-        Ok(commit)
+        self.merge(branch, &upload, text).await
     }
 
-    /// Fails early in the cases where the merge would fail after the upload.
-    async fn check_branch(&self, branch: &BranchName, client: &Client) -> Result<(), Failure> {
+    /// Moves the rows of the committed `changes` on, so that an edit during the upload is a change and no
+    /// conflict. Returns whether the folder is then at the commit, which may follow commits of others.
+    pub(crate) async fn take_commit(
+        &mut self,
+        commit: &CommitInfo,
+        changes: &Changes,
+    ) -> Result<bool, Failure> {
+        self.drop_upload().await;
+        let targets = remote::changes(&self.client, &self.link.source, &self.link.commit, &commit.id).await?;
+        // A file that goes may make room for an object that was left out.
+        let is_all = self.index.is_complete && targets.keys().all(|path| changes.contains_key(path));
+        (self.index.toward, self.is_unsaved) = (Some(commit.id), true);
+        for (path, target) in targets {
+            let Some(change) = changes.get(&path) else { continue };
+            self.written.extend(change.stamp().map(|stamp| (path.clone(), stamp)));
+            self.index.set(path, target);
+        }
+        match is_all {
+            true => self.arrive(self.link.source.clone(), commit.id)?,
+            false => self.save_index(),
+        }
+        Ok(is_all)
+    }
+
+    /// Fails in the cases where the merge would fail after the upload. Changes nothing.
+    pub(crate) async fn check_branch(&self, branch: &BranchName) -> Result<(), Failure> {
+        let client = &self.client;
         let Source { repository, prefix, .. } = &self.link.source;
         // A protected branch accepts merges but not commits. This call deletes nothing, but is rejected as a
         // commit would be.
@@ -104,12 +121,12 @@ impl WorkingCopy {
             Err(error) if error.code() != Code::PreconditionFailed => return Err(error.into()),
             _ => {}
         }
-        match self.uncommitted(branch, client).try_next().await? {
+        match self.uncommitted(branch).try_next().await? {
             None => Ok(()),
             Some(change) => {
                 let path = path_of(&change);
                 let message =
-                    format!("branch '{branch}' has someone else's uncommitted changes, such as '{path}'");
+                    format!("branch '{branch}' has uncommitted changes on the server, such as '{path}'");
                 Err(Error::new(Code::DirtyBranch, branch.as_str(), message).into())
             }
         }
@@ -117,31 +134,31 @@ impl WorkingCopy {
 
     /// Returns the hidden branch to upload changes to. Reuses that of an interrupted commit if it starts at
     /// the recorded commit.
-    async fn upload_branch(&mut self, means: &UpdateContext<'_>) -> Result<BranchName, Failure> {
+    async fn upload_branch(&mut self) -> Result<BranchName, Failure> {
         let repository = self.link.source.repository.clone();
         if let Some(name) = self.index.upload.clone() {
             let name = BranchName::new(name)?;
-            match means.client.get_branch(&repository, &name).await {
+            match self.client.get_branch(&repository, &name).await {
                 Ok(found) if found.commit_id == self.link.commit => return Ok(name),
-                _ => self.drop_upload(means.client).await,
+                _ => self.drop_upload().await,
             }
         }
-        let name = BranchName::new(format!("working-copy-{}", hex::encode(means.random.bytes::<8>())))?;
-        let source = named(&self.link.commit)?;
-        means
-            .client
-            .create_branch(CreateBranch { repository, name: name.clone(), source, hidden: true })
-            .await?;
+        let name = BranchName::new(format!("working-copy-{}", hex::encode(self.random.bytes::<8>())))?;
+        // Recorded first: a branch that no index knows is never deleted.
         self.index.upload = Some(name.as_str().to_owned());
         self.save_index();
+        let source = named(&self.link.commit)?;
+        self.client
+            .create_branch(CreateBranch { repository, name: name.clone(), source, hidden: true })
+            .await?;
         Ok(name)
     }
 
     /// Deletes the hidden branch, if there is one. A failure is ignored: a leftover branch is harmless.
-    pub(crate) async fn drop_upload(&mut self, client: &Client) {
-        if let Some(Ok(name)) = self.index.upload.take().map(BranchName::new) {
-            let _ = client.delete_branch(&self.link.source.repository, &name).await;
-            self.save_index();
+    pub(crate) async fn drop_upload(&mut self) {
+        if let Some(Ok(name)) = self.index.upload.clone().map(BranchName::new) {
+            let _ = self.client.delete_branch(&self.link.source.repository, &name).await;
+            (self.index.upload, self.is_unsaved) = (None, true);
         }
     }
 
@@ -150,35 +167,40 @@ impl WorkingCopy {
         &self,
         upload: &BranchName,
         changes: &Changes,
-        means: &UpdateContext<'_>,
+        attributes: &BTreeMap<String, Attributes>,
+        console: &mut Console,
     ) -> Result<BTreeSet<String>, Failure> {
-        let (mut staged, now) = (BTreeSet::new(), means.clock.now());
-        let prefix = self.link.source.prefix.as_str();
-        let mut items = self.uncommitted(upload, means.client);
+        let Source { repository, prefix, .. } = &self.link.source;
+        let (mut staged, mut found, mut pairs) = (BTreeSet::new(), Vec::new(), Vec::new());
+        let mut items = self.uncommitted(upload);
         while let Some(DiffItem::Entry(entry)) = items.try_next().await? {
-            let path = entry.path.as_str().strip_prefix(prefix).unwrap_or_default();
-            let version = entry.right.map(|object| Version::of(&object.entry));
-            let is_staged = match (changes.get(path), version) {
-                (Some(Change::Removed), None) => true,
-                (Some(Change::Added(stamp) | Change::Modified(stamp)), Some(version)) => {
-                    version.modified == stamp.modified_seconds()
-                        && has_data(&self.folder, path, &Row { version, seen: None }, stamp, now).await?
+            let path = entry.path.as_str().strip_prefix(prefix.as_str()).unwrap_or_default().to_owned();
+            match (changes.get(&path).map(Change::stamp), &entry.right) {
+                (Some(None), None) => drop(staged.insert(path.clone())),
+                (Some(Some(stamp)), Some(object)) => {
+                    let (version, wanted) = (Version::of(&object.entry), attributes.get(&path).cloned());
+                    let has_metadata =
+                        attributes_of(&object.entry).metadata == wanted.unwrap_or_default().metadata;
+                    if has_metadata && version.modified == stamp.modified_seconds() {
+                        pairs.push(Pair { path: path.clone(), stamp, version });
+                    }
                 }
-                _ => false,
-            };
-            if is_staged {
-                staged.insert(path.to_owned());
-            } else {
-                let (repository, scope) = (&self.link.source.repository, ResetScope::Path(entry.path));
-                means.client.reset_branch(repository, upload, scope).await?;
+                _ => {}
             }
+            found.push((path, entry.path));
+        }
+        let take = |pair: Pair, likeness| staged.extend((likeness == Likeness::Same).then_some(pair.path));
+        let meter = |bytes| Meter::start(console, Some(bytes));
+        self.comparer(RefExpression::parse(upload.as_str())?).compare_all(pairs, meter, take).await?;
+        for (_, object) in found.into_iter().filter(|(path, _)| !staged.contains(path)) {
+            self.client.reset_branch(repository, upload, ResetScope::Path(object)).await?;
         }
         Ok(staged)
     }
 
-    fn uncommitted(&self, branch: &BranchName, client: &Client) -> Entries<DiffItem> {
+    fn uncommitted(&self, branch: &BranchName) -> Entries<DiffItem> {
         let (repository, branch) = (self.link.source.repository.clone(), branch.clone());
-        client.diff_branch(DiffBranch {
+        self.client.diff_branch(DiffBranch {
             repository,
             branch,
             prefix: PathPrefix::default(),
@@ -191,16 +213,18 @@ impl WorkingCopy {
         &self,
         upload: &BranchName,
         changes: &[(&String, &Change)],
-        means: &UpdateContext<'_>,
+        attributes: &BTreeMap<String, Attributes>,
+        parallel: usize,
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {
         let Source { repository, prefix, .. } = &self.link.source;
-        let (mut files, mut gone) = (Vec::new(), Vec::new());
+        let (mut files, mut gone, mut by_object) = (Vec::new(), Vec::new(), BTreeMap::new());
         for (path, change) in changes {
             let object = ObjectPath::new(format!("{prefix}{path}"))?;
             match change.stamp() {
                 Some(Stamp { size, .. }) => {
+                    by_object.extend(attributes.get(*path).map(|own| (object.clone(), own.clone())));
                     files.push((object, LocalFile { path: self.folder.join(path), size, follow: false }));
                 }
                 None => gone.push(object),
@@ -208,23 +232,25 @@ impl WorkingCopy {
         }
         let bytes = files.iter().map(|(_, file)| file.size).sum();
         let sending = Sending {
-            client: means.client,
+            client: &self.client,
             repository,
             branch: upload,
             content_type: None,
             options: UploadOptions::default(),
+            attributes: by_object,
+            dry_run: false,
             skip: Skip::Nothing,
             notes_times: true,
             meter: Meter::start(console, Some(bytes)),
-            parallel: means.parallel,
-            permits: Semaphore::new(means.parallel),
+            parallel,
+            permits: Semaphore::new(parallel),
             log: UploadLog::default(),
         };
         let sent = Box::pin(send_files(&sending, files, tally, console)).await;
         console.bar.finish_and_clear();
         sent?;
         for gone in gone.chunks(limits::TRANSACTION_OPERATIONS) {
-            means.client.delete_objects(repository, upload, gone.to_vec()).await?;
+            self.client.delete_objects(repository, upload, gone.to_vec()).await?;
         }
         Ok(())
     }
@@ -235,7 +261,6 @@ impl WorkingCopy {
         branch: &BranchName,
         upload: &BranchName,
         text: Text,
-        client: &Client,
     ) -> Result<CommitInfo, Failure> {
         let repository = self.link.source.repository.clone();
         let Text { message, metadata } = text;
@@ -258,7 +283,7 @@ impl WorkingCopy {
             allow_empty: false,
         };
         let members = vec![SetMember::Commit(commit), SetMember::Merge(merge)];
-        match client.commit_set(CommitSet { members }).await {
+        match self.client.commit_set(CommitSet { members }).await {
             Ok(mut commits) => Ok(commits.pop().expect("there is a commit for each member")),
             Err(error) if error.code() == Code::MergeConflict => Err(Failure::Unfit(format!(
                 "'{branch}' changed the same paths meanwhile, so nothing was committed: `braid pull` shows which"

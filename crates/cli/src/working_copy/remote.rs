@@ -1,19 +1,73 @@
 //! The contents of a directory in a commit, and its changes between two commits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, Object, StreamObjects, resumed};
-use braid_types::{CommitId, Error, RefExpression};
-use futures::TryStreamExt;
+use braid_types::{Code, CommitId, Entry, Error, ObjectPath, RefExpression};
+use futures::{StreamExt, TryStreamExt, stream};
 
+use crate::transfer::path_of_item;
 use crate::working_copy::link::Source;
 use crate::working_copy::version::Version;
 
 /// The target commit's version of each changed path; `None` if the path is absent there.
 pub(crate) type Targets = BTreeMap<String, Option<Version>>;
 
-/// Returns every file of the directory, by path relative to it.
-pub(crate) async fn files(client: &Client, source: &Source, commit: &CommitId) -> Result<Targets, Error> {
+/// The versions of a directory's objects, by path relative to it.
+pub(crate) type Files = BTreeMap<String, Version>;
+
+/// Number of objects that are asked for concurrently.
+const ASKED_AT_A_TIME: usize = 16;
+
+/// Returns whether to ask for `wanted` of `all` objects one by one, instead of listing all.
+pub(crate) fn is_few(wanted: usize, all: usize) -> bool {
+    wanted <= 200.max(all / 10)
+}
+
+/// Returns whether `error` says that a commit has expired, or does not exist.
+pub(crate) fn is_gone(error: &Error) -> bool {
+    matches!(
+        error.code(),
+        Code::DataNotFound | Code::CommitNotFound | Code::RefNotFound | Code::MetarangeNotFound
+    )
+}
+
+/// Returns every file of the directory.
+pub(crate) async fn files(client: &Client, source: &Source, commit: &CommitId) -> Result<Files, Error> {
+    let mut files = Files::new();
+    list(client, source, commit, |path, entry| drop(files.insert(path.to_owned(), Version::of(&entry))))
+        .await?;
+    Ok(files)
+}
+
+/// Returns the entries at `paths`, which are among `all` files of the directory.
+pub(crate) async fn entries(
+    client: &Client,
+    source: &Source,
+    commit: &CommitId,
+    paths: &BTreeSet<&str>,
+    all: usize,
+) -> Result<BTreeMap<String, Entry>, Error> {
+    if is_few(paths.len(), all) {
+        let reference = &named(commit)?;
+        let asked = stream::iter(paths).map(|path| async move {
+            let object = ObjectPath::existing(format!("{}{path}", source.prefix))?;
+            Ok(((*path).to_owned(), client.stat_object(&source.repository, reference, &object).await?.entry))
+        });
+        return asked.buffer_unordered(ASKED_AT_A_TIME).try_collect().await;
+    }
+    let mut entries = BTreeMap::new();
+    let take = |path: &str, entry| entries.extend(paths.contains(path).then(|| (path.to_owned(), entry)));
+    list(client, source, commit, take).await?;
+    Ok(entries)
+}
+
+async fn list(
+    client: &Client,
+    source: &Source,
+    commit: &CommitId,
+    mut take: impl FnMut(&str, Entry),
+) -> Result<(), Error> {
     let reference = named(commit)?;
     let open = |after| {
         client.stream_objects(StreamObjects {
@@ -24,16 +78,15 @@ pub(crate) async fn files(client: &Client, source: &Source, commit: &CommitId) -
             after,
         })
     };
-    let mut files = Targets::new();
     let mut items = std::pin::pin!(resumed(open, path_of_item));
     while let Some(item) = items.try_next().await? {
-        if let ListItem::Object(object) = item
-            && let Some((path, version)) = file(source, &object)
+        if let ListItem::Object(Object { path, entry, .. }) = item
+            && let Some(path) = path.as_str().strip_prefix(source.prefix.as_str())
         {
-            files.insert(path, Some(version));
+            take(path, entry);
         }
     }
-    Ok(files)
+    Ok(())
 }
 
 /// Returns the directory's changes between two commits.
@@ -79,13 +132,6 @@ pub(crate) fn named(commit: &CommitId) -> Result<RefExpression, Error> {
 fn file(source: &Source, object: &Object) -> Option<(String, Version)> {
     let path = object.path.as_str().strip_prefix(source.prefix.as_str())?;
     Some((path.to_owned(), Version::of(&object.entry)))
-}
-
-fn path_of_item(item: &ListItem) -> &str {
-    match item {
-        ListItem::Object(object) => object.path.as_str(),
-        ListItem::CommonPrefix(prefix) => prefix.as_str(),
-    }
 }
 
 fn path_of_change(item: &DiffItem) -> &str {

@@ -1,166 +1,146 @@
-//! Scanning a folder for files that differ from a commit. Data is read only if size and time are
-//! inconclusive.
+//! Scanning a folder for files that differ from their rows. A file is read unless its size or a known stamp
+//! tells.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use braid_client::Body;
 use braid_types::Time;
-use futures::{StreamExt, TryStreamExt, stream};
 use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
-use crate::transfer::{Found, Selection, walk};
-use crate::working_copy::changes::{Change, Changes, Compared, Verdict, compare, judge};
-use crate::working_copy::index::{Row, Seen};
-use crate::working_copy::names::is_passed_over;
+use crate::transfer::{
+    Found, IGNORE_FILE, Meter, Selection, file_name, folders_above, is_passed_over, is_temporary, walk,
+};
+use crate::working_copy::changes::{Change, Changes, Compared, compare};
+use crate::working_copy::compare::{Comparer, Likeness, Pair};
+use crate::working_copy::disk::{Disk, Entry};
+use crate::working_copy::index::{Rows, Seen};
 use crate::working_copy::stamp::Stamp;
-use crate::working_copy::version::Version;
-
-/// Number of files read concurrently.
-const READ_AT_A_TIME: usize = 8;
 
 /// Result of scanning a folder.
 #[derive(Debug, Default)]
 pub(crate) struct Scan {
     /// Differences from the rows.
     pub(crate) changes: Changes,
-    /// Files that cannot be committed, with the reason.
+    /// All files that are not ignored, or have a row.
+    pub(crate) files: BTreeMap<String, Stamp>,
+    /// Entries that cannot be committed, with the reason.
     pub(crate) unfit: Vec<(String, String)>,
-    /// Whether the rows were updated and should be saved.
-    pub(crate) has_learned: bool,
+    /// Paths of rows at or below such entries. They do not count as removed.
+    pub(crate) hidden: BTreeSet<String>,
+    /// An ignore file that cannot be used, with the reason.
+    pub(crate) faulty_ignore_file: Option<(String, String)>,
+    /// Temporary files of commands that were killed.
+    pub(crate) leftovers: Vec<String>,
 }
 
-/// Compares the files of `folder` with `rows`, and records their stamps in the rows.
-///
-/// # Errors
-/// [`Failure::Local`] if a file that must be compared cannot be read.
-pub(crate) async fn scan(
-    folder: &Path,
-    rows: &mut BTreeMap<String, Row>,
-    now: Time,
-) -> Result<Scan, Failure> {
-    let listed = spawn_blocking({
-        let folder = folder.to_owned();
-        move || list(&folder)
-    });
-    let (mut files, unfit) = listed.await.map_err(io::Error::other).map_err(Failure::local("list files"))?;
-    add_ignored(folder, rows, &mut files);
-    let Compared { changes, unclear, fresh } = compare(rows, files, now);
-    let mut scan = Scan { changes, unfit, has_learned: false };
-    for (path, stamp) in fresh {
-        scan.learn(rows, &path, Seen { stamp, is_same: true }, now);
+/// Dependencies of a scan.
+pub(crate) struct Scanner<'a> {
+    pub(crate) folder: &'a Path,
+    pub(crate) ignores_case: bool,
+    pub(crate) comparer: Comparer<'a>,
+    pub(crate) now: Time,
+}
+
+impl Scanner<'_> {
+    /// Compares the folder's files with `rows`, and records their stamps there. Sets `has_learned` if it
+    /// records any. `meter` starts a progress bar for a number of bytes.
+    ///
+    /// # Errors
+    /// [`Failure::Local`] if a file that must be compared cannot be read.
+    pub(crate) async fn scan(
+        &self,
+        rows: &mut Rows,
+        has_learned: &mut bool,
+        meter: impl FnOnce(u64) -> Meter,
+    ) -> Result<Scan, Failure> {
+        let folder = self.folder.to_owned();
+        let listed = spawn_blocking(move || list(&folder)).await;
+        let mut scan = listed.map_err(io::Error::other).map_err(Failure::local("list files"))?;
+        self.add_ignored(rows, &mut scan);
+        let Compared { changes, unclear } = compare(rows, &scan.files);
+        scan.changes = changes;
+        let pair =
+            |(path, stamp): (String, Stamp)| Pair { version: rows[&path].version.clone(), path, stamp };
+        let pairs = unclear.into_iter().map(pair).collect();
+        let take = |Pair { path, stamp, .. }, likeness| {
+            let is_certain =
+                matches!(likeness, Likeness::Same | Likeness::Other) && stamp.is_settled(self.now);
+            if let Some(row) = rows.get_mut(&path).filter(|_| is_certain) {
+                row.seen = Some(Seen { stamp, is_same: likeness == Likeness::Same });
+                *has_learned = true;
+            }
+            match likeness {
+                Likeness::Same => {}
+                Likeness::Other | Likeness::Unknown => {
+                    scan.changes.insert(path, Change::Modified(stamp));
+                }
+                Likeness::Gone => drop(scan.changes.insert(path, Change::Removed)),
+            }
+        };
+        self.comparer.compare_all(pairs, meter, take).await?;
+        scan.spare_what_is_hidden();
+        Ok(scan)
     }
-    let versions: Vec<(String, Stamp, Version)> =
-        unclear.into_iter().map(|(path, stamp)| (path.clone(), stamp, rows[&path].version.clone())).collect();
-    let read = versions.into_iter().map(|(path, stamp, version)| async move {
-        let is_same = read(folder, &path, &version, &stamp).await?;
-        Ok::<_, Failure>((path, stamp, is_same))
-    });
-    let mut read = stream::iter(read).buffer_unordered(READ_AT_A_TIME);
-    while let Some((path, stamp, is_same)) = read.try_next().await? {
-        if let Some(is_same) = is_same {
-            scan.learn(rows, &path, Seen { stamp, is_same }, now);
-        }
-        match is_same {
-            None => drop(scan.changes.insert(path, Change::Removed)),
-            Some(false) => drop(scan.changes.insert(path, Change::Modified(stamp))),
-            Some(true) => {}
+
+    /// Adds ignored files that have a row: ignore files apply only to new files.
+    fn add_ignored(&self, rows: &Rows, scan: &mut Scan) {
+        let mut disk = Disk::new(self.folder, self.ignores_case);
+        let missing: Vec<&String> = rows.keys().filter(|path| !scan.files.contains_key(*path)).collect();
+        for path in missing {
+            match disk.find(path) {
+                Ok(Entry::File(stamp)) => drop(scan.files.insert(path.clone(), stamp)),
+                Ok(Entry::Other { path: other, .. }) if self.folder.join(&other).is_symlink() => {
+                    scan.hidden.insert(path.clone());
+                }
+                Ok(_) => {}
+                Err(_) => drop(scan.hidden.insert(path.clone())),
+            }
         }
     }
-    scan.spare_what_is_hidden();
-    Ok(scan)
 }
 
 impl Scan {
-    /// Records a comparison, unless the file was modified just now: it could change again without a new
-    /// stamp, so it is compared again next time.
-    fn learn(&mut self, rows: &mut BTreeMap<String, Row>, path: &str, seen: Seen, now: Time) {
-        if seen.stamp.is_settled(now)
-            && let Some(row) = rows.get_mut(path)
-        {
-            row.seen = Some(seen);
-            self.has_learned = true;
-        }
-    }
-
     /// Drops apparent deletions at or below entries that are unreadable or are not files.
     fn spare_what_is_hidden(&mut self) {
         let unfit: BTreeSet<&str> = self.unfit.iter().map(|(path, _)| path.as_str()).collect();
-        let is_hidden = |file: &str| {
-            let mut above = file.match_indices('/').map(|(at, _)| &file[..at]);
-            unfit.contains("") || unfit.contains(file) || above.any(|folder| unfit.contains(folder))
-        };
-        self.changes.retain(|file, change| *change != Change::Removed || !is_hidden(file));
+        let is_hidden =
+            |file: &str| ["", file].into_iter().chain(folders_above(file)).any(|at| unfit.contains(at));
+        let removed = self.changes.iter().filter(|(_, change)| **change == Change::Removed);
+        self.hidden.extend(removed.map(|(file, _)| file).filter(|file| is_hidden(file)).cloned());
+        self.changes.retain(|file, _| !self.hidden.contains(file));
+    }
+
+    /// Counts the hidden files as removed, so that they are downloaded again.
+    pub(crate) fn miss_what_is_hidden(&mut self) {
+        self.changes.extend(self.hidden.iter().map(|path| (path.clone(), Change::Removed)));
     }
 }
 
-/// Returns whether the file at `path`, which has this stamp, has the data of the row's version.
-pub(crate) async fn has_data(
-    folder: &Path,
-    path: &str,
-    row: &Row,
-    stamp: &Stamp,
-    now: Time,
-) -> Result<bool, Failure> {
-    Ok(match judge(row, stamp, now) {
-        Verdict::Same => true,
-        Verdict::Other => false,
-        Verdict::Unclear => read(folder, path, &row.version, stamp).await? == Some(true),
-    })
-}
-
-/// Reads a file and returns whether it has the data of `version`, or `None` if it no longer exists.
-async fn read(folder: &Path, path: &str, version: &Version, stamp: &Stamp) -> Result<Option<bool>, Failure> {
-    let compared = async { Body::open(folder.join(path)).await?.has_checksum(&version.checksum).await };
-    match compared.await {
-        Ok(true) => Ok(Some(true)),
-        // If the checksum is not an MD5 of the data, the modification time decides.
-        Ok(false) => Ok(Some(!version.has_md5() && stamp.modified_seconds() == version.modified)),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(Failure::local(format!("read '{path}'"))(error)),
-    }
-}
-
-type Listed = (Vec<(String, Stamp)>, Vec<(String, String)>);
-
-/// Lists the files of a folder in path order, and the entries that are not files.
-fn list(folder: &Path) -> Listed {
-    let (mut files, mut unfit) = Listed::default();
-    let selection = Selection { ignore_files: true, ..Selection::default() };
-    for found in walk(folder, &selection) {
+/// Lists the entries of a folder.
+fn list(folder: &Path) -> Scan {
+    let mut scan = Scan::default();
+    for found in walk(folder, &Selection { ignore_files: true, ..Selection::default() }) {
         match found {
-            Found::File(path, _) if is_passed_over(&path) => {}
+            Found::Skipped { path, .. } if is_temporary(&path) => scan.leftovers.push(path),
+            Found::File(path, _) | Found::Skipped { path, .. } | Found::Unfit { path, .. }
+                if is_passed_over(&path) => {}
             Found::File(path, file) => match fs::symlink_metadata(&file.path) {
-                Ok(metadata) => files.push((path, Stamp::of(&metadata))),
+                Ok(metadata) => drop(scan.files.insert(path, Stamp::of(&metadata))),
                 // It has just been deleted.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                Err(error) => unfit.push((path, error.to_string())),
+                Err(error) => scan.unfit.push((path, error.to_string())),
             },
-            Found::Skipped { path, .. } => unfit.push((path, "it is a symlink".to_owned())),
-            Found::Unfit { path, reason } => unfit.push((path, reason)),
+            Found::Skipped { path, .. } => scan.unfit.push((path, "it is a symlink".to_owned())),
+            Found::Unfit { path, reason } if file_name(&path) == IGNORE_FILE => {
+                scan.faulty_ignore_file = Some((path, reason));
+            }
+            Found::Unfit { path, reason } => scan.unfit.push((path, reason)),
         }
     }
-    files.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
-    (files, unfit)
-}
-
-/// Adds ignored files that are in the commit: ignore files apply only to new files.
-fn add_ignored(folder: &Path, rows: &BTreeMap<String, Row>, files: &mut Vec<(String, Stamp)>) {
-    let is_listed = |path: &String| files.binary_search_by(|(file, _)| file.cmp(path)).is_ok();
-    let missing = rows.keys().filter(|path| !is_listed(path));
-    let found = missing.filter_map(|path| {
-        let file: PathBuf = folder.join(path);
-        let metadata = fs::symlink_metadata(file).ok().filter(fs::Metadata::is_file)?;
-        Some((path.clone(), Stamp::of(&metadata)))
-    });
-    let found: Vec<_> = found.collect();
-    if !found.is_empty() {
-        files.extend(found);
-        files.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
-    }
+    scan
 }
 
 #[cfg(test)]
@@ -169,6 +149,7 @@ mod tests {
     use std::time::{Duration, UNIX_EPOCH};
 
     use super::*;
+    use crate::working_copy::index::Row;
     use crate::working_copy::version::Version;
 
     const ABC: &str = "900150983cd24fb0d6963f7d28e17f72";
@@ -180,7 +161,36 @@ mod tests {
     }
 
     async fn changed(folder: &Path, rows: &mut BTreeMap<String, Row>, now: Time) -> Vec<String> {
-        scan(folder, rows, now).await.unwrap().changes.into_keys().collect()
+        let scanner = Scanner { folder, ignores_case: true, comparer: Comparer::new(folder, None), now };
+        let scan = scanner.scan(rows, &mut false, |_| Meter::hidden()).await.unwrap();
+        scan.changes.into_keys().collect()
+    }
+
+    #[tokio::test]
+    async fn a_rename_in_letter_case_removes_the_old_name() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("readme"), "abc").unwrap();
+        assert_eq!(changed(folder.path(), &mut rows(&["README"]), LATER).await, ["README", "readme"]);
+    }
+
+    #[tokio::test]
+    async fn reading_is_shown_and_only_what_is_unknown_is_read() {
+        let temporary = tempfile::tempdir().unwrap();
+        let (folder, mut rows) = (temporary.path(), rows(&["a", "b", "c"]));
+        for (file, text) in [("a", "abc"), ("b", "abd"), ("c", "longer"), ("new", "abc")] {
+            fs::write(folder.join(file), text).unwrap();
+        }
+        let scanner =
+            Scanner { folder, ignores_case: false, comparer: Comparer::new(folder, None), now: LATER };
+        for expected in [Some(6), None] {
+            let mut total = None;
+            let meter = |bytes| {
+                total = Some(bytes);
+                Meter::hidden()
+            };
+            scanner.scan(&mut rows, &mut false, meter).await.unwrap();
+            assert_eq!(total, expected);
+        }
     }
 
     #[tokio::test]

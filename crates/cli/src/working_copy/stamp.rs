@@ -7,12 +7,15 @@ use std::time::Duration;
 use braid_types::Time;
 use serde::{Deserialize, Serialize};
 
-/// Coarsest timestamp resolution of a file system. A file modified less than this before a scan may change
+/// Coarsest timestamp resolution of a file system. A file changed less than a step before a scan may change
 /// again without a new timestamp.
-const CLOCK_STEP: Duration = Duration::from_secs(2);
+const COARSE_STEP: Duration = Duration::from_secs(2);
+
+/// The step of file systems whose timestamps have fractions of a second: more than a tick of the kernel.
+pub(crate) const FINE_STEP: Duration = Duration::from_millis(20);
 
 /// File system metadata of a file. Times are nanoseconds since the Unix epoch.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(from = "(u64, i64, i64, u64)", into = "(u64, i64, i64, u64)")]
 pub(crate) struct Stamp {
     /// Size in bytes.
@@ -39,8 +42,11 @@ impl Stamp {
     /// Returns whether any later change yields a different stamp, given that this one was taken no earlier
     /// than `now`.
     pub(crate) fn is_settled(&self, now: Time) -> bool {
-        let step = i64::try_from(CLOCK_STEP.as_nanos()).unwrap_or(i64::MAX);
-        self.modified.saturating_add(step) < nanoseconds(now.seconds, i64::from(now.nanos))
+        let step = if self.touched % 1_000_000_000 == 0 { COARSE_STEP } else { FINE_STEP };
+        let step = i64::try_from(step.as_nanos()).unwrap_or(i64::MAX);
+        let now = nanoseconds(now.seconds, i64::from(now.nanos));
+        // Some file systems have no ctime of their own.
+        self.touched.saturating_add(step) < now && self.modified.abs_diff(now) > step.unsigned_abs()
     }
 
     /// Returns the modification time in whole seconds.
@@ -80,6 +86,14 @@ mod tests {
         assert!(!stamp.is_settled(Time::from_seconds(10)), "it is from the future");
         assert!(!stamp.is_settled(Time::from_seconds(12)));
         assert!(stamp.is_settled(Time::from_seconds(13)));
+    }
+
+    #[test]
+    fn an_old_modification_time_does_not_settle_a_file() {
+        let stamp = |touched| Stamp { size: 1, modified: 0, touched, inode: 1 };
+        let now = Time::from_seconds(11);
+        assert!(!stamp(10_990_000_000).is_settled(now) && stamp(10_970_000_000).is_settled(now));
+        assert!(!stamp(10_000_000_000).is_settled(now), "its file system counts whole seconds");
     }
 
     #[test]

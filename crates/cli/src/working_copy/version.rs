@@ -26,8 +26,7 @@ impl Version {
         }
     }
 
-    /// Returns whether the checksum is the MD5 of the data, and not that of a multipart or KMS-encrypted
-    /// upload.
+    /// Returns whether the checksum has the form of an MD5, unlike that of a multipart upload.
     pub(crate) fn has_md5(&self) -> bool {
         self.checksum.len() == 32 && self.checksum.bytes().all(|byte| byte.is_ascii_hexdigit())
     }

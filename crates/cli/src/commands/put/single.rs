@@ -42,8 +42,14 @@ impl Put {
         action: &str,
     ) -> Result<Exit, Failure> {
         self.refuse_for_one_object()?;
+        self.check_branch(&session.client).await?;
         if !self.is_needed(&session.client, &path, body).await? {
             session.console.report(&Outcome::present(path.as_str(), "unchanged")).await?;
+            return Ok(Exit::Done);
+        }
+        if self.dry_run {
+            let sent = Outcome::Done { path: path.to_string(), size: body.size() };
+            session.console.show(&sent.planned("upload")).await?;
             return Ok(Exit::Done);
         }
         let meter = Meter::start(session.console, Some(body.size()));
@@ -76,13 +82,13 @@ impl Put {
     }
 
     fn refuse_for_one_object(&self) -> Result<(), Failure> {
-        if self.filters.is_empty() {
-            return Ok(());
-        }
+        let options = match (self.filters.is_empty(), self.delete) {
+            (true, false) => return Ok(()),
+            (true, true) => "--delete is",
+            (false, _) => "--exclude and --include are",
+        };
         let shown = self.source.display();
-        Err(Failure::Usage(format!(
-            "--exclude and --include are for folders, and '{shown}' is a single file"
-        )))
+        Err(Failure::Usage(format!("{options} for folders, and '{shown}' is a single file")))
     }
 }
 

@@ -134,3 +134,34 @@ fn the_size_of_a_git_folder_is_that_of_what_is_sent_of_it() {
     fs::write(folder.path().join(".braidignore"), ".git\n").unwrap();
     assert_eq!(bytes(&[]), None);
 }
+
+#[test]
+fn ignore_files_may_be_utf_16_or_have_a_byte_order_mark() {
+    for text in [&b"\xff\xfe.\0e\0n\0v\0\r\0\n\0"[..], b"\xfe\xff\0.\0e\0n\0v", b"\xef\xbb\xbf.env\r\n"] {
+        let folder = folder(&[(".env", "secret"), ("a", "")]);
+        fs::write(folder.path().join(".braidignore"), text).unwrap();
+        assert_eq!(all(&folder, false), [format!(".braidignore {}", text.len()), "a 0".into()]);
+    }
+}
+
+#[test]
+fn a_folder_whose_ignore_file_cannot_be_read_is_left_out() {
+    let folder = folder(&[("a.csv", ""), ("b/priv\u{e9}.csv", ""), ("b/c/d.csv", "")]);
+    fs::write(folder.path().join("b/.braidignore"), b"x\npriv\xe9.csv\n").unwrap();
+    let expected =
+        ["a.csv 0", "b/.braidignore unfit: it is not UTF-8 text: see line 2; its folder is left out"];
+    assert_eq!(all(&folder, false), expected);
+    let selected = |rules: &[_]| {
+        let filter = Filter::new(rules.iter().copied()).unwrap();
+        selected(&folder, &Selection { follow: false, ignore_files: true, filter })
+    };
+    assert_eq!(selected(&[(Exclude, "*"), (Include, "*.csv")]), expected, "patterns do not hide the report");
+    assert_eq!(selected(&[(Exclude, "b")]), ["a.csv 0"]);
+}
+
+#[test]
+fn unfinished_downloads_are_not_data() {
+    let folder = folder(&[("a/.braid-0123456789abcdef.part", ""), (".braid-mine.part", "")]);
+    let skipped = "a/.braid-0123456789abcdef.part skipped: it is an unfinished download";
+    assert_eq!(all(&folder, false), [".braid-mine.part 0", skipped]);
+}

@@ -1,0 +1,159 @@
+//! Committing the changes of a working copy.
+
+use std::path::{Path, PathBuf};
+
+use braid_types::CommitId;
+
+use super::Commit;
+use crate::arguments::map;
+use crate::commands::working::{bring, few, look_ahead, note_unfit};
+use crate::console::Console;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::transfer::{Outcome, Tally};
+use crate::view::CommitLine;
+use crate::working_copy::{
+    Access, Change, Changes, Goal, Paths, Prefer, Scan, Text, WorkingCopy, folder_around,
+};
+
+impl Commit {
+    /// Commits the working copy around `folder`, or else around the first path or the current folder.
+    pub(super) async fn commit_folder(
+        self,
+        folder: Option<&Path>,
+        mut session: Session<'_>,
+    ) -> Result<Exit, Failure> {
+        self.refuse_for_a_folder()?;
+        let paths: Vec<PathBuf> =
+            self.paths.iter().map(|path| folder.unwrap_or(Path::new("")).join(path)).collect();
+        let around =
+            folder.or_else(|| paths.first().map(|path| folder_around(path))).unwrap_or(Path::new("."));
+        let mut copy = WorkingCopy::open(around, Access::unless_dry(self.dry_run), &mut session).await?;
+        let paths = (!paths.is_empty()).then(|| Paths::new(&copy.folder, paths)).transpose()?;
+        let (branch, console) = (copy.branch().await?, session.console);
+        let Some(scan) = Box::pin(self.catch_up(&mut copy, paths.as_ref(), console)).await? else {
+            return Ok(Exit::Partial);
+        };
+        let changes =
+            paths.as_ref().map_or_else(|| scan.changes.clone(), |paths| paths.select(&scan.changes));
+        if changes.is_empty() {
+            if !self.dry_run && scan.changes.is_empty() {
+                copy.drop_upload().await;
+            }
+            let what = if paths.is_some() { " at these paths" } else { "" };
+            let (folder, source) = (copy.folder.display(), &copy.link.source);
+            return Err(Failure::Unfit(format!("nothing to commit: '{folder}' matches {source}{what}")));
+        }
+        copy.check_branch(&branch).await?;
+        if self.dry_run {
+            return show_changes(&changes, console).await;
+        }
+        let carried = Box::pin(copy.carry_attributes(&changes, &scan.changes)).await?;
+        let text = Text { message: self.message.clone(), metadata: map(self.metadata.clone()) };
+        let (mut tally, parallel) = (Tally::new("uploaded"), self.parallel.get());
+        let commit =
+            Box::pin(copy.publish(&branch, (&changes, &carried.kept), text, parallel, (&mut tally, console)))
+                .await?;
+        let followed = match copy.take_commit(&commit, &changes).await {
+            Ok(false) => Box::pin(self.follow(&mut copy, commit.id, console)).await,
+            taken => taken,
+        };
+        tally.add_deleted(changes.values().filter(|change| **change == Change::Removed).count() as u64);
+        if !tally.is_empty() {
+            tally.finish(console).await?;
+        }
+        if let Some(paths) = few(&carried.dropped) {
+            console.note(format_args!("attributes were deleted with their objects: {paths}"));
+        }
+        if !followed.is_ok_and(|is_there| is_there) {
+            console.note("the commit succeeded, but the folder was not updated to it: run `braid pull`");
+        }
+        console.report(&CommitLine::from(commit)).await?;
+        Ok(Exit::Done)
+    }
+
+    fn refuse_for_a_folder(&self) -> Result<(), Failure> {
+        let given = [
+            ("--tree", self.tree.is_some()),
+            ("--date", self.date.is_some()),
+            ("--allow-empty", self.allow_empty),
+        ];
+        match given.into_iter().find(|(_, given)| *given) {
+            None => Ok(()),
+            Some((option, _)) => Err(Failure::Usage(format!(
+                "{option} needs the address of a branch: braid://repository/branch"
+            ))),
+        }
+    }
+
+    /// Pulls, unless this is a dry run, and returns the folder's changes then; `None` if files failed.
+    async fn catch_up(
+        &self,
+        copy: &mut WorkingCopy,
+        paths: Option<&Paths>,
+        console: &mut Console,
+    ) -> Result<Option<Scan>, Failure> {
+        let goal = pull_to(copy, copy.newest().await?);
+        let preview = look_ahead(copy, &goal, console).await?;
+        check(copy, &preview.scan, paths)?;
+        let is_behind = goal.commit != copy.link.commit || copy.is_unfinished();
+        let kept = preview.plan.kept.clone();
+        let mut scan = if is_behind && !self.dry_run {
+            if bring(copy, &goal, &preview, self.parallel, console).await? != Exit::Done {
+                return Ok(None);
+            }
+            copy.scan(console).await?
+        } else {
+            preview.scan
+        };
+        // A pull that changes an ignore file uncovers files which the user has not seen as changes.
+        scan.changes.retain(|path, _| kept.contains(path));
+        note_unfit(&scan, console);
+        Ok(Some(scan))
+    }
+
+    /// Updates the folder to its own commit, which follows commits of others. Returns whether it got there.
+    async fn follow(
+        &self,
+        copy: &mut WorkingCopy,
+        commit: CommitId,
+        console: &mut Console,
+    ) -> Result<bool, Failure> {
+        let (goal, mut tally) = (pull_to(copy, commit), Tally::new("downloaded"));
+        let preview = copy.look_ahead(&goal, console).await?;
+        if preview.plan.conflicts.is_empty() {
+            copy.bring(&goal, &preview, self.parallel.get(), &mut tally, console).await?;
+        }
+        Ok(!copy.is_unfinished())
+    }
+}
+
+fn pull_to(copy: &WorkingCopy, commit: CommitId) -> Goal {
+    Goal { source: copy.link.source.clone(), commit, prefer: Prefer::Neither, operation: "pull" }
+}
+
+/// Refuses a commit that may contain other files than the user meant.
+fn check(copy: &WorkingCopy, scan: &Scan, paths: Option<&Paths>) -> Result<(), Failure> {
+    if let Some((path, reason)) = &scan.faulty_ignore_file {
+        return Err(Failure::Unfit(format!("nothing was committed: mend '{path}' first: {reason}")));
+    }
+    match paths.and_then(|paths| paths.unmatched(scan.files.keys().chain(copy.index.rows.keys()))) {
+        Some(path) => Err(Failure::Unfit(format!(
+            "nothing was committed: the working copy has no file at '{path}', or ignores it"
+        ))),
+        None => Ok(()),
+    }
+}
+
+async fn show_changes(changes: &Changes, console: &mut Console) -> Result<Exit, Failure> {
+    let mut tally = Tally::new("uploaded").dry_run(true);
+    for (path, change) in changes {
+        let outcome = match (path.clone(), change.stamp()) {
+            (path, Some(stamp)) => Outcome::Done { path, size: stamp.size },
+            (path, None) => Outcome::Deleted { path },
+        };
+        tally.take(outcome, console).await?;
+    }
+    tally.finish(console).await
+}

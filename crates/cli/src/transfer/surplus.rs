@@ -1,0 +1,81 @@
+//! What `--delete` deletes: the objects or files that the source of a transfer lacks.
+//!
+//! What the transfer leaves out is never deleted: paths that patterns or ignore files exclude, and paths at
+//! or below symlinks, special files and folders that cannot be read.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::pin::pin;
+
+use braid_client::{Client, ListItem, StreamObjects, resumed};
+use braid_types::{Error, PathPrefix, RefExpression, RepositoryName};
+use futures::TryStreamExt;
+
+use crate::transfer::{
+    Filter, Found, IGNORE_FILE, Selection, file_name, folders_above, is_passed_over, walk,
+};
+
+/// Returns the path of an item of a listing.
+pub(crate) fn path_of_item(item: &ListItem) -> &str {
+    match item {
+        ListItem::Object(object) => object.path.as_str(),
+        ListItem::CommonPrefix(prefix) => prefix.as_str(),
+    }
+}
+
+/// Returns the paths of the objects under `prefix`, relative to it.
+pub(crate) async fn object_paths(
+    client: &Client,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    prefix: &PathPrefix,
+) -> Result<BTreeSet<String>, Error> {
+    let open = |after| {
+        let (repository, reference, prefix) = (repository.clone(), reference.clone(), prefix.clone());
+        client.stream_objects(StreamObjects { repository, reference, prefix, delimiter: None, after })
+    };
+    let (mut items, mut paths) = (pin!(resumed(open, path_of_item)), BTreeSet::new());
+    while let Some(item) = items.try_next().await? {
+        if let ListItem::Object(object) = item {
+            paths.extend(object.path.as_str().strip_prefix(prefix.as_str()).map(str::to_owned));
+        }
+    }
+    Ok(paths)
+}
+
+/// Returns those of `objects` that have no file in `folder`.
+pub(crate) fn surplus_objects(
+    folder: &Path,
+    selection: &Selection,
+    mut objects: BTreeSet<String>,
+) -> BTreeSet<String> {
+    // Without the patterns, which may hide a symlink or an unreadable folder and still select paths below it.
+    let mut entries = walk(folder, &Selection { filter: Filter::default(), ..selection.clone() });
+    let mut unseen = BTreeSet::new();
+    for found in entries.by_ref() {
+        match found {
+            Found::File(path, _) => drop(objects.remove(&path)),
+            Found::Skipped { path, .. } | Found::Unfit { path, .. } => drop(unseen.insert(path)),
+        }
+    }
+    objects.retain(|path| {
+        let is_unseen =
+            ["", path.as_str()].into_iter().chain(folders_above(path)).any(|at| unseen.contains(at));
+        let marks_a_folder = (path.is_empty() || path.ends_with('/')) && folder.join(path).is_dir();
+        selection.filter.accepts(path) && !is_unseen && !marks_a_folder && !entries.leaves_out(path)
+    });
+    objects
+}
+
+/// Returns the files of `folder` that are none of `objects`, and what cannot be read. Files of Git and the
+/// link of a working copy are not data, and stay.
+pub(crate) fn surplus_files(folder: &Path, selection: &Selection, objects: &BTreeSet<String>) -> Vec<Found> {
+    let surplus = walk(folder, selection).filter(|found| match found {
+        // Without its ignore file, the next run would delete what this one spares.
+        Found::File(path, _) if file_name(path) == IGNORE_FILE => false,
+        Found::File(path, _) => !objects.contains(path) && !is_passed_over(path),
+        Found::Unfit { path, .. } => !is_passed_over(path),
+        Found::Skipped { .. } => false,
+    });
+    surplus.collect()
+}

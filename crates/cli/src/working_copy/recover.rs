@@ -1,0 +1,166 @@
+//! Making an index fit its folder: after a command was killed, the index was lost, or another program
+//! replaced the link file.
+
+use std::collections::BTreeMap;
+
+use braid_types::CommitId;
+
+use crate::console::Console;
+use crate::failure::Failure;
+use crate::transfer::{Meter, file_name};
+use crate::working_copy::WorkingCopy;
+use crate::working_copy::compare::{Likeness, Pair};
+use crate::working_copy::disk::Entry;
+use crate::working_copy::index::Index;
+use crate::working_copy::names::leave_out;
+use crate::working_copy::remote::{self, Files, Targets, is_gone, named};
+
+impl WorkingCopy {
+    /// Replaces the empty index with one that describes the folder. `found` is the index in the cache.
+    pub(super) async fn recover(
+        &mut self,
+        found: Option<Index>,
+        console: &mut Console,
+    ) -> Result<(), Failure> {
+        let (tree, birth) = (self.index.tree.clone(), self.index.birth);
+        let found = found.filter(|found| found.tree.is_same_directory(&tree));
+        let is_current = found.as_ref().is_some_and(|found| found.tree == tree);
+        let is_new = found.is_none();
+        match found {
+            Some(found) if !self.is_cloning() || (is_current && found.toward.is_some()) => self.index = found,
+            _ => self.index.birth = None,
+        }
+        let is_whole = is_current && self.index.birth == birth && self.index.pending.is_empty();
+        if is_whole && !self.index.is_old_format {
+            return Ok(());
+        }
+        if self.index.is_old_format {
+            let mut files = self.index.files();
+            leave_out(&mut files, self.ignores_case);
+            self.index.rows.retain(|path, _| files.contains_key(path));
+        }
+        if self.is_cloning() && self.index.toward.is_none() {
+            self.index.toward = Some(self.link.commit);
+            self.expect_files_of_goal().await?;
+        } else if self.index.is_old_format {
+            self.expect_files_of_goal().await?;
+        }
+        self.adopt_pending(console).await?;
+        if !is_current && !self.is_cloning() {
+            self.follow_link(is_new, console).await?;
+        }
+        if self.index.birth != birth {
+            self.forget_files_that_never_came()?;
+        }
+        (self.index.tree, self.index.birth, self.index.is_old_format) = (tree, birth, false);
+        self.save_index();
+        Ok(())
+    }
+
+    /// Returns the files of a commit and whether none is left out, or `None` if it can no longer be read.
+    async fn files_of(&self, commit: &CommitId) -> Result<Option<(Files, bool)>, Failure> {
+        match remote::files(&self.client, &self.link.source, commit).await {
+            Err(error) if is_gone(&error) => Ok(None),
+            files => {
+                let mut files = files?;
+                let is_complete = leave_out(&mut files, self.ignores_case).is_empty();
+                Ok(Some((files, is_complete)))
+            }
+        }
+    }
+
+    /// Takes every step of the unfinished update for pending, as it is not known which were planned.
+    async fn expect_files_of_goal(&mut self) -> Result<(), Failure> {
+        if let Some(toward) = self.index.toward
+            && let Some((files, _)) = self.files_of(&toward).await?
+        {
+            self.index.pending = self.index.differences(files);
+        }
+        Ok(())
+    }
+
+    /// Moves the rows on where a killed update had done its step.
+    async fn adopt_pending(&mut self, console: &mut Console) -> Result<(), Failure> {
+        let pending = std::mem::take(&mut self.index.pending);
+        let commit = self.index.toward.unwrap_or(self.link.commit);
+        for (path, target) in self.those_in_the_folder(pending, &commit, console).await? {
+            self.index.set(path, target);
+        }
+        Ok(())
+    }
+
+    /// Takes the rows from the link's commit. Where the folder is still as the rows have it, only the link was
+    /// moved, as by Git: these rows stay, so that old files do not count as changes.
+    async fn follow_link(&mut self, is_new: bool, console: &mut Console) -> Result<(), Failure> {
+        let Some((files, is_complete)) = self.files_of(&self.link.commit).await? else {
+            if is_new {
+                console.note("the folder's commit cannot be read any more: its files count as new");
+            }
+            self.index.toward = Some(self.link.commit);
+            return Ok(());
+        };
+        let targets = self.index.differences(files);
+        let old = |path: &String| self.index.rows.get(path).map(|row| row.version.clone());
+        let is_other_data = |path: &String, target: &Option<_>| match (old(path), target) {
+            (Some(old), Some(target)) => !old.is_same_data(target),
+            _ => true,
+        };
+        let moved = targets.iter().filter(|(path, target)| !is_new && is_other_data(path, target));
+        let before = moved.map(|(path, _)| (path.clone(), old(path))).collect();
+        let commit = self.index.tree.commit().unwrap_or(self.link.commit);
+        let behind = self.those_in_the_folder(before, &commit, console).await?;
+        for (path, target) in targets.into_iter().filter(|(path, _)| !behind.contains_key(path)) {
+            self.index.set(path, target);
+        }
+        self.index.toward = (!behind.is_empty()).then_some(self.link.commit);
+        self.index.is_complete = is_complete;
+        Ok(())
+    }
+
+    /// A folder that the index does not know, and that has none of the commit's files, got its link file
+    /// without them. Nobody deleted them. Files whose names begin with a dot may have come with the link.
+    fn forget_files_that_never_came(&mut self) -> Result<(), Failure> {
+        let (mut disk, mut missing) = (self.disk(), Vec::new());
+        for path in self.index.rows.keys() {
+            match disk.find(path)? {
+                Entry::File(_) if file_name(path).starts_with('.') => {}
+                Entry::File(_) => return Ok(()),
+                _ => missing.push(path.clone()),
+            }
+        }
+        for path in missing {
+            self.index.set(path, None);
+            self.index.toward.get_or_insert(self.link.commit);
+        }
+        Ok(())
+    }
+
+    /// Returns those of `states`, which are of `commit`, that the folder has: the version's data, or no file.
+    async fn those_in_the_folder(
+        &self,
+        states: Targets,
+        commit: &CommitId,
+        console: &mut Console,
+    ) -> Result<Targets, Failure> {
+        let (mut disk, mut found, mut pairs) = (self.disk(), BTreeMap::new(), Vec::new());
+        for (path, state) in states {
+            match (disk.find(&path)?, state) {
+                (Entry::File(stamp), Some(version)) => match self.index.knows(&path, &stamp, &version) {
+                    Some(true) => drop(found.insert(path, Some(version))),
+                    Some(false) => {}
+                    None => pairs.push(Pair { path, stamp, version }),
+                },
+                (Entry::File(_), None) | (_, Some(_)) => {}
+                (_, None) => drop(found.insert(path, None)),
+            }
+        }
+        let take = |pair: Pair, likeness| {
+            if likeness == Likeness::Same {
+                found.insert(pair.path, Some(pair.version));
+            }
+        };
+        let meter = |bytes| Meter::start(console, Some(bytes));
+        self.comparer(named(commit)?).compare_all(pairs, meter, take).await?;
+        Ok(found)
+    }
+}
