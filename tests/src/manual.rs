@@ -63,6 +63,8 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         ("COPIED_ENTRY_BYTES", "entries copied in one transaction", mib(limits::COPIED_ENTRY_BYTES)),
         ("LINK_EACH_CALLS", "links in one call", count(limits::LINK_EACH_CALLS)),
         ("CONFLICT_CHOICES", "patterns that resolve the conflicts", count(limits::CONFLICT_CHOICES)),
+        ("COMMIT_PATHS", "paths that one commit names", count(limits::COMMIT_PATHS)),
+        ("COMMIT_PATHS_BYTES", "paths that one commit names", size(limits::COMMIT_PATHS_BYTES)),
         ("SET_MEMBERS", "members of a commit set", count(limits::SET_MEMBERS)),
         ("COMMIT_PREFIX_CHARS", "shortened commit id", count(limits::COMMIT_PREFIX_CHARS)),
         ("PAGE_ITEMS", "page of a list", count(limits::PAGE_ITEMS)),

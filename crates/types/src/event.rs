@@ -51,11 +51,11 @@ kinds! {
     DirectoryReplaced = "directory.replaced",
     /// A branch was created at `commit`.
     BranchCreated = "branch.created",
-    /// Staged changes were committed.
+    /// Staged changes were committed, or those of a working copy. Only the latter follow.
     BranchCommitted = "branch.committed",
-    /// A merge commit was created. Its changes follow.
+    /// A merge or a squash merge was made. Its changes follow.
     BranchMerged = "branch.merged",
-    /// The head moved otherwise: by a revert, cherry-pick, squash, import or hard reset. Its changes follow.
+    /// The head moved otherwise: by a revert, cherry-pick, import or hard reset. Its changes follow.
     BranchMoved = "branch.moved",
     /// Uncommitted changes were dropped: the branch shows `commit`.
     BranchReset = "branch.reset",

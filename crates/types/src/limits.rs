@@ -45,6 +45,10 @@ pub const COPIED_ENTRY_BYTES: usize = 4 << 20;
 pub const TRANSACTION_BRANCHES: usize = 1000;
 /// Maximum number of patterns that resolve the conflicts of one merge.
 pub const CONFLICT_CHOICES: usize = 1000;
+/// Maximum number of paths that a commit of only some paths names.
+pub const COMMIT_PATHS: usize = 1000;
+/// Those paths together, in bytes.
+pub const COMMIT_PATHS_BYTES: usize = 256 * 1024;
 /// Maximum number of members of a commit set.
 pub const SET_MEMBERS: usize = 1000;
 /// Largest object that an entry may describe, in bytes: sizes are signed 64-bit numbers in the committed format.

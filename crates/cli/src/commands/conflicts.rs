@@ -15,7 +15,8 @@ macro_rules! conflict_help {
     () => {
         "Paths that both sides changed are conflicts. Without --strategy or --take they are listed,
 nothing is changed, and the exit code is 1. --take affects only conflicts. It takes precedence
-over --strategy, and the last pattern that matches a path counts.
+over --strategy, and the last pattern that matches a path counts. A table of Delta Lake, Iceberg
+or Hudi that both sides changed is taken whole from one side.
 
 In a pattern, `*` matches any characters except `/`, `**` any characters, and `?` one character
 except `/`. `models/` matches everything in that directory."

@@ -8,7 +8,9 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use braid_tree::{Cursor, RangeStore, TreeCursor, TreeId, Wanted};
-use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, PathPrefix, RepositoryName, Result};
+use braid_types::{
+    BranchName, Code, CommitId, Error, IdentityHasher, PathPrefix, RepositoryName, Result, limits,
+};
 
 use super::commit::CommitRequest;
 use super::head_update::HeadUpdate;
@@ -20,9 +22,6 @@ use crate::path_set::{PathSet, ends_after};
 use crate::protection::DirectChange;
 use crate::record;
 use crate::record::ref_change::CommittedPaths;
-
-const COMMIT_PATHS: usize = 1000;
-const COMMIT_PATHS_BYTES: usize = 256 * 1024;
 
 /// A request to commit some paths of a branch, and to leave all others uncommitted.
 #[derive(Debug, Clone)]
@@ -45,7 +44,7 @@ impl HeadUpdate for CommitPaths {
             let message = "a commit of some paths needs at least one path, and none may be empty";
             return Err(Error::new(Code::InvalidArgument, "paths", message));
         }
-        let (most, most_bytes) = (COMMIT_PATHS, COMMIT_PATHS_BYTES);
+        let (most, most_bytes) = (limits::COMMIT_PATHS, limits::COMMIT_PATHS_BYTES);
         if self.paths.len() > most || self.names().map(str::len).sum::<usize>() > most_bytes {
             let message = format!(
                 "a commit can name at most {most} paths with {most_bytes} bytes in all: name their directories"
