@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, check_server_url};
 use braid_wire::proto::MAX_HEADER_BYTES;
 use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
@@ -21,6 +21,9 @@ const PING_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// Maximum size of the frames that the server sends. Larger frames make long streams cheaper on both sides.
 const FRAME_BYTES: u32 = 256 * 1024;
+
+/// Tells servers that this client takes answers of more than 4 MiB.
+const USER_AGENT: &str = concat!("braid-client/", env!("CARGO_PKG_VERSION"));
 
 /// Returns the nodes, each with a channel that connects on first use and reconnects when the connection is
 /// lost.
@@ -47,6 +50,8 @@ fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
         ));
     }
     let mut connection = Endpoint::from(uri)
+        .user_agent(USER_AGENT)
+        .expect("the user agent is a valid header value")
         .http2_keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(PING_TIMEOUT)
         // Without pings a live server would seem dead. A connection also counts as idle when it has one call left after a GOAWAY.
@@ -73,11 +78,8 @@ fn connector(config: &ClientConfig) -> HttpConnector {
 }
 
 fn parse(endpoint: &str) -> Result<Uri, Error> {
-    let uri: Uri = endpoint.parse().map_err(|error| invalid(endpoint, &format!("{error}")))?;
-    match (uri.scheme_str(), uri.host()) {
-        (Some("http" | "https"), Some(_)) => Ok(uri),
-        _ => Err(invalid(endpoint, "it must be http://host:port or https://host:port")),
-    }
+    check_server_url(endpoint).map_err(|reason| invalid(endpoint, reason))?;
+    endpoint.parse().map_err(|error| invalid(endpoint, &format!("{error}")))
 }
 
 fn is_loopback(uri: &Uri) -> bool {
@@ -130,6 +132,7 @@ mod tests {
             "localhost:8080",
             "ftp://localhost",
             "http://",
+            "http://localhost:80001",
             "not a url",
             "http://a:1,",
             "http://a:1,b:1",
