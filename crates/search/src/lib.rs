@@ -4,6 +4,7 @@
 //! terms and the same tests, so an index never changes a result.
 
 mod builder;
+mod condition;
 mod index;
 mod parser;
 mod query;

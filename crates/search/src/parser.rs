@@ -6,30 +6,22 @@
 //! one  = ("-" | "NOT") one | "(" any ")" | text [operator text]
 //! ```
 
-use std::cmp::Ordering;
-use std::ops::Range;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use braid_types::{Attribute, Code, Error, Time, limits, parse_size};
+use braid_types::{Code, Error, Time, limits, parse_size};
 
-use crate::query::{Column, Node, Operand, Query, Test};
-use crate::terms::{ATTRIBUTE, CONTENT_TYPE, WORD, words};
+use crate::condition::{Parsed, TIME_EXAMPLES, Text, condition, path_words};
+use crate::query::{Node, Query, is_date};
 
 /// Longer operators come first.
 const OPERATORS: [&str; 7] = [">=", "<=", "!=", ">", "<", "=", ":"];
-const DAY_SECONDS: i128 = 24 * 3600;
 
-type Parsed<T> = Result<T, String>;
+/// Quotes other than `"`, each with its closing one.
+const OTHER_QUOTES: [(char, char); 4] = [('\'', '\''), ('‘', '’'), ('“', '”'), ('„', '“')];
 
 struct Parser<'a> {
     rest: &'a str,
-}
-
-/// A name, a value or a word.
-struct Text {
-    text: String,
-    is_prefix: bool,
 }
 
 impl FromStr for Query {
@@ -57,7 +49,7 @@ impl FromStr for Query {
     }
 }
 
-impl Parser<'_> {
+impl<'a> Parser<'a> {
     fn query(&mut self) -> Parsed<Node> {
         if self.rest.trim().is_empty() {
             return Ok(Node::All(Vec::new()));
@@ -70,6 +62,8 @@ impl Parser<'_> {
         let (mut any, mut all) = (Vec::new(), Vec::new());
         loop {
             all.push(self.one(depth)?);
+            self.refuse_in_other_case("OR")?;
+            self.refuse_in_other_case("AND")?;
             if self.keyword("OR") {
                 any.push(Node::All(std::mem::take(&mut all)));
             } else if !self.keyword("AND") && (self.rest.is_empty() || self.rest.starts_with(')')) {
@@ -91,6 +85,7 @@ impl Parser<'_> {
         if self.symbol("--") {
             return Err("'--' is not an operator".into());
         }
+        self.refuse_in_other_case("NOT")?;
         if self.keyword("NOT") || self.symbol("-") {
             return Ok(Node::Not(Box::new(self.one(depth + 1)?)));
         }
@@ -103,9 +98,71 @@ impl Parser<'_> {
         if name.is_prefix {
             return Err("a name cannot end in '*'".into());
         }
+        if operator == "=" && self.rest.starts_with(['<', '>']) {
+            return Err("'=' comes last in '<=' and '>='".into());
+        }
         // `size:>1MB` is common elsewhere, and `==` in programs.
         let operator = if matches!(operator, ":" | "=") { self.operator().unwrap_or("=") } else { operator };
-        condition(&name.text, operator, self.text("a value", "()")?)
+        let is_ordered = operator.starts_with(['<', '>']) || name.text.eq_ignore_ascii_case("size");
+        let mut value = self.value(is_ordered)?;
+        if is_ordered {
+            self.join_unit(&mut value);
+        }
+        condition(&name, operator, value)
+    }
+
+    fn value(&mut self, is_ordered: bool) -> Parsed<Text> {
+        self.rest = self.rest.trim_start();
+        let is_quoted =
+            |(open, close)| self.rest.strip_prefix(open).is_some_and(|rest: &str| rest.contains(close));
+        if OTHER_QUOTES.into_iter().any(is_quoted) {
+            return Err("a value is quoted with straight double quotes, as in label:\"big cat\"".into());
+        }
+        if is_ordered && self.rest.starts_with(['<', '>', '=']) {
+            return Err("the operators are :, =, !=, <, <=, > and >=".into());
+        }
+        let value = self.text("a value", "()")?;
+        let is_day = is_date(&value.text) && Time::parse_time_or_date(&value.text).is_some();
+        let hour = self.next_word().split_once(':').map(|(hour, _)| hour.parse::<u8>());
+        if is_day && hour.is_some_and(|hour| hour.is_ok()) {
+            return Err(format!("a time has no blank: write it as {TIME_EXAMPLES}"));
+        }
+        Ok(value)
+    }
+
+    /// Takes the unit of `1 MB`. A single letter in lower case stays a word of the path.
+    fn join_unit(&mut self, value: &mut Text) {
+        let unit = self.next_word();
+        let is_unit = unit.starts_with(char::is_alphabetic)
+            && match unit.len() {
+                1 => unit.starts_with(char::is_uppercase),
+                _ => unit.contains(['b', 'B']) || unit.starts_with(char::is_uppercase),
+            };
+        let joined = [&*value.text, unit].concat();
+        let is_number = value.text.ends_with(|c: char| c.is_ascii_digit());
+        if is_number && is_unit && parse_size(&joined).is_some() && self.symbol(unit) {
+            value.text = joined;
+        }
+    }
+
+    /// Refuses `or` before an operand: as a word of the path it would find nothing, and as an operator it could
+    /// find too much.
+    fn refuse_in_other_case(&self, keyword: &str) -> Parsed<()> {
+        let word = self.next_word();
+        let after = self.rest.trim_start()[word.len()..].trim_start();
+        let has_operand = !after.is_empty() && !after.starts_with([')', '<', '>', '=', '!', ':']);
+        if word != keyword && word.eq_ignore_ascii_case(keyword) && has_operand {
+            return Err(format!("write {keyword} for the operator, or \"{word}\" for a word of the path"));
+        }
+        Ok(())
+    }
+
+    fn next_word(&self) -> &'a str {
+        self.rest
+            .trim_start()
+            .split(|c: char| c.is_whitespace() || "()".contains(c))
+            .next()
+            .unwrap_or_default()
     }
 
     fn operator(&mut self) -> Option<&'static str> {
@@ -137,7 +194,7 @@ impl Parser<'_> {
         if text.contains('*') {
             return Err("'*' is allowed only at the end; in double quotes it is an ordinary character".into());
         }
-        Ok(Text { text: text.to_owned(), is_prefix: text != word })
+        Ok(Text { text: text.to_owned(), is_prefix: text != word, is_quoted: false })
     }
 
     fn quoted(&mut self) -> Parsed<Text> {
@@ -151,68 +208,6 @@ impl Parser<'_> {
         }
         let after_star = chars.as_str().strip_prefix('*');
         self.rest = after_star.unwrap_or(chars.as_str());
-        Ok(Text { text, is_prefix: after_star.is_some() })
-    }
-}
-
-fn path_words(Text { text, is_prefix }: &Text) -> Parsed<Node> {
-    let mut words: Vec<String> = words(text).map(Into::into).collect();
-    if words.is_empty() && !is_prefix {
-        return Err(format!("'{text}' has no letter or digit"));
-    }
-    let prefix = words.pop_if(|_| *is_prefix).map(Test::Prefix);
-    let tests = words.into_iter().map(|word| Test::Equal(Operand::new(word))).chain(prefix);
-    Ok(Node::All(tests.map(|test| Node::Term(WORD.into(), test)).collect()))
-}
-
-fn condition(name: &str, operator: &str, Text { text, is_prefix }: Text) -> Parsed<Node> {
-    if operator == "!=" {
-        return Ok(Node::Not(Box::new(condition(name, "=", Text { text, is_prefix })?)));
-    }
-    if is_prefix && (operator != "=" || matches!(name, "size" | "time")) {
-        return Err("'*' cannot be used in a comparison".into());
-    }
-    let test = |text| match operator {
-        "<" => Test::Compare(Ordering::is_lt, Operand::new(text)),
-        "<=" => Test::Compare(Ordering::is_le, Operand::new(text)),
-        ">" => Test::Compare(Ordering::is_gt, Operand::new(text)),
-        ">=" => Test::Compare(Ordering::is_ge, Operand::new(text)),
-        _ if is_prefix => Test::Prefix(text),
-        _ => Test::Equal(Operand::new(text)),
-    };
-    Ok(match name {
-        "path" if operator == "=" => Node::PathPrefix(text),
-        "path" => return Err("paths are searched by prefix, as in path:images/".into()),
-        "size" => {
-            let size =
-                parse_size(&text).ok_or_else(|| format!("'{text}' is not a size such as 1MB or 4KiB"))?;
-            Node::Between(Column::Size, interval(operator, size.into(), 1))
-        }
-        "time" => {
-            let time = Time::parse_time_or_date(&text).ok_or_else(|| {
-                format!("'{text}' is not a time such as 2026-01-31 or 2026-01-31T12:00:00Z")
-            })?;
-            Node::Between(
-                Column::Time,
-                interval(operator, time.seconds.into(), if text.contains(':') { 1 } else { DAY_SECONDS }),
-            )
-        }
-        CONTENT_TYPE => Node::Term(name.into(), test(text.to_ascii_lowercase())),
-        _ => Node::Term(
-            [ATTRIBUTE, &Attribute::of(name.strip_prefix(ATTRIBUTE).unwrap_or(name), "").name].concat(),
-            test(text),
-        ),
-    })
-}
-
-/// Returns the numbers that satisfy `operator` against a value that covers `width` numbers from `start`.
-fn interval(operator: &str, start: i128, width: i128) -> Range<i128> {
-    let end = start + width;
-    match operator {
-        "<" => i128::MIN..start,
-        "<=" => i128::MIN..end,
-        ">" => end..i128::MAX,
-        ">=" => start..i128::MAX,
-        _ => start..end,
+        Ok(Text { text, is_prefix: after_star.is_some(), is_quoted: true })
     }
 }

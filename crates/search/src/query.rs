@@ -5,9 +5,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_tree::EntryView;
-use braid_types::Time;
+use braid_types::{Time, parse_size};
 
-use crate::terms::{NUMBER, TEXT, TIME, WORD, visit_entry, visit_words};
+use crate::terms::{NUMBER, TEXT, TIME, WORD, composed, visit_entry, visit_words};
+
+pub(crate) const DAY_SECONDS: i64 = 24 * 3600;
 
 /// A parsed query. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -26,6 +28,8 @@ pub(crate) enum Node {
     Between(Column, Range<i128>),
     /// Some term of the field passes the test.
     Term(String, Test),
+    /// Some word of the path in its composed form passes the test. An index has the words as they are stored.
+    ComposedWord(Test),
 }
 
 /// A number that every entry has.
@@ -49,6 +53,8 @@ pub(crate) struct Operand {
     text: String,
     integer: Option<i128>,
     number: Option<f64>,
+    /// Bytes, if it has a unit such as `MB`.
+    size: Option<u64>,
     time: Option<Time>,
 }
 
@@ -104,6 +110,7 @@ impl Node {
             Self::Not(node) => !node.matches(path, entry),
             Self::PathPrefix(prefix) => path.starts_with(prefix.as_bytes()),
             Self::Between(column, interval) => interval.contains(&column.of(entry).into()),
+            Self::ComposedWord(test) => has_composed_word(path, test),
             Self::Term(wanted, test) if wanted == WORD => has_word(path, test),
             Self::Term(wanted, test) => {
                 let mut is_found = false;
@@ -121,6 +128,11 @@ pub(crate) fn has_word(path: &[u8], test: &Test) -> bool {
     let mut is_found = false;
     visit_words(path, &mut |_, kind, word| is_found |= test.passes(kind, word));
     is_found
+}
+
+/// As [`has_word`], for the path in its composed form.
+pub(crate) fn has_composed_word(path: &[u8], test: &Test) -> bool {
+    has_word(composed(&String::from_utf8_lossy(path)).as_bytes(), test)
 }
 
 impl Column {
@@ -157,25 +169,47 @@ impl Operand {
         Self {
             integer: text.parse().ok(),
             number: finite(&text),
+            size: size_with_unit(&text),
             time: Time::parse_time_or_date(&text),
             text,
         }
     }
 
-    /// Compares a value with this operand. Text is compared as a number or a time if both sides parse as one.
+    /// Compares a value with this operand. Text is compared as a number, a size or a time if both sides parse as one.
     fn compare(&self, kind: char, value: &str) -> Option<Ordering> {
-        match (kind, self.number, self.time) {
-            (TEXT | NUMBER, Some(number), _) => {
+        match (kind, self.number, self.size, self.time) {
+            (TEXT | NUMBER, Some(number), ..) => {
                 match self.integer.and_then(|integer| Some(value.parse::<i128>().ok()?.cmp(&integer))) {
                     None => finite(value)?.partial_cmp(&number),
                     exact => exact,
                 }
             }
-            (TEXT | TIME, _, Some(time)) => Some(Time::parse_time_or_date(value)?.cmp(&time)),
+            (NUMBER, _, Some(size), _) => finite(value)?.partial_cmp(&(size as f64)),
+            (TEXT, _, Some(size), _) => Some(parse_size(value)?.cmp(&size)),
+            (TEXT | TIME, _, _, Some(time)) => {
+                let value = Time::parse_time_or_date(value)?;
+                let day = |time: Time| time.seconds.div_euclid(DAY_SECONDS);
+                Some(if is_date(&self.text) { day(value).cmp(&day(time)) } else { value.cmp(&time) })
+            }
             (TEXT, ..) => Some(value.cmp(&self.text)),
             _ => None,
         }
     }
+
+    /// Returns whether it is a number, a size or a time.
+    pub(crate) fn is_typed(&self) -> bool {
+        self.number.is_some() || self.size.is_some() || self.time.is_some()
+    }
+}
+
+/// Returns whether a valid time is only a date, which stands for its whole day in UTC.
+pub(crate) fn is_date(time: &str) -> bool {
+    time.len() == "2026-01-31".len()
+}
+
+/// Parses a size that names bytes. For an attribute, `5m` could be minutes or metres.
+fn size_with_unit(text: &str) -> Option<u64> {
+    parse_size(text).filter(|_| text.contains(['b', 'B']))
 }
 
 fn finite(text: &str) -> Option<f64> {

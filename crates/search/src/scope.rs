@@ -7,7 +7,7 @@ use braid_types::Result;
 use bytes::Bytes;
 
 use crate::index::Index;
-use crate::query::{Node, Query, has_word};
+use crate::query::{Node, Query, has_composed_word, has_word};
 use crate::terms::WORD;
 
 /// The visible entries of a range, and their paths. The default is the whole range as it is stored.
@@ -120,6 +120,9 @@ impl Matches {
                 .iter_mut()
                 .zip(self.index.column(*column)?)
                 .for_each(|(mark, value)| *mark = interval.contains(&value.into())),
+            Node::ComposedWord(test) => {
+                self.zip_paths(&mut marks, |path, mark| *mark = has_composed_word(path, test))?;
+            }
             // The index has the words of the stored paths.
             Node::Term(field, test) if field == WORD && self.scope.is_moved() => {
                 self.zip_paths(&mut marks, |path, mark| *mark = has_word(path, test))?;

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use braid_tree::EntryView;
 use braid_types::{Attribute, AttributeType, limits};
+use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use serde_json::Value as Json;
 
 /// Fields other than attributes.
@@ -27,6 +28,16 @@ pub(crate) fn words(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
     words.map(
         |word| if word.chars().any(char::is_uppercase) { word.to_lowercase().into() } else { word.into() },
     )
+}
+
+/// Returns the text in Unicode's composed form (NFC): an accent and its letter are one character.
+pub(crate) fn composed(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() { text.into() } else { ComposingNormalizerBorrowed::new_nfc().normalize(text) }
+}
+
+/// Returns whether Unicode can write the text in several ways, as macOS and Windows do with accents.
+pub(crate) fn has_several_forms(text: &str) -> bool {
+    composed(text) != text || !DecomposingNormalizerBorrowed::new_nfd().is_normalized(text)
 }
 
 pub(crate) fn visit_words(path: &[u8], visit: Visit<'_>) {

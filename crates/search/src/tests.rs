@@ -37,22 +37,30 @@ fn records() -> Vec<Record> {
             1_000_000,
             "2026-01-01T00:00:00Z",
             "image/png",
-            &[("label", "cat"), ("score.number", "0.50"), ("id.number", "9007199254740993")],
+            &[("label", "cat"), ("score.number", "0.50"), ("id.number", "9007199254740993"), ("Type", "pet")],
         ),
         record(
             "b/Größe.txt",
             1 << 20,
             "2026-01-01T23:59:59Z",
             "Text/Plain; charset=utf-8",
-            &[("X-Amz-Meta-Label", "big \"cat\""), ("score", "10"), ("size", "XL")],
+            &[
+                ("X-Amz-Meta-Label", "big \"cat\""),
+                ("score", "10"),
+                ("size", "XL"),
+                ("raw", "2MB"),
+                ("month", "2026-01"),
+            ],
         ),
         record(
-            "c/cats.png",
+            "c/cats.re\u{301}sume\u{301}.png",
             0,
             "2026-01-02T00:00:00Z",
             "",
             &[
                 ("seen.time", "2026-03-01T01:00:00+01:00"),
+                ("due.time", "2026-01-31T15:00:00Z"),
+                ("raw.number", "10000000"),
                 ("box.json", r#"{"w": 3, "tags": ["x", "y"], "ok": true}"#),
             ],
         ),
@@ -133,6 +141,32 @@ fn queries_match_what_the_manual_says() {
 }
 
 #[test]
+fn queries_are_understood_as_people_type_them() {
+    for (expected, queries) in [
+        ("a", &["Label:cat", "Type:pet", "(size = 1 MB)", "size>1 K png"][..]),
+        ("b", &["size > 1 MB", "size>0 b", "gro\u{308}ße", "attr.Size:XL", "raw<10MB", "month>=2026-01"]),
+        ("b", &[r#"Label:"big "*"#, r#"raw<"3x""#]),
+        (
+            "c",
+            &[
+                "résumé",
+                "RE\u{301}SU*",
+                "raw>3MB",
+                "raw > 3 MB",
+                "raw:10MB",
+                "due:2026-01-31",
+                "due<=2026-01-31",
+            ],
+        ),
+        ("", &["due>2026-01-31", "due<2026-01-31", r#"cat "or" png"#, "cat or", "not:1", "or : 1", "resume"]),
+    ] {
+        for query in queries {
+            assert_eq!(found(&query.parse().unwrap()), expected, "{query}");
+        }
+    }
+}
+
+#[test]
 fn malformed_queries_are_refused_with_the_reason() {
     for (query, reason) in [
         ("label:", "a value is missing"),
@@ -144,6 +178,24 @@ fn malformed_queries_are_refused_with_the_reason() {
         ("size>big", "not a size"),
         ("time>now", "2026-01-31"),
         ("*.png", "only at the end"),
+        ("label:cat or label:dog", "write OR"),
+        ("cat And (dog)", "write AND"),
+        ("not(label:dog)", "write NOT"),
+        ("Size>1MB", "attr.Size"),
+        ("Size = 1 MB", "attr.Size"),
+        ("Type:image/*", "attr.Type"),
+        ("score>0,9", "not a number"),
+        ("score<-90%", "not a number"),
+        ("length>5m", "not a number"),
+        ("seen>2026-01-31T12:00:00", "12:00:00Z"),
+        ("seen>2026-02-30", "compared as text"),
+        ("time>2026-01-31 12:00", "no blank"),
+        ("label:'big cat'", "double quotes"),
+        ("label:“cat”", "double quotes"),
+        ("score=>1", "'>='"),
+        ("label<>cat", "the operators are"),
+        ("type:png", "image/png"),
+        (r#"type:"text/plain; charset=utf-8""#, "parameters"),
         (&"(".repeat(9_000), "nested"),
         (&"a ".repeat(9_000), "the limit"),
     ] {
@@ -175,7 +227,7 @@ fn a_damaged_file_and_that_of_another_range_are_not_read() {
 proptest! {
     #[test]
     fn any_text_is_refused_or_has_one_answer(
-        text in r#"(label:|size>|score<|path:|cat|png|1|a| | | OR |[-()*"\\ö]){0,7}"#
+        text in r#"(label:|size>|score<|path:|Label:|cat|png|1|a|MB|é| | | OR | or |[-()*"\\ö]){0,7}"#
     ) {
         if let Ok(query) = text.parse() {
             found(&query);
