@@ -14,10 +14,25 @@ mod generated {
     tonic::include_proto!("braid.v1");
 }
 
+use prost::Message;
+use prost_types::FileDescriptorSet;
+
 pub use generated::*;
 
 /// The encoded `FileDescriptorSet` of the whole contract.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/braid.v1.bin"));
+
+/// Returns [`FILE_DESCRIPTOR_SET`] without the services that only the processes of a cluster call.
+///
+/// # Panics
+/// Never: the descriptor set is generated at build time.
+pub fn public_descriptors() -> Vec<u8> {
+    let mut described = FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("the contract is described");
+    described
+        .file
+        .retain(|file| !["braid/v1/coordinator.proto", "braid/v1/worker.proto"].contains(&file.name()));
+    described.encode_to_vec()
+}
 
 /// Largest message that servers and clients of this contract accept, in bytes. It fits a full transaction of
 /// long paths with some metadata each. tonic's default is 4 MiB.

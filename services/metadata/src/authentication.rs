@@ -1,5 +1,5 @@
 //! Authentication: `Authorization: Basic` with access key id and secret, checked once for every service
-//! except health.
+//! except health and reflection.
 
 use std::convert::Infallible;
 use std::mem;
@@ -15,10 +15,15 @@ use http::{HeaderMap, Request, Response};
 use tonic::body::Body;
 use tower::{Layer, Service};
 
+use crate::caller::Caller;
 use crate::wrong_port;
 
-/// Path prefix of the calls that need no key.
-const OPEN: &str = "/grpc.health.v1.Health/";
+/// Path prefixes of the calls that need no key. They tell nothing about the data.
+const OPEN: [&str; 3] = [
+    "/grpc.health.v1.Health/",
+    "/grpc.reflection.v1.ServerReflection/",
+    "/grpc.reflection.v1alpha.ServerReflection/",
+];
 
 /// Wraps the services in [`Authenticated`].
 #[derive(Clone)]
@@ -40,7 +45,7 @@ impl<S> Layer<S> for AuthenticationLayer {
     }
 }
 
-/// Passes on calls with a valid access key, with a [`Principal`] in their extensions.
+/// Passes on calls with a valid access key, with a [`Principal`] and a [`Caller`] in their extensions.
 #[derive(Clone)]
 pub(crate) struct Authenticated<S> {
     inner: S,
@@ -67,14 +72,16 @@ where
         // Call the instance that was polled ready, not its clone.
         let clone = self.inner.clone();
         let mut inner = mem::replace(&mut self.inner, clone);
-        if request.uri().path().starts_with(OPEN) {
+        if OPEN.iter().any(|open| request.uri().path().starts_with(open)) {
             return Box::pin(inner.call(request));
         }
         let keys = Arc::clone(&self.keys);
         Box::pin(async move {
             match authenticate(&keys, request.headers()).await {
                 Ok(principal) => {
+                    let caller = Caller::remote(request.headers());
                     request.extensions_mut().insert(principal);
+                    request.extensions_mut().insert(caller);
                     inner.call(request).await
                 }
                 Err(error) => Ok(status_from_error(&error).into_http()),

@@ -13,7 +13,8 @@ use tonic::{Request, Response, Status};
 use tracing::{Instrument, Span};
 
 use crate::deadline::Deadline;
-use crate::stream::{Answers, Weigh, answers, batches};
+use crate::stream::{Answers, answers, batches};
+use crate::weight::Weigh;
 
 /// The result of a unary call.
 pub(crate) type Answer<T> = Result<Response<T>, Status>;

@@ -4,8 +4,10 @@ mod address;
 mod apply;
 mod authentication;
 mod background;
+mod batch_responses;
 mod blocking;
 mod call_handler;
+mod caller;
 mod change_metrics;
 mod clean_up;
 mod cluster;
@@ -36,6 +38,7 @@ mod stored_items;
 mod stream;
 mod uploads;
 mod webhooks;
+mod weight;
 mod wrong_port;
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use braid_types::RepositoryName;
 use braid_wire::{self as wire, proto};
 use tonic::Request;
 
+use crate::caller::Caller;
 use crate::convert;
 use crate::stored_items::StoredItems;
 
@@ -13,12 +14,17 @@ use crate::stored_items::StoredItems;
 pub(crate) struct ListOptions {
     omits_generations: bool,
     pages_by_name: bool,
+    pub(crate) caller: Caller,
 }
 
 impl ListOptions {
     pub(crate) fn of<W>(request: &Request<W>) -> Self {
         let has = |header| request.metadata().contains_key(header);
-        Self { omits_generations: has(proto::OMIT_GENERATIONS), pages_by_name: has(proto::PAGE_BY_NAME) }
+        Self {
+            omits_generations: has(proto::OMIT_GENERATIONS),
+            pages_by_name: has(proto::PAGE_BY_NAME),
+            caller: Caller::of(request),
+        }
     }
 
     pub(crate) fn page_request(self, size: Option<u32>, token: Option<String>) -> PageRequest {

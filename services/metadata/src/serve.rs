@@ -23,7 +23,7 @@ use braid_wire::proto::repository_service_server::RepositoryServiceServer;
 use braid_wire::proto::search_service_server::SearchServiceServer;
 use braid_wire::proto::server_service_server::ServerServiceServer;
 use braid_wire::proto::settings_service_server::SettingsServiceServer;
-use braid_wire::proto::{FILE_DESCRIPTOR_SET, MAX_HEADER_BYTES, MAX_MESSAGE_BYTES};
+use braid_wire::proto::{MAX_HEADER_BYTES, MAX_MESSAGE_BYTES, public_descriptors};
 use tokio::net::TcpListener;
 use tonic::server::NamedService;
 use tonic::service::{Routes, RoutesBuilder};
@@ -138,15 +138,19 @@ impl Metadata {
 
     async fn routes(&self) -> Result<(HealthReporter, Routes), ServeError> {
         let (health, health_service) = tonic_health::server::health_reporter();
-        let reflection = tonic_reflection::server::Builder::configure()
-            .register_encoded_file_descriptor_set(FILE_DESCRIPTOR_SET)
-            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
-            .build_v1()?;
+        let descriptors = public_descriptors();
+        let reflection = || {
+            tonic_reflection::server::Builder::configure()
+                .register_encoded_file_descriptor_set(&descriptors)
+                .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
+        };
         for name in SERVICES {
             health.set_service_status(name, ServingStatus::Serving).await;
         }
         let mut routes = self.services();
-        routes.add_service(health_service).add_service(reflection);
+        routes.add_service(health_service);
+        // Python's library knows only the older version.
+        routes.add_service(reflection().build_v1()?).add_service(reflection().build_v1alpha()?);
         Ok((health, routes.routes()))
     }
 }

@@ -8,12 +8,8 @@ use std::pin::{Pin, pin};
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
-use braid_types::{Consumer, DeadLetter, Error, GcPlan, PackProgress, WebhookStatus};
-use braid_wire::proto::MAX_MESSAGE_BYTES;
-use braid_wire::{
-    BlameLine, Call, CommitInfo, DiffItem, Download, DumpEvent, EncodedListItem, Event, FsckEvent,
-    MergeConflict, Object, Page, PrefixUsage, RepositoryDataProgress, RestoreEvent, SearchHit,
-};
+use braid_types::Error;
+use braid_wire::{Call, Page};
 use futures::future::{Either, OptionFuture, select};
 use futures::{Stream, StreamExt, stream};
 use tokio::time::sleep;
@@ -22,7 +18,9 @@ use tonic::Status;
 use tracing::{Instrument, Span};
 
 use crate::call_handler::{interrupted, report, stopping, too_late};
+use crate::caller::Caller;
 use crate::deadline::Deadline;
+use crate::weight::Weigh;
 
 /// Maximum number of items in one message.
 pub(crate) const MESSAGE_ITEMS: usize = 500;
@@ -33,161 +31,22 @@ pub(crate) const MESSAGE_BYTES: usize = 1 << 20;
 /// Time that a message waits for more items once it has one.
 const LINGER: Duration = Duration::from_millis(50);
 
-/// Maximum size of a page, in bytes: metadata can make a page too large for a message.
-const PAGE_BYTES: usize = MAX_MESSAGE_BYTES / 2;
-
 /// The response stream of a call.
 pub(crate) type Answers<B> = Pin<Box<dyn Stream<Item = Result<B, Status>> + Send>>;
 
-/// Estimate of an item's size in a message, in bytes.
-pub(crate) trait Weigh {
-    /// Whether a message waits a little for more items.
-    const LINGERS: bool = true;
-
-    fn weight(&self) -> usize;
-}
-
-impl<T: Weigh> Weigh for Option<T> {
-    fn weight(&self) -> usize {
-        self.as_ref().map_or(0, Weigh::weight)
-    }
-}
-
-impl Weigh for Object {
-    fn weight(&self) -> usize {
-        let entry = &self.entry;
-        let metadata: usize = entry.metadata.iter().map(|(key, value)| key.len() + value.len() + 8).sum();
-        64 + self.path.as_bytes().len() + entry.address.len() + entry.content_type.len() + metadata
-    }
-}
-
-impl Weigh for EncodedListItem {
-    fn weight(&self) -> usize {
-        8 + self.bytes()
-    }
-}
-
-impl Weigh for Download {
-    fn weight(&self) -> usize {
-        self.object.weight() + self.url.len()
-    }
-}
-
-impl Weigh for DiffItem {
-    fn weight(&self) -> usize {
-        match self {
-            Self::Entry(entry) => entry.left.weight() + entry.right.weight(),
-            Self::CommonPrefix(changes) => 32 + changes.prefix.as_bytes().len(),
-        }
-    }
-}
-
-impl Weigh for FsckEvent {
-    fn weight(&self) -> usize {
-        match self {
-            Self::Fault(fault) => 32 + fault.subject.len() + fault.what.len(),
-            Self::Progress(_) => 64,
-        }
-    }
-}
-
-impl Weigh for RepositoryDataProgress {
-    fn weight(&self) -> usize {
-        32
-    }
-}
-
-impl Weigh for PackProgress {
-    fn weight(&self) -> usize {
-        32
-    }
-}
-
-impl Weigh for GcPlan {
-    fn weight(&self) -> usize {
-        64 + self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len()).sum::<usize>()
-    }
-}
-
-impl Weigh for Event {
-    const LINGERS: bool = false;
-
-    fn weight(&self) -> usize {
-        let attributes: usize = self.attributes.iter().map(|(key, value)| key.len() + value.len()).sum();
-        256 + 3 * self.path.len() + self.old.weight() + self.new.weight() + self.message.len() + attributes
-    }
-}
-
-impl Weigh for SearchHit {
-    fn weight(&self) -> usize {
-        self.object.weight() + self.url.as_ref().map_or(0, String::len)
-    }
-}
-
-impl Weigh for Consumer {
-    fn weight(&self) -> usize {
-        512
-    }
-}
-
-impl Weigh for WebhookStatus {
-    fn weight(&self) -> usize {
-        4096 + self.webhook.filter.refs.concat().len()
-    }
-}
-
-impl Weigh for DeadLetter {
-    fn weight(&self) -> usize {
-        256 + self.body.len()
-    }
-}
-
-impl Weigh for BlameLine {
-    fn weight(&self) -> usize {
-        96 + self.path.as_bytes().len() + self.committer.len() + self.summary.len()
-    }
-}
-
-impl Weigh for DumpEvent {
-    fn weight(&self) -> usize {
-        match self {
-            Self::Progress(_) => 64,
-            Self::Done(_) => 4096,
-        }
-    }
-}
-
-impl Weigh for RestoreEvent {
-    fn weight(&self) -> usize {
-        match self {
-            Self::Progress(_) => 64,
-            Self::Done(_) => 4096,
-        }
-    }
-}
-
-impl Weigh for PrefixUsage {
-    fn weight(&self) -> usize {
-        32 + self.prefix.as_bytes().len()
-    }
-}
-
-impl Weigh for MergeConflict {
-    fn weight(&self) -> usize {
-        self.base.weight() + self.source.weight() + self.destination.weight()
-    }
-}
-
-impl Weigh for CommitInfo {
-    fn weight(&self) -> usize {
-        let metadata: usize =
-            self.commit.metadata.iter().map(|(key, value)| key.len() + value.len() + 8).sum();
-        320 + self.commit.message.len() + self.commit.committer.len() + metadata
-    }
+/// Returns how many of the first items fit into a page for `caller`; at least one, if there are any.
+pub(crate) fn fitting<I: Weigh>(items: &[I], caller: Caller) -> usize {
+    let mut weight = 0;
+    let first_beyond = items.iter().position(|item| {
+        weight += item.weight();
+        weight > caller.page_bytes()
+    });
+    first_beyond.map_or(items.len(), |count| count.max(1))
 }
 
 /// Returns a page from `read`, shorter than requested if it would be too large.
 pub(crate) async fn size_limited_page<I, F>(
+    caller: Caller,
     mut request: PageRequest,
     read: impl Fn(PageRequest) -> F,
 ) -> Result<Page<I>, Error>
@@ -197,11 +56,10 @@ where
 {
     loop {
         let page = read(request.clone()).await?;
-        let weight: usize = page.items.iter().map(Weigh::weight).sum();
-        if weight <= PAGE_BYTES || request.size == 1 {
+        request.size = fitting(&page.items, caller);
+        if request.size == page.items.len() {
             return Ok(page);
         }
-        request.size = (page.items.len() / 2).max(1);
         // The rest of the page that was asked for must come from the same state.
         request.unpinned = false;
     }

@@ -8,6 +8,7 @@ use tonic::Request;
 
 use super::Core;
 use crate::call_handler::{Answer, span};
+use crate::caller::Caller;
 
 #[async_trait]
 impl AttributeService for Core {
@@ -17,7 +18,8 @@ impl AttributeService for Core {
     ) -> Answer<proto::ApplyResponse> {
         let span = span!("grpc.attribute.apply_with_attributes");
         let handle = |asked: wire::ApplyWithAttributes, by| async move { self.apply_all(asked, &by).await };
-        self.calls.write(span, request, handle).await
+        let caller = Caller::of(&request);
+        Ok(caller.fit(self.calls.write(span, request, handle).await?))
     }
 
     async fn get_ref_attributes(

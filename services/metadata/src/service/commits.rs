@@ -11,6 +11,7 @@ use tonic::{Request, Response, Status, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, span};
+use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
 use crate::stream::{Answers, items_of, size_limited_page};
@@ -225,7 +226,8 @@ impl CommitService for Core {
             }
             Ok(commits)
         };
-        self.calls.write(span, request, answer).await
+        let caller = Caller::of(&request);
+        Ok(caller.fit(self.calls.write(span, request, answer).await?))
     }
 }
 
@@ -241,7 +243,7 @@ impl Core {
             let page = catalog.list_diff(repository, diff, &request).await?;
             convert::page(page, |changed| Ok(options.diff_item(changed)))
         };
-        size_limited_page(request, read).await
+        size_limited_page(options.caller, request, read).await
     }
 
     /// Reads a commit that was just created.

@@ -8,7 +8,9 @@ use tonic::{Request, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, span};
+use crate::caller::Caller;
 use crate::convert;
+use crate::stream::size_limited_page;
 
 #[async_trait]
 impl ImportService for Core {
@@ -44,10 +46,13 @@ impl ImportService for Core {
         request: Request<proto::ListImportsRequest>,
     ) -> Answer<proto::ListImportsResponse> {
         let span = span!("grpc.import.list_imports", request.get_ref().repository);
+        let caller = Caller::of(&request);
         let answer = |asked: wire::ListImports| async move {
-            let page = convert::page_request(asked.page_size, asked.page_token);
-            let page = self.catalog.list_imports(&asked.repository, &page).await?;
-            convert::page(page, |record| Ok(shown(record)))
+            let repository = &asked.repository;
+            let read = |page| async move {
+                convert::page(self.catalog.list_imports(repository, &page).await?, |record| Ok(shown(record)))
+            };
+            size_limited_page(caller, convert::page_request(asked.page_size, asked.page_token), read).await
         };
         self.calls.read(span, request, answer).await
     }

@@ -7,6 +7,8 @@ use tonic::{Request, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, span};
+use crate::caller::Caller;
+use crate::stream::fitting;
 
 /// Returns the repository of an upload address.
 fn repository(upload: &Option<proto::UploadAddress>) -> &str {
@@ -37,7 +39,15 @@ impl MultipartService for Core {
         request: Request<proto::ListMultipartUploadsRequest>,
     ) -> Answer<proto::ListMultipartUploadsResponse> {
         let span = span!("grpc.multipart.list_multipart_uploads", request.get_ref().repository);
-        self.calls.read(span, request, |asked| self.list_multiparts(asked)).await
+        let caller = Caller::of(&request);
+        let answer = |asked| async move {
+            let mut page = self.list_multiparts(asked).await?;
+            let count = fitting(&page.uploads, caller);
+            page.more |= count < page.uploads.len();
+            page.uploads.truncate(count);
+            Ok(page)
+        };
+        self.calls.read(span, request, answer).await
     }
 
     async fn presign_parts(
@@ -45,7 +55,9 @@ impl MultipartService for Core {
         request: Request<proto::PresignPartsRequest>,
     ) -> Answer<proto::PresignPartsResponse> {
         let span = span!("grpc.multipart.presign_parts", repository(&request.get_ref().upload));
-        self.calls.read(span, request, |asked| self.presign_parts(asked)).await
+        let caller = Caller::of(&request);
+        let parts = self.calls.read(span.clone(), request, |asked| self.presign_parts(asked)).await?;
+        caller.check(&span, "parts", parts)
     }
 
     async fn list_parts(

@@ -12,6 +12,7 @@ use tonic::{Request, Response, Status, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, report, span};
+use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
 use crate::stream::{Answers, MESSAGE_BYTES, MESSAGE_ITEMS, items_of, size_limited_page};
@@ -130,7 +131,8 @@ impl ObjectService for Core {
         let answer = |asked: wire::CreateUploads| async move {
             self.create_uploads(&asked.repository, &asked.branch, asked.targets, Route::Url, inline).await
         };
-        self.calls.read(span, request, answer).await
+        let caller = Caller::of(&request);
+        caller.check(&span, "uploads", self.calls.read(span.clone(), request, answer).await?)
     }
 
     async fn link_upload(&self, request: Request<proto::LinkUploadRequest>) -> Answer<proto::Object> {
@@ -150,16 +152,18 @@ impl ObjectService for Core {
         let answer = |asked: wire::LinkUploads, by: RequestContext| async move {
             self.link_uploads(&asked.repository, &asked.branch, asked.links, Route::Url, &by).await
         };
-        self.calls.write(span, request, answer).await
+        let caller = Caller::of(&request);
+        Ok(caller.fit(self.calls.write(span, request, answer).await?))
     }
 
     async fn link_each(&self, request: Request<proto::LinkEachRequest>) -> Answer<proto::LinkEachResponse> {
         let span = span!("grpc.object.link_each");
         check_count("calls", request.get_ref().calls.len(), limits::LINK_EACH_CALLS)
             .map_err(|error| report(&span, &error))?;
+        let caller = Caller::of(&request);
         let calls = request.map(|each| each.calls);
         let ended = self.calls.write_each(span, calls, |asked| self.link_each(asked)).await?;
-        Ok(Response::new(ended.into_iter().map(wire::LinkAnswer).collect::<Vec<_>>().into()))
+        Ok(caller.fit(Response::new(ended.into_iter().map(wire::LinkAnswer).collect::<Vec<_>>().into())))
     }
 
     async fn link_object(&self, request: Request<proto::LinkObjectRequest>) -> Answer<proto::Object> {
@@ -277,7 +281,8 @@ impl ObjectService for Core {
         let span = span!("grpc.object.apply", first.map_or("", |operation| operation.repository.as_str()));
         let answer =
             |asked: wire::Apply, by: RequestContext| async move { self.apply_all(asked.into(), &by).await };
-        self.calls.write(span, request, answer).await
+        let caller = Caller::of(&request);
+        Ok(caller.fit(self.calls.write(span, request, answer).await?))
     }
 }
 
@@ -297,7 +302,7 @@ impl Core {
                 catalog.list_stored_objects(repository, reference, list, &request).await?;
             convert::page(Page { items: options.list_items(stored).encode()?, next_token }, Ok)
         };
-        size_limited_page(request, read).await
+        size_limited_page(options.caller, request, read).await
     }
 
     /// Deletes in one transaction. Returns for each path whether it existed.

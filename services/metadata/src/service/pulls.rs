@@ -8,7 +8,9 @@ use tonic::{Request, async_trait};
 
 use super::Core;
 use crate::call_handler::{Answer, span};
+use crate::caller::Caller;
 use crate::convert;
+use crate::stream::size_limited_page;
 
 #[async_trait]
 impl PullRequestService for Core {
@@ -46,11 +48,15 @@ impl PullRequestService for Core {
         request: Request<proto::ListPullRequestsRequest>,
     ) -> Answer<proto::ListPullRequestsResponse> {
         let span = span!("grpc.pull.list_pull_requests", request.get_ref().repository);
+        let caller = Caller::of(&request);
         let answer = |asked: wire::ListPullRequests| async move {
-            let page = convert::page_request(asked.page_size, asked.page_token);
+            let (repository, filter) = (&asked.repository, filter(asked.filter));
             let names = convert::names(&asked.prefix, asked.after.as_deref());
-            let page = self.catalog.list_pulls(&asked.repository, filter(asked.filter), names, &page).await?;
-            convert::page(page, |record| Ok(shown(record)))
+            let read = |page| async move {
+                let page = self.catalog.list_pulls(repository, filter, names, &page).await?;
+                convert::page(page, |record| Ok(shown(record)))
+            };
+            size_limited_page(caller, convert::page_request(asked.page_size, asked.page_token), read).await
         };
         self.calls.read(span, request, answer).await
     }

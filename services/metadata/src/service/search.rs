@@ -13,6 +13,7 @@ use tonic::Request;
 
 use super::Core;
 use crate::call_handler::{Answer, span};
+use crate::caller::Caller;
 use crate::convert;
 use crate::downloads::READ_AHEAD;
 use crate::stream::size_limited_page;
@@ -21,13 +22,14 @@ use crate::stream::size_limited_page;
 impl SearchService for Core {
     async fn search(&self, request: Request<proto::SearchRequest>) -> Answer<proto::SearchResults> {
         let span = span!("grpc.search.search", request.get_ref().repository);
-        let handle = |asked: wire::Search| async move { self.search_page(asked).await };
+        let caller = Caller::of(&request);
+        let handle = |asked: wire::Search| async move { self.search_page(asked, caller).await };
         self.calls.read(span, request, handle).await
     }
 }
 
 impl Core {
-    async fn search_page(&self, asked: wire::Search) -> Result<wire::SearchResults, Error> {
+    async fn search_page(&self, asked: wire::Search, caller: Caller) -> Result<wire::SearchResults, Error> {
         let (request, total) = (
             &SearchRequest { prefix: asked.prefix, query: asked.query.parse()?, order: asked.order },
             &AtomicU64::new(0),
@@ -43,7 +45,8 @@ impl Core {
                 .await?;
             convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
         };
-        let page = size_limited_page(convert::page_request(asked.page_size, asked.page_token), read).await?;
+        let page =
+            size_limited_page(caller, convert::page_request(asked.page_size, asked.page_token), read).await?;
         Ok(wire::SearchResults {
             hits: page.items,
             total: total.load(Ordering::Relaxed),

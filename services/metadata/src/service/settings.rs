@@ -1,6 +1,9 @@
 //! Repository settings.
 
+use std::collections::BTreeMap;
+
 use braid_catalog::{Protection, RequestContext};
+use braid_types::{BranchName, Code, Error};
 use braid_wire::proto::settings_service_server::SettingsService;
 use braid_wire::{self as wire, proto};
 use tonic::{Request, async_trait};
@@ -75,6 +78,7 @@ impl SettingsService for Core {
         let span = span!("grpc.settings.set_branch_protection", request.get_ref().repository);
         let answer = |asked: wire::SetBranchProtection, by: RequestContext| async move {
             let protection = Protection::new(asked.patterns)?;
+            protection.patterns().iter().try_for_each(|pattern| check_can_match(pattern))?;
             let expected = asked.if_revision.as_deref();
             self.catalog.set_branch_protection(&asked.repository, &protection, expected, &by).await?;
             Ok(shown(&protection))
@@ -93,6 +97,7 @@ impl SettingsService for Core {
     async fn set_retention(&self, request: Request<proto::SetRetentionRequest>) -> Answer<proto::Retention> {
         let span = span!("grpc.settings.set_retention", request.get_ref().repository);
         let answer = |asked: wire::SetRetention, by: RequestContext| async move {
+            check_one_rule_each(&asked.retention)?;
             let rules = convert::retention_rules(&asked.retention);
             self.catalog.set_retention(&asked.repository, Some(&rules), &by).await?;
             Ok(asked.retention)
@@ -137,4 +142,27 @@ impl SettingsService for Core {
 
 fn shown(protection: &Protection) -> wire::BranchProtection {
     wire::BranchProtection { revision: protection.revision(), patterns: protection.patterns().to_vec() }
+}
+
+/// Refuses a pattern that no branch name can match, such as `.main`.
+fn check_can_match(pattern: &str) -> Result<(), Error> {
+    if BranchName::new(pattern.replace(['*', '?'], "x")).is_ok() {
+        return Ok(());
+    }
+    let message = format!(
+        "pattern '{pattern}' can match no branch: no name begins with '-' or '.', has '..', or ends in '.' or '.lock'"
+    );
+    Err(Error::new(Code::InvalidArgument, pattern, message))
+}
+
+/// Refuses rules that contradict each other.
+fn check_one_rule_each(retention: &wire::Retention) -> Result<(), Error> {
+    let mut seen = BTreeMap::new();
+    for wire::BranchRetention { branch, days } in &retention.branches {
+        if let Some(other) = seen.insert(branch.as_str(), days).filter(|other| *other != days) {
+            let message = format!("branch '{branch}' has two rules, of {other} and {days} days: give one");
+            return Err(Error::new(Code::InvalidArgument, branch.as_str(), message));
+        }
+    }
+    Ok(())
 }

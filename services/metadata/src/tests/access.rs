@@ -36,7 +36,7 @@ async fn without_the_right_key_nothing_is_answered() {
 }
 
 #[tokio::test]
-async fn health_is_open_and_reflection_is_not() {
+async fn health_and_the_reflection_of_public_services_are_open() {
     use tonic_reflection::pb::v1::ServerReflectionRequest;
     use tonic_reflection::pb::v1::server_reflection_client::ServerReflectionClient;
     use tonic_reflection::pb::v1::server_reflection_request::MessageRequest;
@@ -45,18 +45,35 @@ async fn health_is_open_and_reflection_is_not() {
     let check = HealthCheckRequest { service: "braid.v1.ObjectService".to_owned() };
     let answer = HealthClient::new(node.channel()).check(check).await.unwrap();
     assert_eq!(answer.into_inner().status(), tonic_health::pb::health_check_response::ServingStatus::Serving);
-    let list = || {
-        let message_request = Some(MessageRequest::ListServices(String::new()));
-        futures::stream::iter([ServerReflectionRequest { host: String::new(), message_request }])
+    let ask = async |request| {
+        let request = ServerReflectionRequest { host: String::new(), message_request: Some(request) };
+        let mut reflection = ServerReflectionClient::new(node.channel());
+        let answers = reflection.server_reflection_info(futures::stream::iter([request])).await;
+        answers.unwrap().into_inner().message().await.map(|answer| format!("{answer:?}"))
     };
-    let mut reflection = ServerReflectionClient::new(node.channel());
-    let refused = reflection.server_reflection_info(list()).await.unwrap_err();
-    assert_eq!(refused.code(), tonic::Code::Unauthenticated);
-    let mut answers = reflection.server_reflection_info(node.request(list())).await.unwrap().into_inner();
-    let listed = format!("{:?}", answers.message().await.unwrap().unwrap());
+    let listed = ask(MessageRequest::ListServices(String::new())).await.unwrap();
     for service in ["RepositoryService", "RefService", "ObjectService", "CommitService", "ServerService"] {
         assert!(listed.contains(&format!("braid.v1.{service}")), "{listed}");
+        ask(MessageRequest::FileContainingSymbol(format!("braid.v1.{service}"))).await.unwrap();
     }
+    for internal in ["WorkerService", "CoordinatorService", "ConsensusService"] {
+        assert!(!listed.contains(internal), "{listed}");
+        ask(MessageRequest::FileContainingSymbol(format!("braid.v1.{internal}"))).await.unwrap_err();
+    }
+}
+
+#[tokio::test]
+async fn the_older_version_of_reflection_is_open_too() {
+    use tonic_reflection::pb::v1alpha::ServerReflectionRequest;
+    use tonic_reflection::pb::v1alpha::server_reflection_client::ServerReflectionClient;
+    use tonic_reflection::pb::v1alpha::server_reflection_request::MessageRequest;
+
+    let node = Node::start().await;
+    let message_request = Some(MessageRequest::ListServices(String::new()));
+    let list = futures::stream::iter([ServerReflectionRequest { host: String::new(), message_request }]);
+    let answers = ServerReflectionClient::new(node.channel()).server_reflection_info(list).await;
+    let listed = format!("{:?}", answers.unwrap().into_inner().message().await.unwrap());
+    assert!(listed.contains("braid.v1.ObjectService"), "{listed}");
 }
 
 #[tokio::test]

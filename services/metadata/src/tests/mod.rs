@@ -14,6 +14,8 @@ mod lifecycle;
 mod link_each;
 mod list_options;
 mod main_path;
+mod manual;
+mod message_sizes;
 mod multipart;
 mod namespaces;
 mod over_disk;

@@ -1,0 +1,92 @@
+//! Responses with one result for each item of the request. They cannot be paged, and may be too large for a
+//! stock client.
+
+use braid_types::{Code, Error};
+use braid_wire::proto::{self, apply_result, link_answer};
+use prost::Message;
+use tonic::Response;
+use tonic::metadata::MetadataValue;
+use tracing::Span;
+
+use crate::call_handler::{Answer, report};
+use crate::caller::{Caller, STOCK_MESSAGE_BYTES};
+
+/// The header of a response that was abridged.
+const ABRIDGED: &str = "braid-abridged";
+
+/// The response to a batch of writes.
+pub(crate) trait Abridge: Message {
+    /// Drops the fields of unbounded size. What is left of the largest batch fits any client.
+    fn abridge(&mut self);
+}
+
+impl Caller {
+    /// Abridges a response that the caller would refuse. The writes have happened, so it must not fail.
+    pub(crate) fn fit<B: Abridge>(self, mut response: Response<B>) -> Response<B> {
+        if self.refuses(response.get_ref()) {
+            response.get_mut().abridge();
+            response.metadata_mut().insert(ABRIDGED, MetadataValue::from_static("1"));
+        }
+        response
+    }
+
+    /// Replaces a response to a read that the caller would refuse by an error that names the way out.
+    pub(crate) fn check<B: Message>(self, span: &Span, items: &str, response: Response<B>) -> Answer<B> {
+        if !self.refuses(response.get_ref()) {
+            return Ok(response);
+        }
+        let bytes = response.get_ref().encoded_len();
+        let message = format!(
+            "the answer has {bytes} bytes; the limit is {STOCK_MESSAGE_BYTES}: ask for fewer {items}"
+        );
+        Err(report(span, &Error::new(Code::LimitExceeded, items, message)))
+    }
+
+    fn refuses(self, message: &impl Message) -> bool {
+        self == Self::Stock && message.encoded_len() > STOCK_MESSAGE_BYTES
+    }
+}
+
+impl Abridge for proto::Object {
+    fn abridge(&mut self) {
+        for text in [&mut self.path, &mut self.physical_address, &mut self.content_type] {
+            text.clear();
+        }
+        self.metadata.clear();
+    }
+}
+
+impl Abridge for proto::LinkUploadsResponse {
+    fn abridge(&mut self) {
+        self.objects.iter_mut().for_each(Abridge::abridge);
+    }
+}
+
+impl Abridge for proto::LinkEachResponse {
+    fn abridge(&mut self) {
+        for each in &mut self.answers {
+            if let Some(link_answer::Answer::Object(object)) = &mut each.answer {
+                object.abridge();
+            }
+        }
+    }
+}
+
+impl Abridge for proto::ApplyResponse {
+    fn abridge(&mut self) {
+        for each in &mut self.results {
+            if let Some(apply_result::Result::Object(object)) = &mut each.result {
+                object.abridge();
+            }
+        }
+    }
+}
+
+impl Abridge for proto::CommitSetResponse {
+    fn abridge(&mut self) {
+        for commit in &mut self.commits {
+            commit.message.clear();
+            commit.metadata.clear();
+        }
+    }
+}

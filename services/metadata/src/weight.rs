@@ -1,0 +1,190 @@
+//! Estimates of the size of items in messages, by which pages and the messages of streams are cut.
+
+use std::collections::BTreeMap;
+
+use braid_types::{Consumer, DeadLetter, GcPlan, PackProgress, WebhookStatus};
+use braid_wire::{
+    BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedListItem, Event, FsckEvent, Import,
+    MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest, RepositoryDataProgress, RestoreEvent,
+    SearchHit,
+};
+
+/// Estimate of an item's size in a message, in bytes.
+pub(crate) trait Weigh {
+    /// Whether a message waits a little for more items.
+    const LINGERS: bool = true;
+
+    fn weight(&self) -> usize;
+}
+
+impl<T: Weigh> Weigh for Option<T> {
+    fn weight(&self) -> usize {
+        self.as_ref().map_or(0, Weigh::weight)
+    }
+}
+
+impl Weigh for BTreeMap<String, String> {
+    fn weight(&self) -> usize {
+        self.iter().map(|(key, value)| key.len() + value.len() + 8).sum()
+    }
+}
+
+impl Weigh for Object {
+    fn weight(&self) -> usize {
+        let entry = &self.entry;
+        let texts = entry.address.len() + entry.checksum.len() + entry.content_type.len();
+        64 + self.path.as_bytes().len() + texts + entry.metadata.weight()
+    }
+}
+
+impl Weigh for EncodedListItem {
+    fn weight(&self) -> usize {
+        8 + self.bytes()
+    }
+}
+
+impl Weigh for Download {
+    fn weight(&self) -> usize {
+        self.object.weight() + self.url.len()
+    }
+}
+
+impl Weigh for DiffItem {
+    fn weight(&self) -> usize {
+        match self {
+            Self::Entry(entry) => {
+                16 + entry.path.as_bytes().len() + entry.left.weight() + entry.right.weight()
+            }
+            Self::CommonPrefix(changes) => 32 + changes.prefix.as_bytes().len(),
+        }
+    }
+}
+
+impl Weigh for FsckEvent {
+    fn weight(&self) -> usize {
+        match self {
+            Self::Fault(fault) => 32 + fault.subject.len() + fault.what.len(),
+            Self::Progress(_) => 64,
+        }
+    }
+}
+
+impl Weigh for RepositoryDataProgress {
+    fn weight(&self) -> usize {
+        32
+    }
+}
+
+impl Weigh for PackProgress {
+    fn weight(&self) -> usize {
+        32
+    }
+}
+
+impl Weigh for GcPlan {
+    fn weight(&self) -> usize {
+        64 + self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len()).sum::<usize>()
+    }
+}
+
+impl Weigh for Event {
+    const LINGERS: bool = false;
+
+    fn weight(&self) -> usize {
+        let objects = self.old.weight() + self.new.weight();
+        256 + 3 * self.path.len() + objects + self.message.len() + self.attributes.weight()
+    }
+}
+
+impl Weigh for SearchHit {
+    fn weight(&self) -> usize {
+        self.object.weight() + self.url.as_ref().map_or(0, String::len)
+    }
+}
+
+impl Weigh for Consumer {
+    fn weight(&self) -> usize {
+        512
+    }
+}
+
+impl Weigh for WebhookStatus {
+    fn weight(&self) -> usize {
+        4096 + self.webhook.filter.refs.concat().len()
+    }
+}
+
+impl Weigh for DeadLetter {
+    fn weight(&self) -> usize {
+        256 + self.body.len() + self.error.as_ref().map_or(0, String::len)
+    }
+}
+
+impl Weigh for BlameLine {
+    fn weight(&self) -> usize {
+        96 + self.path.as_bytes().len() + self.committer.len() + self.summary.len()
+    }
+}
+
+impl Weigh for DumpEvent {
+    fn weight(&self) -> usize {
+        match self {
+            Self::Progress(_) => 64,
+            Self::Done(_) => 4096,
+        }
+    }
+}
+
+impl Weigh for RestoreEvent {
+    fn weight(&self) -> usize {
+        match self {
+            Self::Progress(_) => 64,
+            Self::Done(_) => 4096,
+        }
+    }
+}
+
+impl Weigh for PrefixUsage {
+    fn weight(&self) -> usize {
+        32 + self.prefix.as_bytes().len()
+    }
+}
+
+impl Weigh for MergeConflict {
+    fn weight(&self) -> usize {
+        self.path.as_bytes().len() + self.base.weight() + self.source.weight() + self.destination.weight()
+    }
+}
+
+impl Weigh for CommitInfo {
+    fn weight(&self) -> usize {
+        320 + self.commit.message.len() + self.commit.committer.len() + self.commit.metadata.weight()
+    }
+}
+
+impl Weigh for PullRequest {
+    fn weight(&self) -> usize {
+        let branches = self.source.as_str().len() + self.destination.as_str().len();
+        192 + self.title.len() + self.description.len() + self.author.len() + branches
+    }
+}
+
+impl Weigh for Import {
+    fn weight(&self) -> usize {
+        let error = self.error_message.as_ref().map_or(0, String::len);
+        320 + self.branch.as_str().len() + self.started_by.len() + error
+    }
+}
+
+impl Weigh for MultipartUpload {
+    fn weight(&self) -> usize {
+        let texts = [
+            self.branch.as_str(),
+            self.path.as_str(),
+            &self.upload_id,
+            &self.physical_address,
+            &self.content_type,
+        ];
+        64 + texts.map(str::len).iter().sum::<usize>() + self.metadata.weight()
+    }
+}
