@@ -1,8 +1,9 @@
 //! Arguments that several commands take.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use braid_types::{RefExpression, Time};
+use braid_types::{RefExpression, Time, parse_duration_in};
 use clap::Args;
 
 use crate::address::BranchAddress;
@@ -35,9 +36,16 @@ pub(crate) fn etag(text: &str) -> Result<String, String> {
     }
 }
 
-/// Parses a time, such as `2026-01-31T12:00:00Z`.
-pub(crate) fn time(text: &str) -> Result<Time, String> {
-    Time::parse_rfc3339(text).ok_or_else(|| "it must be a time such as 2026-01-31T12:00:00Z".into())
+/// Parses a time, such as `2026-01-31T12:00:00Z`, or a date, which is midnight UTC.
+pub(crate) fn time(text: &str) -> Result<Time, &'static str> {
+    Time::parse_time_or_date(text)
+        .ok_or("it must be a time such as 2026-01-31T12:00:00Z or 2026-01-31T12:00:00+01:00, or a date")
+}
+
+/// Parses a number of days, such as `7` or `7d`.
+pub(crate) fn days<T: TryFrom<u64>>(text: &str) -> Result<T, &'static str> {
+    let days = parse_duration_in(text, Duration::from_secs(24 * 3600));
+    days.and_then(|days| days.try_into().ok()).ok_or("it must be a whole number of days, such as 7, 7d or 2w")
 }
 
 /// A commit to revert or cherry-pick, and the branch that receives the new commit.
@@ -84,6 +92,8 @@ mod tests {
         assert!(reference("braid://repo/main").unwrap_err().contains("give only the ref"));
         assert!(reference("a b").is_err());
         assert_eq!(time("1970-01-01T00:00:09Z"), Ok(Time::from_seconds(9)));
+        assert_eq!(time("1970-01-02"), Ok(Time::from_seconds(86_400)));
+        assert!(time("1970-01-02T12:00:00").is_err());
         assert!(time("yesterday").is_err());
     }
 }

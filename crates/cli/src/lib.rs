@@ -20,6 +20,7 @@ mod spinner;
 mod text;
 mod text_file;
 mod transfer;
+mod usage_error;
 mod view;
 mod working_copy;
 
@@ -32,4 +33,5 @@ pub use io::{Environment, Io, Terminals};
 pub use options::{GlobalOptions, OutputFormat};
 pub use run::run;
 pub use settings::configured;
-pub use text_file::to_utf8;
+pub use text_file::{text_of, to_utf8};
+pub use usage_error::escaped;

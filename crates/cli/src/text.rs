@@ -18,7 +18,8 @@ impl fmt::Display for Plain<'_> {
     }
 }
 
-fn steers(c: char) -> bool {
+/// Returns whether [`Plain`] escapes a character.
+pub(crate) fn steers(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 

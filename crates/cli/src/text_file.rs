@@ -22,7 +22,7 @@ pub fn to_utf8(content: Vec<u8>) -> Vec<u8> {
 ///
 /// # Errors
 /// The problem with the file, worded to complete a sentence about it.
-pub(crate) fn text_of(content: Vec<u8>) -> Result<String, String> {
+pub fn text_of(content: Vec<u8>) -> Result<String, String> {
     let text = String::from_utf8(to_utf8(content)).map_err(|error| {
         let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
         let line = 1 + valid.iter().filter(|&&byte| byte == b'\n').count();

@@ -90,13 +90,18 @@ impl fmt::Display for AttributeLine {
     }
 }
 
+/// The value alone. A pipe or a file gets it as it is.
 #[derive(Serialize)]
 #[serde(transparent)]
-struct ValueLine(AttributeLine);
+struct ValueLine {
+    line: AttributeLine,
+    #[serde(skip)]
+    is_for_terminal: bool,
+}
 
 impl fmt::Display for ValueLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Plain(&self.0.value).fmt(f)
+        if self.is_for_terminal { Plain(&self.line.value).fmt(f) } else { f.write_str(&self.line.value) }
     }
 }
 
@@ -110,7 +115,8 @@ impl Attr {
                 let missing = || {
                     Error::new(Code::SettingNotFound, &name, format!("{address} has no attribute '{name}'"))
                 };
-                console.show(&ValueLine(found.ok_or_else(missing)?)).await?;
+                let value = ValueLine { line: found.ok_or_else(missing)?, is_for_terminal: console.by_line };
+                console.show(&value).await?;
                 return Ok(Exit::Done);
             }
             Action::Ls { address } => {

@@ -4,6 +4,7 @@ use braid_client::{CherryPick as CherryPickRequest, CherryPickWithOptions, ListC
 use clap::Args;
 
 use super::conflicts::{ConflictOptions, conflict_help, failed};
+use super::unmatched::note_unused_choices;
 use crate::arguments::{Pair, Picked, map, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -44,7 +45,7 @@ pub struct CherryPick {
 }
 
 impl CherryPick {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (strategy, choices) = self.conflicts.into_parts();
         let pick = CherryPickRequest {
             repository: self.picked.branch.repository,
@@ -56,6 +57,7 @@ impl CherryPick {
         };
         let options = PickOptions { strategy, choices, allow_empty: self.allow_empty };
         let request = CherryPickWithOptions { pick, options };
+        note_unused_choices(ListConflicts::CherryPick(request.clone()), &mut session).await;
         match session.client.cherry_pick_with_options(request.clone()).await {
             Ok(commit) => {
                 session.console.report(&CommitLine::from(commit)).await?;

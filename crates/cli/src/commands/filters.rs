@@ -4,6 +4,7 @@ use clap::builder::ValueParser;
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 
+use crate::text::Plain;
 use crate::transfer::{Action, Filter};
 
 const OPTIONS: [(&str, Action, &str); 2] = [
@@ -28,10 +29,21 @@ impl Filters {
     }
 }
 
+/// Refuses a pattern that no path below a folder can match, such as `./.env`.
+fn check_can_match(pattern: &str) -> Result<(), String> {
+    if pattern.trim_end_matches('/').split('/').any(|name| matches!(name, "" | "." | "..")) {
+        return Err("it can match nothing: give a path inside the folder, such as 'data/a.csv'".into());
+    }
+    Ok(())
+}
+
 impl Args for Filters {
     fn augment_args(command: Command) -> Command {
         let options = OPTIONS.map(|(name, action, help)| {
-            let parser = move |pattern: &str| Filter::new([(action, pattern)]).map(|_| pattern.to_owned());
+            let parser = move |pattern: &str| {
+                check_can_match(pattern)?;
+                Filter::new([(action, pattern)]).map(|_| pattern.to_owned())
+            };
             Arg::new(name)
                 .long(name)
                 .value_name("PATTERN")
@@ -57,6 +69,16 @@ impl FromArgMatches for Filters {
             rules.extend(places.zip(patterns).map(|(place, pattern)| (place, action, pattern.as_str())));
         }
         rules.sort_unstable_by_key(|&(place, ..)| place);
+        // `--include '*'` only states what holds at first.
+        if let Some((_, Action::Include, pattern)) =
+            rules.iter().find(|rule| !matches!(rule, (_, Action::Include, "*" | "**")))
+        {
+            let message = format!(
+                "--include '{}' has no effect, since all files are included at first: put --exclude '*' before it",
+                Plain(pattern)
+            );
+            return Err(clap::Error::raw(ErrorKind::ValueValidation, message));
+        }
         let filter = Filter::new(rules.into_iter().map(|(_, action, pattern)| (action, pattern)));
         filter.map(Self).map_err(|error| clap::Error::raw(ErrorKind::ValueValidation, error))
     }
@@ -64,5 +86,38 @@ impl FromArgMatches for Filters {
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
         *self = Self::from_arg_matches(matches)?;
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    #[derive(Debug, Parser)]
+    struct Line {
+        #[command(flatten)]
+        filters: Filters,
+    }
+
+    #[test]
+    fn a_pattern_that_can_have_no_effect_is_refused() {
+        let parse = |line: &str| Line::try_parse_from(format!("put {line}").split(' '));
+        for (line, reason) in [
+            ("--exclude ./.env", "can match nothing"),
+            ("--exclude /home/ada/.env", "can match nothing"),
+            ("--exclude=", "can match nothing"),
+            ("--include *.csv", "put --exclude '*' before it"),
+            ("--include *.csv --exclude *", "put --exclude '*' before it"),
+        ] {
+            let error = parse(line).unwrap_err().to_string();
+            assert!(error.contains(reason), "{line}: {error}");
+        }
+        for line in
+            ["--include * --exclude .env", "--exclude * --include a/", "--exclude .env --exclude ..a/"]
+        {
+            assert!(!parse(line).unwrap().filters.filter().accepts(".env"), "{line}");
+        }
     }
 }

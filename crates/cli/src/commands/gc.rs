@@ -4,11 +4,15 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use braid_client::{BranchRetention, GetGcStatus, PauseGc, PlanGc, Retention, StartGc, UndoGc};
-use braid_types::{BranchName, Code, Error, GcOptions, GcPlan, GcState, GcStatus, RepositoryName};
+use braid_types::{
+    BranchName, Code, Error, GcOptions, GcPlan, GcState, GcStatus, RepositoryName, parse_duration,
+};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt;
 
+use super::unmatched::note_missing_branches;
 use crate::address::RepositoryAddress;
+use crate::arguments::days;
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -82,7 +86,7 @@ struct Rules {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
     /// Replace the rules: keep commits for this many days
-    #[arg(long)]
+    #[arg(long, value_parser = days::<u32>)]
     days: Option<u32>,
     /// Another number of days for one branch; may be repeated
     #[arg(long, value_name = "NAME=DAYS", requires = "days", value_parser = branch_rule)]
@@ -114,22 +118,13 @@ struct Run {
 }
 
 fn branch_rule(text: &str) -> Result<BranchRetention, String> {
-    let rule = text.rsplit_once('=').and_then(|(name, days)| Some((name, days.parse().ok()?)));
+    let rule = text.rsplit_once('=').and_then(|(name, time)| Some((name, days(time).ok()?)));
     let (name, days) = rule.ok_or("expected a branch and a number of days, such as main=90")?;
     Ok(BranchRetention { branch: BranchName::new(name).map_err(|error| error.to_string())?, days })
 }
 
 fn seconds(text: &str) -> Result<u64, &'static str> {
-    if text == "0" {
-        return Ok(0);
-    }
-    let duration = text
-        .parse::<jiff::Span>()
-        .and_then(|span| span.to_duration(jiff::SpanRelativeTo::days_are_24_hours()));
-    duration
-        .ok()
-        .and_then(|duration| duration.as_secs().try_into().ok())
-        .ok_or("expected a time such as 30m, 12h or 7d")
+    parse_duration(text).map(|duration| duration.as_secs()).ok_or("expected a time such as 30m, 12h or 7d")
 }
 
 impl Gc {
@@ -158,7 +153,7 @@ impl Gc {
 }
 
 impl Rules {
-    async fn run(self, session: Session<'_>) -> Result<(), Failure> {
+    async fn run(self, mut session: Session<'_>) -> Result<(), Failure> {
         let (client, repository) = (&session.client, &self.repository.0);
         let rules = match self.days {
             Some(default_days) => Some(
@@ -170,6 +165,8 @@ impl Rules {
                 rules => Some(rules?),
             },
         };
+        let branches = rules.iter().flat_map(|rules| &rules.branches).map(|rule| rule.branch.as_str());
+        note_missing_branches(repository, &branches.collect::<Vec<_>>(), &mut session).await;
         session.console.show(&RulesView::from(rules)).await
     }
 }

@@ -16,7 +16,7 @@ use crate::view::CommitView;
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   braid log braid://lake/main --limit 10
-  braid log braid://lake/main --since 2026-01-01T00:00:00Z --first-parent
+  braid log braid://lake/main --since 2026-01-01 --first-parent
   braid log braid://lake/main --path data/a.csv --prefix logs/
   braid log braid://lake/main -- data/a.csv logs")]
 pub struct Log {
@@ -31,7 +31,7 @@ pub struct Log {
     #[arg(long)]
     first_parent: bool,
 
-    /// Only commits at or after this time, such as 2026-01-31T12:00:00Z
+    /// Only commits at or after this time, such as 2026-01-31 or 2026-01-31T12:00:00Z
     #[arg(long, value_name = "TIME", value_parser = time)]
     since: Option<Time>,
 
@@ -62,6 +62,9 @@ fn prefix(text: &str) -> Result<PathPrefix, braid_types::Error> {
 
 impl Log {
     pub(crate) async fn run(mut self, session: Session<'_>) -> Result<Exit, Failure> {
+        let paths = self.path.iter().chain(&self.changed).map(ObjectPath::as_str);
+        let named: Vec<String> =
+            paths.chain(self.prefix.iter().map(PathPrefix::as_str)).map(|path| format!("'{path}'")).collect();
         for path in self.changed {
             // A path of the maximum length cannot be a directory.
             self.prefix.extend(PathPrefix::new(format!("{}/", path.as_str().trim_end_matches('/'))));
@@ -79,9 +82,25 @@ impl Log {
             prefixes: self.prefix,
         };
         let mut commits = session.client.log(request);
+        let mut is_empty = true;
         while let Some(commit) = commits.next().await {
             session.console.show(&CommitView::from(commit?)).await?;
+            is_empty = false;
+        }
+        if is_empty {
+            session.console.note(nothing_found(&named, self.since));
         }
         Ok(Exit::Done)
+    }
+}
+
+fn nothing_found(paths: &[String], since: Option<Time>) -> String {
+    let since = since.map(|time| format!(" since {time}")).unwrap_or_default();
+    match paths {
+        [] => format!("there is no commit{since}"),
+        _ => format!(
+            "no commit{since} changed {}; paths begin at the top of the repository",
+            paths.join(" or ")
+        ),
     }
 }

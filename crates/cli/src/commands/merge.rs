@@ -5,6 +5,7 @@ use braid_types::BranchName;
 use clap::Args;
 
 use super::conflicts::{ConflictOptions, conflict_help, failed};
+use super::unmatched::note_unused_choices;
 use crate::address::RefAddress;
 use crate::arguments::{Pair, map, pair};
 use crate::exit::Exit;
@@ -53,7 +54,7 @@ pub struct Merge {
 }
 
 impl Merge {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (strategy, choices) = self.conflicts.into_parts();
         let merge = MergeRequest {
             repository: self.source.repository,
@@ -66,6 +67,7 @@ impl Merge {
             allow_empty: self.allow_empty,
         };
         let request = MergeWithChoices { merge, choices };
+        note_unused_choices(ListConflicts::Merge(request.clone()), &mut session).await;
         match session.client.merge_with_choices(request.clone()).await {
             Ok(commit) => {
                 session.console.report(&CommitLine::from(commit)).await?;

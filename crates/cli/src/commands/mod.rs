@@ -48,6 +48,7 @@ mod source;
 pub(crate) mod stat;
 pub(crate) mod status;
 pub(crate) mod tag;
+mod unmatched;
 pub(crate) mod user;
 pub(crate) mod warm;
 pub(crate) mod watch;

@@ -11,6 +11,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use futures::StreamExt;
 
 use super::conflicts::{ConflictOptions, failed};
+use super::unmatched::{can_miss_unnoticed, note_unused_choices};
 use crate::address::{BranchAddress, PullAddress, RepositoryAddress};
 use crate::arguments::{Pair, map, pair};
 use crate::exit::Exit;
@@ -197,36 +198,47 @@ async fn report(pull: PullRequest, session: Session<'_>) -> Result<Exit, Failure
 }
 
 impl Merging {
-    async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (repository, id) = (self.pull_request.repository, self.pull_request.reference);
         let (strategy, choices) = self.conflicts.into_parts();
         let merge = MergePullRequest {
-            repository: repository.clone(),
+            repository,
             id,
             strategy,
             message: self.message,
             metadata: map(self.metadata),
             squash: self.squash,
         };
-        let request = MergePullRequestWithChoices { merge, choices: choices.clone() };
-        match session.client.merge_pull_request_with_choices(request).await {
+        let request = MergePullRequestWithChoices { merge, choices };
+        if can_miss_unnoticed(strategy, &request.choices) {
+            note_unused_choices(conflicts_of(&request, &session).await?, &mut session).await;
+        }
+        match session.client.merge_pull_request_with_choices(request.clone()).await {
             Ok(merged) => report(merged, session).await,
             Err(error) if error.code() == Code::MergeConflict => {
-                let pull = session.client.get_pull_request(&repository, id).await?;
-                let merge = Merge {
-                    repository,
-                    source: RefExpression::parse(pull.source.as_str())?,
-                    destination: pull.destination,
-                    strategy,
-                    message: None,
-                    metadata: BTreeMap::new(),
-                    squash: false,
-                    allow_empty: false,
-                };
-                let conflicts = ListConflicts::Merge(MergeWithChoices { merge, choices });
+                let conflicts = conflicts_of(&request, &session).await?;
                 Err(failed(error, conflicts, session).await)
             }
             Err(error) => Err(error.into()),
         }
     }
+}
+
+/// Returns the request that lists the conflicts of a pull request's merge.
+async fn conflicts_of(
+    MergePullRequestWithChoices { merge, choices }: &MergePullRequestWithChoices,
+    session: &Session<'_>,
+) -> Result<ListConflicts, Failure> {
+    let pull = session.client.get_pull_request(&merge.repository, merge.id).await?;
+    let merge = Merge {
+        repository: merge.repository.clone(),
+        source: RefExpression::parse(pull.source.as_str())?,
+        destination: pull.destination,
+        strategy: merge.strategy,
+        message: None,
+        metadata: BTreeMap::new(),
+        squash: false,
+        allow_empty: false,
+    };
+    Ok(ListConflicts::Merge(MergeWithChoices { merge, choices: choices.clone() }))
 }

@@ -6,6 +6,7 @@ use clap::{Args, Subcommand};
 use futures::StreamExt;
 
 use super::repo_delete::{delete, delete_with_data};
+use super::unmatched::note_missing_branches;
 use crate::address::RepositoryAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -170,10 +171,12 @@ async fn set_default_branch(
 async fn protect(
     repository: RepositoryAddress,
     patterns: Vec<String>,
-    session: Session<'_>,
+    mut session: Session<'_>,
 ) -> Result<Exit, Failure> {
-    let request = SetBranchProtection { repository: repository.0, patterns, if_revision: None };
+    let request = SetBranchProtection { repository: repository.0.clone(), patterns, if_revision: None };
     let protection = session.client.set_branch_protection(request).await?;
+    let patterns: Vec<&str> = protection.patterns.iter().map(String::as_str).collect();
+    note_missing_branches(&repository.0, &patterns, &mut session).await;
     session.console.report(&ProtectionView::from(protection)).await?;
     Ok(Exit::Done)
 }

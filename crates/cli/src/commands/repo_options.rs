@@ -8,6 +8,7 @@ use clap::Args;
 use serde::Serialize;
 
 use crate::address::RepositoryAddress;
+use crate::arguments::days;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -22,7 +23,7 @@ pub(super) struct Options {
     #[arg(long, value_name = "SIZE", num_args = 0..=1, default_missing_value = "4KiB", value_parser = size)]
     inline_limit: Option<u64>,
     /// Keep events of the change feed for this many days; 0 keeps them forever
-    #[arg(long, value_name = "DAYS")]
+    #[arg(long, value_name = "DAYS", value_parser = days::<u64>)]
     event_retention: Option<u64>,
 }
 

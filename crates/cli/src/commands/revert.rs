@@ -4,6 +4,7 @@ use braid_client::{ListConflicts, PickOptions, Revert as RevertRequest, RevertWi
 use clap::Args;
 
 use super::conflicts::{ConflictOptions, conflict_help, failed};
+use super::unmatched::note_unused_choices;
 use crate::arguments::{Pair, Picked, map, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -44,7 +45,7 @@ pub struct Revert {
 }
 
 impl Revert {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (strategy, choices) = self.conflicts.into_parts();
         let allow_empty = self.allow_empty;
         let revert = RevertRequest {
@@ -57,6 +58,7 @@ impl Revert {
             metadata: map(self.metadata),
         };
         let request = RevertWithOptions { revert, options: PickOptions { strategy, choices, allow_empty } };
+        note_unused_choices(ListConflicts::Revert(request.clone()), &mut session).await;
         match session.client.revert_with_options(request.clone()).await {
             Ok(commit) => {
                 session.console.report(&CommitLine::from(commit)).await?;

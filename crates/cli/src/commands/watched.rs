@@ -13,7 +13,7 @@ pub(super) struct Watched {
     #[arg(value_parser = address)]
     address: (RepositoryName, EventFilter),
     /// Only this branch or tag; may be repeated
-    #[arg(long = "ref", value_name = "NAME", allow_hyphen_values = true)]
+    #[arg(long = "ref", value_name = "NAME", allow_hyphen_values = true, value_parser = name)]
     refs: Vec<String>,
     /// Only objects whose paths begin with it
     #[arg(long, allow_hyphen_values = true, value_parser = |text: &str| PathPrefix::new(text))]
@@ -39,11 +39,21 @@ fn address(text: &str) -> Result<(RepositoryName, EventFilter), AddressError> {
     }
 }
 
+/// Refuses what can name no ref, such as `release-*`. Every branch name is a valid tag name.
+fn name(text: &str) -> Result<String, &'static str> {
+    TagName::new(text)
+        .map(|_| text.to_owned())
+        .map_err(|_| "it must be the name of one branch or tag, not a pattern")
+}
+
 impl Watched {
     /// Resolves the arguments. Prints a note for refs that do not exist: they may be mistyped, or be created
     /// later.
     pub(super) async fn resolve(self, session: &mut Session<'_>) -> (RepositoryName, EventFilter, WatchFrom) {
         let (repository, EventFilter { refs, prefix, .. }) = self.address;
+        if !prefix.is_empty() && self.prefix.as_ref().is_some_and(|given| *given != prefix) {
+            session.console.note(format_args!("--prefix replaces the address's prefix '{prefix}'"));
+        }
         let filter = EventFilter {
             refs: [refs, self.refs].concat(),
             prefix: self.prefix.unwrap_or(prefix),

@@ -18,4 +18,5 @@ mod running;
 mod sending;
 mod settings;
 mod storage;
+mod unmatched;
 mod users;
