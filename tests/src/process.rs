@@ -29,6 +29,7 @@ mod server_config;
 mod storage_check;
 mod tls;
 mod traces;
+mod typed_values;
 mod upload_costs;
 mod webhooks;
 mod whole_cluster;

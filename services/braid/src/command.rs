@@ -2,14 +2,14 @@
 
 use std::process::ExitCode;
 
-use braid_cli::{Exit, GlobalOptions, Io};
+use braid_cli::{Exit, GlobalOptions, Io, escaped};
 use clap::error::ErrorKind;
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use tracing::Instrument;
 
 use crate::{
     config_command, config_file, coordinator, demo, dev_s3, gateway, health, key, kv_check, logging,
-    metadata, storage_check, store, traces, up, worker,
+    metadata, storage_check, store, traces, up, values, worker,
 };
 
 /// Versioned data lakes: repositories, branches and commits over objects in S3.
@@ -68,12 +68,16 @@ impl Braid {
     /// Parses the command line of this process. On error, exits as clap does, and prints the command's
     /// examples if an argument is missing or invalid.
     pub fn of_process() -> Self {
-        let line = config_file::complete(std::env::args_os().collect(), &Self::command());
+        let mut root = Self::definition();
+        let line = config_file::complete(std::env::args_os().collect(), &root);
         let line = line.unwrap_or_else(|error| {
             eprintln!("error: {error}");
             std::process::exit(2)
         });
-        Self::try_parse_from(line).unwrap_or_else(|error| {
+        let parsed = root.try_get_matches_from_mut(line).and_then(|mut matches| {
+            Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut root))
+        });
+        parsed.map_err(escaped).unwrap_or_else(|error| {
             if !matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::ValueValidation) {
                 error.exit();
             }
@@ -82,6 +86,11 @@ impl Braid {
             eprintln!("\n{}", examples(&Self::command(), std::env::args().skip(1)));
             std::process::exit(error.exit_code())
         })
+    }
+
+    /// Returns the commands and options as this process parses them.
+    pub(crate) fn definition() -> clap::Command {
+        values::with_common_rules(Self::command())
     }
 }
 

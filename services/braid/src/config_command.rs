@@ -3,11 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::bail;
 use braid_cli::GlobalOptions;
-use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::parser::ValueSource;
-use clap::{Args, Command, CommandFactory, Subcommand};
+use clap::{Args, Command, Subcommand};
 
 use crate::Braid;
 use crate::config_file::{ConfigFile, SERVERS, complete};
@@ -37,12 +35,12 @@ enum ConfigCommand {
 
 impl Config {
     pub(crate) fn run(self, options: &GlobalOptions) -> anyhow::Result<ExitCode> {
-        let root = Braid::command();
+        let root = Braid::definition();
         match self.command {
             ConfigCommand::Check { file } => {
                 let file = ConfigFile::find(Some(&file), &root)?.expect("a file that is named is read");
                 for server in SERVERS {
-                    check(&root, &file, server)?;
+                    file.of(&root, server).try_for_each(|setting| file.check(&root, server, setting))?;
                 }
                 println!("'{}' is valid.", file.name);
             }
@@ -50,24 +48,6 @@ impl Config {
         }
         Ok(ExitCode::SUCCESS)
     }
-}
-
-/// Parses a server's options as if they were on its command line.
-fn check(root: &Command, file: &ConfigFile, server: &str) -> anyhow::Result<()> {
-    for setting in file.of(root, server) {
-        let argument = format!("--{}={}", setting.name, setting.value);
-        let Err(error) = root.clone().try_get_matches_from(["braid", server, &argument]) else { continue };
-        let is_wrong = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
-        let named = error.get(ContextKind::InvalidArg);
-        let is_named = matches!(named, Some(ContextValue::String(name)) if name.starts_with(&format!("--{}", setting.name)));
-        // Other options may be missing: environment variables can supply them.
-        if is_wrong && is_named {
-            let said = error.to_string();
-            let said = said.lines().next().unwrap_or_default().trim_start_matches("error: ");
-            bail!("{}:{}: {said}", file.name, setting.line);
-        }
-    }
-    Ok(())
 }
 
 fn show(root: &Command, server: &str, config: Option<&Path>) -> anyhow::Result<()> {

@@ -8,13 +8,21 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use braid_cli::to_utf8;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 use toml::de::{DeTable, DeValue};
 
+use crate::values::{is_path, is_switch, switch};
+
 /// The commands whose options may be in the file.
 pub(crate) const SERVERS: [&str; 6] = ["up", "metadata", "gateway", "worker", "coordinator", "store"];
+
+/// Commands that work on a server's store. They find it in the file, unless it is named otherwise.
+const TOOLS: [&str; 2] = ["key", "kv"];
+
+/// The options that name a store.
+const STORE: [&str; 2] = ["data", "kv"];
 
 /// Client settings, which servers ignore: `--config` also names the clients' file.
 const CLIENTS: [&str; 5] =
@@ -32,6 +40,9 @@ pub(crate) enum ConfigError {
     /// The file cannot be read.
     #[error("cannot read the configuration file '{file}': {error}")]
     Unreadable { file: String, error: std::io::Error },
+    /// The file is not text.
+    #[error("the configuration file '{file}' {reason}")]
+    Encoding { file: String, reason: String },
     /// The file is not valid TOML.
     #[error("the configuration file '{file}' is not valid TOML: {reason}")]
     Syntax { file: String, reason: String },
@@ -60,7 +71,8 @@ pub(crate) struct ConfigFile {
 impl ConfigFile {
     /// Loads the file named by `named` or by the variable, or else the default file if it exists.
     pub(crate) fn find(named: Option<&Path>, root: &Command) -> Result<Option<Self>, ConfigError> {
-        let named = named.map(PathBuf::from).or_else(|| std::env::var_os(VARIABLE).map(PathBuf::from));
+        let variable = std::env::var_os(VARIABLE).filter(|path| !path.is_empty());
+        let named = named.map(PathBuf::from).or(variable.map(PathBuf::from));
         if named.is_none() && !Path::new(DEFAULT_FILE).exists() {
             return Ok(None);
         }
@@ -68,7 +80,9 @@ impl ConfigFile {
         let file = path.display().to_string();
         let content =
             fs::read(path).map_err(|error| ConfigError::Unreadable { file: file.clone(), error })?;
-        Self::parse(file, &String::from_utf8_lossy(&to_utf8(content)), root).map(Some)
+        let text = braid_cli::text_of(content)
+            .map_err(|reason| ConfigError::Encoding { file: file.clone(), reason })?;
+        Self::parse(file, &text, root).map(Some)
     }
 
     fn parse(file: String, text: &str, root: &Command) -> Result<Self, ConfigError> {
@@ -83,10 +97,11 @@ impl ConfigFile {
                 continue;
             }
             let DeValue::Table(section) = value.get_ref() else {
-                if !SERVERS.iter().any(|server| option(root, server, &name).is_some()) {
+                let Some(option) = SERVERS.iter().find_map(|server| option(root, server, &name)) else {
                     return Err(wrong(place, format!("no server has an option '{name}'")));
-                }
-                let value = text_of(value.get_ref()).ok_or_else(|| wrong(place, no_value(&name)))?;
+                };
+                let value =
+                    value_of(option, &name, value.get_ref()).map_err(|reason| wrong(place, reason))?;
                 settings.push(Setting { server: None, name, value, line: line(place) });
                 continue;
             };
@@ -96,10 +111,10 @@ impl ConfigFile {
             }
             for (key, value) in section {
                 let (place, key) = (key.span().start, key.get_ref().to_string());
-                if option(root, &name, &key).is_none() {
+                let Some(option) = option(root, &name, &key) else {
                     return Err(wrong(place, format!("'braid {name}' has no option '{key}'")));
-                }
-                let value = text_of(value.get_ref()).ok_or_else(|| wrong(place, no_value(&key)))?;
+                };
+                let value = value_of(option, &key, value.get_ref()).map_err(|reason| wrong(place, reason))?;
                 settings.push(Setting { server: Some(name.clone()), name: key, value, line: line(place) });
             }
         }
@@ -116,39 +131,102 @@ impl ConfigFile {
             None => option(root, server, &setting.name).is_some() && !own(&setting.name),
         })
     }
+
+    /// Parses a server's option as if it were on its command line.
+    pub(crate) fn check(&self, root: &Command, server: &str, setting: &Setting) -> Result<(), ConfigError> {
+        let argument = format!("--{}={}", setting.name, setting.value);
+        let Err(error) = root.clone().try_get_matches_from(["braid", server, &argument]) else {
+            return Ok(());
+        };
+        let is_wrong = matches!(error.kind(), ErrorKind::InvalidValue | ErrorKind::ValueValidation);
+        let is_named = matches!(error.get(ContextKind::InvalidArg),
+            Some(ContextValue::String(name)) if name.starts_with(&format!("--{} ", setting.name)));
+        // Other options may be missing: environment variables can supply them.
+        if !(is_wrong && is_named) {
+            return Ok(());
+        }
+        let said = braid_cli::escaped(error).to_string();
+        let reason = said.lines().next().unwrap_or_default().trim_start_matches("error: ").to_owned();
+        Err(ConfigError::Line { file: self.name.clone(), line: setting.line, reason })
+    }
+
+    /// Returns the server whose store the [tools](TOOLS) work on.
+    fn server_with_store(&self) -> &'static str {
+        let has_section =
+            |server| self.settings.iter().any(|setting| setting.server.as_deref() == Some(server));
+        if has_section("metadata") && !has_section("up") { "metadata" } else { "up" }
+    }
 }
 
-/// Adds the configuration file's options to a server's command line. Other command lines are unchanged.
-pub(crate) fn complete(line: Vec<OsString>, root: &Command) -> Result<Vec<OsString>, ConfigError> {
+/// Adds the configuration file's options to the command line of a server or a [tool](TOOLS). Other command
+/// lines are unchanged.
+pub(crate) fn complete(mut line: Vec<OsString>, root: &Command) -> Result<Vec<OsString>, ConfigError> {
     // Errors in the command line are reported once it is complete.
     let Ok(matches) = root.clone().ignore_errors(true).try_get_matches_from(&line) else { return Ok(line) };
-    let Some((server, given)) = matches.subcommand().filter(|(name, _)| SERVERS.contains(name)) else {
-        return Ok(line);
-    };
+    let Some((command, given)) = reader(root, &matches) else { return Ok(line) };
     let named = given.get_one::<PathBuf>("config").map(PathBuf::as_path);
     let Some(file) = ConfigFile::find(named, root)? else { return Ok(line) };
-    let added = file.of(root, server).filter_map(|setting| argument(root, server, setting, given));
-    Ok(line.iter().cloned().chain(added.map(OsString::from)).collect())
+    let server = SERVERS.into_iter().find(|server| *server == command.get_name());
+    let server = server.unwrap_or_else(|| file.server_with_store());
+    for setting @ Setting { name, value, .. } in file.of(root, server) {
+        let Some(option) = long(command, name).filter(|option| !is_given(option, given)) else { continue };
+        file.check(root, server, setting)?;
+        match option.get_action() {
+            ArgAction::SetTrue if value == "false" => {}
+            ArgAction::SetTrue => line.push(format!("--{name}").into()),
+            _ => line.push(format!("--{name}={value}").into()),
+        }
+    }
+    Ok(line)
 }
 
-/// Returns a setting as an argument, unless the command line or a variable already sets it.
-fn argument(root: &Command, server: &str, setting: &Setting, given: &ArgMatches) -> Option<String> {
-    let option = option(root, server, &setting.name)?;
+/// Returns the command that is called and its arguments, if it reads the file.
+fn reader<'a>(root: &'a Command, matches: &'a ArgMatches) -> Option<(&'a Command, &'a ArgMatches)> {
+    let below = |command: &'a Command, matches: &'a ArgMatches| {
+        let (name, given) = matches.subcommand()?;
+        Some((command.find_subcommand(name)?, given))
+    };
+    let (command, given) = below(root, matches)?;
+    if !TOOLS.contains(&command.get_name()) {
+        return SERVERS.contains(&command.get_name()).then_some((command, given));
+    }
+    let (action, given) = below(command, given)?;
+    let mut store = STORE.into_iter().filter_map(|name| long(action, name));
+    (!store.any(|option| is_given(option, given))).then_some((action, given))
+}
+
+/// Returns whether the command line or a variable sets an option.
+fn is_given(option: &Arg, given: &ArgMatches) -> bool {
     let source = given.value_source(option.get_id().as_str());
-    if matches!(source, Some(ValueSource::CommandLine | ValueSource::EnvVariable)) {
-        return None;
-    }
-    let Setting { name, value, .. } = setting;
-    match option.get_action() {
-        ArgAction::SetTrue => (value == "true").then(|| format!("--{name}")),
-        _ => Some(format!("--{name}={value}")),
-    }
+    matches!(source, Some(ValueSource::CommandLine | ValueSource::EnvVariable))
 }
 
 /// Returns the server's option with this name.
 fn option<'a>(root: &'a Command, server: &str, name: &str) -> Option<&'a Arg> {
-    let command = root.find_subcommand(server)?;
-    command.get_opts().find(|option| option.get_long() == Some(name))
+    long(root.find_subcommand(server)?, name)
+}
+
+fn long<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
+    command.get_arguments().find(|option| option.get_long() == Some(name))
+}
+
+/// Returns an option's value for the command line. That of a switch is `true` or `false`.
+fn value_of(option: &Arg, name: &str, value: &DeValue<'_>) -> Result<String, String> {
+    let text = text_of(value)
+        .ok_or_else(|| format!("'{name}' must be a string, a number, true or false, or a list of strings"))?;
+    match value {
+        _ if is_switch(option) => match switch(&text) {
+            Ok(is_on) => Ok(is_on.to_string()),
+            Err(reason) => Err(format!("invalid value {text:?} for '{name}': {reason}")),
+        },
+        DeValue::Boolean(_) => {
+            Err(format!("'{name}' is not a switch: give its value, or leave the line out"))
+        }
+        DeValue::Array(items) if is_path(option) && items.len() != 1 => {
+            Err(format!("'{name}' must be one path, not a list"))
+        }
+        _ => Ok(text),
+    }
 }
 
 /// Formats a value for the command line. Lists are comma-separated.
@@ -163,10 +241,6 @@ fn text_of(value: &DeValue<'_>) -> Option<String> {
         }
         DeValue::Float(_) | DeValue::Datetime(_) | DeValue::Table(_) => None,
     }
-}
-
-fn no_value(name: &str) -> String {
-    format!("'{name}' must be a string, a number, true or false, or a list of strings")
 }
 
 #[cfg(test)]
@@ -209,6 +283,40 @@ mod tests {
         assert_eq!(parse("endpoint = \"http://lake:8001\"\nca_file = \"x\"\n").unwrap().settings, []);
     }
 
+    /// Returns what a file with this content adds to a command line.
+    fn added(line: &str, content: &[u8]) -> Result<String, String> {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, content).unwrap();
+        let line: Vec<OsString> =
+            line.split(' ').map(Into::into).chain(["--config".into(), file.path().into()]).collect();
+        let whole = complete(line.clone(), &Braid::definition()).map_err(|error| error.to_string())?;
+        Ok(whole[line.len()..].join(" ".as_ref()).into_string().unwrap())
+    }
+
+    #[test]
+    fn a_value_is_understood_or_refused_with_its_line() {
+        for (value, argument) in
+            [("\"yes\"", "--all-roles"), ("1", "--all-roles"), ("\"Off\"", ""), ("false", "")]
+        {
+            assert_eq!(added("braid up", format!("all-roles = {value}").as_bytes()).unwrap(), argument);
+        }
+        assert!(added("braid up", b"\ndata = '~/lake'").unwrap_err().contains(":2: invalid value '~/lake'"));
+        assert!(added("braid up", b"\ndata = 'donn\xe9es'").unwrap_err().ends_with("UTF-8 text: see line 2"));
+    }
+
+    #[test]
+    fn tools_find_the_store_in_the_file_unless_it_is_named() {
+        let single = b"data = 'state'\nhttp = '127.0.0.1:1'\n[up]\nmaster-key-file = 'key'";
+        assert_eq!(added("braid key create", single).unwrap(), "--data=state --master-key-file=key");
+        assert_eq!(added("braid key create --data other", single).unwrap(), "");
+        let cluster = b"[metadata]\nkv = 'tikv://pd'";
+        for line in ["braid key reseal", "braid kv check"] {
+            assert_eq!(added(line, cluster).unwrap(), "--kv=tikv://pd");
+        }
+        assert_eq!(added("braid key create --data other", cluster).unwrap(), "");
+        assert_eq!(added("braid repo list", cluster).unwrap(), "");
+    }
+
     #[test]
     fn mistakes_are_named_with_their_line() {
         for (text, said) in [
@@ -218,6 +326,9 @@ mod tests {
             ("[wroker]\n", "f:1: there is no server 'wroker': sections are up, metadata"),
             ("[store]\n\nkv = \"tikv://pd\"", "f:3: 'braid store' has no option 'kv'"),
             ("storage = 1.5", "f:1: 'storage' must be a string"),
+            ("\nall-roles = \"ture\"", "f:2: invalid value \"ture\" for 'all-roles'"),
+            ("zone = false", "f:1: 'zone' is not a switch"),
+            ("[up]\ndata = [\"a\", \"b\"]", "f:2: 'data' must be one path"),
             ("kv = [[1.5]]", "f:1: 'kv' must be"),
         ] {
             let error = parse(text).unwrap_err();

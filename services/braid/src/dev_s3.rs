@@ -8,6 +8,7 @@ use braid_dev_s3::{ACCESS_KEY_ID, BucketName, DevS3, Fault, Options, SECRET_ACCE
 use braid_types::{SystemClock, SystemRandom};
 use clap::Args;
 
+use crate::values::{milliseconds, seconds, size};
 use crate::{logging, shutdown};
 
 /// Starts a local S3 for tests and benchmarks, with ordinary buckets and directory buckets (S3 Express One Zone).
@@ -33,23 +34,23 @@ pub struct DevS3Command {
     bucket: Vec<BucketName>,
 
     /// Median latency of requests to ordinary buckets, in milliseconds; 0 turns it off
-    #[arg(long, value_name = "MS", default_value_t = Settings::default().latency_ms)]
+    #[arg(long, value_name = "MS", default_value_t = Settings::default().latency_ms, value_parser = milliseconds)]
     latency: f64,
 
     /// Median latency of requests to directory buckets, in milliseconds; 0 turns it off
-    #[arg(long, value_name = "MS", default_value_t = Settings::default().directory_latency_ms)]
+    #[arg(long, value_name = "MS", default_value_t = Settings::default().directory_latency_ms, value_parser = milliseconds)]
     directory_latency: f64,
 
     /// Bytes a second that each request transfers at most, in each direction; 0 for no limit
-    #[arg(long, value_name = "BYTES", default_value_t = Settings::default().bandwidth)]
+    #[arg(long, value_name = "BYTES", default_value_t = Settings::default().bandwidth, value_parser = size::<u64>)]
     bandwidth: u64,
 
     /// Life of a session for a directory bucket, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = Settings::default().session_seconds)]
+    #[arg(long, value_name = "SECONDS", default_value_t = Settings::default().session_seconds, value_parser = seconds)]
     session_life: u32,
 
     /// Life of the credentials that /_dev/credentials gives, in seconds
-    #[arg(long, value_name = "SECONDS", default_value_t = Settings::default().credentials_seconds)]
+    #[arg(long, value_name = "SECONDS", default_value_t = Settings::default().credentials_seconds, value_parser = seconds)]
     credentials_life: u32,
 
     /// Number that decides which requests are slow or fail: the same number and requests give the same faults

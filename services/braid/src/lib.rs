@@ -34,6 +34,7 @@ mod storage_check;
 mod store;
 mod traces;
 mod up;
+mod values;
 mod worker;
 mod worker_jobs;
 

@@ -12,11 +12,12 @@ use braid_objects::{
     Durability, FastCopies, InvalidStorageUri, S3Config, S3Encryption, StorageUri, is_directory_bucket,
 };
 use braid_peers::PeerTls;
-use clap::builder::BoolishValueParser;
+use braid_types::{parse_duration_in, parse_switch};
 use clap::{ArgAction, Args, ValueEnum};
 
 use crate::metrics;
 use crate::storage::StorageConfig;
+use crate::values::{domain, listed_host, switch, url};
 
 /// Variable that holds the master key itself, as an alternative to a file.
 const MASTER_KEY_ENV: &str = "BRAID_MASTER_KEY";
@@ -57,7 +58,7 @@ impl Listen {
 pub(crate) struct GatewayOptions {
     /// Domain of the S3 API, such as s3.lake.example, for clients that put the bucket into the host name
     /// (REPOSITORY.DOMAIN)
-    #[arg(long, value_name = "DOMAIN", env = "BRAID_S3_DOMAIN")]
+    #[arg(long, value_name = "DOMAIN", env = "BRAID_S3_DOMAIN", value_parser = domain)]
     pub(crate) s3_domain: Option<String>,
 }
 
@@ -66,7 +67,7 @@ pub(crate) struct GatewayOptions {
 pub(crate) struct MetricOptions {
     /// Whether metrics are also served under their older names, without the prefix 'braid_': true or false
     #[arg(long, value_name = "BOOL", env = "BRAID_METRIC_ALIASES", default_value_t = true, action = ArgAction::Set,
-          value_parser = BoolishValueParser::new())]
+          value_parser = switch)]
     metric_aliases: bool,
 }
 
@@ -89,7 +90,11 @@ pub(crate) struct MasterKeyOptions {
 impl MasterKeyOptions {
     /// Returns the master key, if one was given.
     pub(crate) fn given(&self) -> anyhow::Result<Option<MasterKey>> {
+        let variable = std::env::var_os(MASTER_KEY_ENV).filter(|text| !text.is_empty());
         if let Some(file) = &self.master_key_file {
+            if variable.is_some() {
+                tracing::warn!("{MASTER_KEY_ENV} has no effect with --master-key-file");
+            }
             let content = std::fs::read(file)
                 .with_context(|| format!("cannot read the master key file '{}'", file.display()))?;
             let text = String::from_utf8_lossy(&to_utf8(content)).into_owned();
@@ -98,15 +103,8 @@ impl MasterKeyOptions {
                 .with_context(|| format!("'{}' does not contain a valid master key", file.display()))?;
             return Ok(Some(key));
         }
-        match std::env::var(MASTER_KEY_ENV) {
-            Ok(text) => {
-                let key = text
-                    .parse()
-                    .with_context(|| format!("{MASTER_KEY_ENV} does not contain a valid master key"))?;
-                Ok(Some(key))
-            }
-            Err(_) => Ok(None),
-        }
+        let key = variable.map(|text| text.to_string_lossy().parse::<MasterKey>()).transpose();
+        key.with_context(|| format!("{MASTER_KEY_ENV} does not contain a valid master key"))
     }
 
     /// Returns the master key, which is required: a cluster has no other source for it.
@@ -123,9 +121,9 @@ impl MasterKeyOptions {
 /// Options of a TiKV cluster.
 #[derive(Debug, Args)]
 pub(crate) struct ClusterOptions {
-    /// How long TiKV keeps old versions, in hours; applies to the whole TiKV cluster. 'off' leaves them to another garbage
+    /// How long TiKV keeps old versions, in hours or such as 7d; applies to the whole TiKV cluster. 'off' leaves them to another garbage
     /// collector; TiDB's is noticed without it
-    #[arg(long, value_name = "HOURS|off", default_value = "24", env = "BRAID_MVCC_RETENTION", value_parser = retention)]
+    #[arg(long, value_name = "HOURS|off", default_value = DEFAULT_RETENTION, env = "BRAID_MVCC_RETENTION", value_parser = retention)]
     mvcc_retention: Retention,
 }
 
@@ -133,7 +131,8 @@ pub(crate) struct ClusterOptions {
 #[derive(Debug, Args)]
 pub(crate) struct WebhookOptions {
     /// Hosts that webhooks may be sent to, as in their URLs; none by default
-    #[arg(long, value_name = "HOST[:PORT],…", env = "BRAID_WEBHOOK_HOSTS", value_delimiter = ',')]
+    #[arg(long, value_name = "HOST[:PORT],…", env = "BRAID_WEBHOOK_HOSTS", value_delimiter = ',',
+          value_parser = listed_host)]
     pub(crate) webhook_hosts: Vec<String>,
 }
 
@@ -217,17 +216,16 @@ pub(crate) fn advertised(given: Option<&str>, grpc: SocketAddr) -> anyhow::Resul
 
 /// Hours to keep old values; `None`: garbage collection is off.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Retention(Option<u32>);
+struct Retention(Option<u64>);
 
 /// Longest retention, in hours.
-const MAX_RETENTION: u32 = 24 * 365;
+const MAX_RETENTION: u64 = 24 * 365;
+const DEFAULT_RETENTION: &str = "24";
 
 fn retention(text: &str) -> Result<Retention, String> {
-    if text == "off" {
-        return Ok(Retention(None));
-    }
-    match text.parse() {
-        Ok(hours) if (1..=MAX_RETENTION).contains(&hours) => Ok(Retention(Some(hours))),
+    match parse_duration_in(text, Duration::from_secs(3600)) {
+        Some(hours) if (1..=MAX_RETENTION).contains(&hours) => Ok(Retention(Some(hours))),
+        None if parse_switch(text) == Some(false) => Ok(Retention(None)),
         _ => Err(format!("expected 1 to {MAX_RETENTION} hours, or 'off'")),
     }
 }
@@ -235,7 +233,12 @@ fn retention(text: &str) -> Result<Retention, String> {
 impl ClusterOptions {
     /// Returns how long a cluster keeps old versions; `None` leaves garbage collection to another process.
     pub(crate) fn retention(&self) -> Option<Duration> {
-        self.mvcc_retention.0.map(|hours| Duration::from_secs(3600 * u64::from(hours)))
+        self.mvcc_retention.0.map(|hours| Duration::from_secs(3600 * hours))
+    }
+
+    /// Returns whether the options are those that hold by default.
+    pub(crate) fn are_default(&self) -> bool {
+        retention(DEFAULT_RETENTION) == Ok(self.mvcc_retention)
     }
 }
 
@@ -243,11 +246,11 @@ impl ClusterOptions {
 #[derive(Debug, Args)]
 pub(crate) struct S3Options {
     /// S3 endpoint, if it is not AWS, such as http://127.0.0.1:9000
-    #[arg(long, value_name = "URL", env = "BRAID_S3_ENDPOINT", requires = "storage")]
+    #[arg(long, value_name = "URL", env = "BRAID_S3_ENDPOINT", requires = "storage", value_parser = url)]
     s3_endpoint: Option<String>,
 
     /// S3 endpoint as clients reach it, if it differs
-    #[arg(long, value_name = "URL", env = "BRAID_S3_PUBLIC_URL", requires = "storage")]
+    #[arg(long, value_name = "URL", env = "BRAID_S3_PUBLIC_URL", requires = "storage", value_parser = url)]
     s3_public_url: Option<String>,
 
     /// S3 region [default: that of the AWS profile or instance, else us-east-1]
@@ -271,7 +274,7 @@ pub(crate) struct S3Options {
     s3_checksums: Option<Checksums>,
 
     /// Pay for requests to buckets whose owners demand it, as imports from public data sets may need
-    #[arg(long, env = "BRAID_S3_REQUESTER_PAYS", value_parser = BoolishValueParser::new())]
+    #[arg(long, env = "BRAID_S3_REQUESTER_PAYS", value_parser = switch)]
     s3_requester_pays: bool,
 
     /// Maximum number of concurrent requests to S3, for each region and each directory bucket; others wait
@@ -416,6 +419,13 @@ mod tests {
         let list = |text: &str| listed(&text.split(',').map(str::to_owned).collect::<Vec<_>>());
         assert!(list("").is_empty());
         assert_eq!(list("a:1, b:1,"), ["a:1", "b:1"]);
+    }
+
+    #[test]
+    fn a_retention_is_whole_hours_or_off() {
+        assert_eq!(["48", "48h", "2d"].map(retention), [const { Ok(Retention(Some(48))) }; 3]);
+        assert_eq!(["off", "false"].map(retention), [const { Ok(Retention(None)) }; 2]);
+        assert!(["0", "on", "90m", "366d"].into_iter().all(|text| retention(text).is_err()));
     }
 
     #[test]

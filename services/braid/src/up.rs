@@ -14,6 +14,7 @@ use crate::options::{
 };
 use crate::server::{Server, reachable};
 use crate::storage::StorageConfig;
+use crate::values::{switch, url};
 use crate::{logging, serve};
 
 /// Starts a complete server in one process: metadata service, key-value store and object store.
@@ -49,7 +50,7 @@ pub struct Up {
     listen: Listen,
 
     /// Base of presigned URLs, if clients reach the HTTP port at another address
-    #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL")]
+    #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url)]
     public_url: Option<String>,
 
     /// Store data and committed trees here instead of in the data folder: s3://bucket/prefix. Credentials are found as
@@ -64,7 +65,7 @@ pub struct Up {
     gateway: GatewayOptions,
 
     /// Also run a worker and a coordinator. With --storage and --cache-dir, the worker keeps trees from S3 on a local disk
-    #[arg(long, env = "BRAID_ALL_ROLES")]
+    #[arg(long, env = "BRAID_ALL_ROLES", value_parser = switch)]
     all_roles: bool,
 
     #[command(flatten)]
@@ -96,8 +97,12 @@ impl Up {
             None => StorageConfig::Local,
         };
         let cache = self.cache.given();
-        if cache.disk.is_some() && !self.all_roles {
-            tracing::warn!("--cache-dir has no effect without --all-roles");
+        if !self.all_roles && !self.cache.are_default() {
+            let option = if cache.disk.is_some() { "--cache-dir" } else { "--cache-memory" };
+            tracing::warn!("{option} has no effect without --all-roles");
+        }
+        if self.kv.is_none() && !self.cluster.are_default() {
+            tracing::warn!("--mvcc-retention has no effect without --kv");
         }
         Ok(ServerConfig {
             local_worker: self.all_roles.then_some(cache),
