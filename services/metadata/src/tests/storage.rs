@@ -167,8 +167,12 @@ async fn pages_of_heavy_differences_are_smaller() {
     };
     let first = client.list_diff(list(None)).await.unwrap();
     assert!(first.items.len() < 600 && first.next_page_token.is_some());
-    let second = client.list_diff(list(first.next_page_token)).await.unwrap();
-    assert_eq!(first.items.len() + second.items.len(), 600);
+    let (mut count, mut token) = (first.items.len(), first.next_page_token);
+    while token.is_some() {
+        let next = client.list_diff(list(token)).await.unwrap();
+        (count, token) = (count + next.items.len(), next.next_page_token);
+    }
+    assert_eq!(count, 600);
 }
 
 fn everything(history: bool) -> Fsck {
