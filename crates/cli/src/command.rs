@@ -10,7 +10,7 @@ use crate::commands::webhook::{self};
 use crate::commands::{
     admin, apply, blame, branch, cat, checkout, cherry_pick, clone, commit, commit_set, completion, contains,
     cp, diff, du, dump, fsck, gc, get, import, info, log, ls, merge, merge_base, mv, pack, pr, pull, put,
-    repo, restore, revert, rm, show, stat, status, tag, user, warm, whoami,
+    repo, reset, restore, revert, rm, show, stat, status, tag, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -75,7 +75,7 @@ pub enum Command {
     /// Switch a working copy to another branch, tag or commit
     Checkout(checkout::Checkout),
     /// Put files of a working copy back as they were committed
-    Reset(checkout::reset::Reset),
+    Reset(reset::Reset),
     /// Commit the changes of a branch or of a working copy
     Commit(commit::Commit),
     /// Import objects from a bucket without copying them

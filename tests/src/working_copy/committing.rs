@@ -183,3 +183,32 @@ async fn what_was_ignored_or_half_downloaded_is_not_committed() {
     assert!(listing(&user.client, "main@").await.keys().eq([".braidignore", "new"]));
     assert_eq!(files(&folder), pairs(".braidignore=*.log .env=mine new=mine"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn some_paths_of_a_branch_are_shown_and_committed() {
+    let user = User::with(&[("a", "1")]).await;
+    for path in ["a", "d/b", "d2"] {
+        write(&user.client, "main", path, "2").await;
+    }
+    let commit = async |more: &[&str]| user.run(&[&["commit", "-m", "some"], more].concat()).await;
+    let main = "braid://lake/main";
+    assert_eq!(commit(&[main, "--dry-run"]).await.done(), "~ a\n+ d/b\n+ d2\n");
+    assert_eq!(commit(&[main, "--dry-run", "--", "d"]).await.done(), "+ d/b\n");
+    commit(&[main, "--", "d", "typo"]).await.refused("'typo'");
+    commit(&[main, "--", "d"]).await.done();
+    assert!(listing(&user.client, "main@").await.keys().eq(["a", "d/b"]));
+    assert_eq!(commit(&[main, "--dry-run"]).await.done(), "~ a\n+ d2\n");
+    commit(&["--", main]).await.done();
+    commit(&[main, "--dry-run"]).await.refused("nothing to commit");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_feed_has_one_commit_and_one_event_for_a_file() {
+    let user = User::with(&[]).await;
+    let folder = user.cloned("folder").await;
+    fs::write(folder.join("new.png"), "1").unwrap();
+    user.commit(&folder).await.done();
+    let events = user.run(&["watch", "lake", "--from", "earliest", "--until-now"]).await.done();
+    let counts = ["branch.committed", "new.png", "working-copy-"].map(|text| events.matches(text).count());
+    assert_eq!(counts, [1, 1, 0], "{events}");
+}

@@ -1,7 +1,5 @@
 //! `checkout`: switching a working copy to another ref.
 
-pub(crate) mod reset;
-
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 

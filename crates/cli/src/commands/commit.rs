@@ -6,9 +6,10 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use braid_client::{CommitBranch, CommitTree, DiffBranch, DiffItem};
+use braid_client::{CommitBranch, CommitPaths, CommitTree, DiffBranch, DiffItem};
 use braid_types::{Code, Error, MetarangeId, PathPrefix, Time};
 use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
 use futures::TryStreamExt;
 
 use crate::address::{AddressError, BranchAddress};
@@ -42,7 +43,7 @@ pub struct Commit {
     place: Option<Place>,
 
     /// Commit only the changes at or below these paths
-    #[arg(last = true, value_name = "PATH", conflicts_with = "tree", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    #[arg(last = true, value_name = "PATH", conflicts_with = "tree", value_parser = NonEmptyStringValueParser::new())]
     paths: Vec<String>,
 
     /// Commit message
@@ -110,9 +111,7 @@ impl Commit {
     }
 
     async fn commit_branch(self, branch: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
-        if !self.paths.is_empty() {
-            return Err(Failure::Usage("paths need a working copy".into()));
-        }
+        let paths = self.paths.iter().map(PathPrefix::new).collect::<Result<Vec<_>, _>>()?;
         let Self { message, allow_empty, date, tree, .. } = self;
         let (repository, branch, metadata) = (branch.repository, branch.reference, map(self.metadata));
         let commit = match tree {
@@ -121,8 +120,11 @@ impl Commit {
                 session.client.commit_tree(request).await?
             }
             None => {
-                let request = CommitBranch { repository, branch, message, metadata, allow_empty, date };
-                session.client.commit(request).await?
+                let commit = CommitBranch { repository, branch, message, metadata, allow_empty, date };
+                match paths.is_empty() {
+                    true => session.client.commit(commit).await?,
+                    false => session.client.commit_paths(CommitPaths { commit, paths }).await?,
+                }
             }
         };
         session.console.report(&CommitLine::from(commit)).await?;

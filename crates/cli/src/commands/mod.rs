@@ -40,6 +40,7 @@ pub(crate) mod put;
 pub(crate) mod repo;
 mod repo_delete;
 mod repo_options;
+pub(crate) mod reset;
 pub(crate) mod restore;
 pub(crate) mod revert;
 pub(crate) mod rm;
