@@ -6,12 +6,14 @@
 //!   each against the *history* (the commit timestamps of keys, as far back as the oldest open transaction
 //!   reads), appends those that pass to the log, syncs it, publishes the new view, and replies to all. A sync is
 //!   thus shared by all commits that arrived during the previous one. Then it flushes a full memtable to redb.
+//! * Between batches the writer *compacts* a file that is mostly empty, by copying it.
 //! * Keys held for update are in a lock table in memory: they end with the process, as do the transactions.
 //!
 //! A commit is acknowledged only after its sync. If writing fails, commits that were certainly not written
 //! are refused and the others have an unknown outcome. The store then rejects writes until it is reopened,
 //! because the disk's content is unknown after a failed sync.
 
+mod compaction;
 mod durable;
 mod file;
 mod format;
@@ -20,6 +22,8 @@ mod job;
 mod log;
 mod record;
 mod shared;
+mod stamp;
+mod tally;
 mod view;
 mod writer;
 
@@ -35,7 +39,8 @@ use crate::{
 use async_trait::async_trait;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
-use durable::Durable;
+use compaction::{Compactor, Folder};
+use durable::{Durable, Recovery};
 use job::{CommitJob, DestroyJob, Job, Reply};
 use parking_lot::Mutex;
 use redb::StorageBackend;
@@ -66,8 +71,10 @@ pub struct EmbeddedSettings {
     pub pinned_growth: u64,
     /// Bytes of the page cache.
     pub cache_bytes: usize,
-    /// Bytes of the write-ahead log. A commit that finds it full waits until all changed pages are written.
+    /// Bytes of a new store's write-ahead log. A commit that finds it full waits until all changed pages are written.
     pub log_bytes: usize,
+    /// Bytes that the file may have beyond five times those of its rows. A longer one is compacted.
+    pub spare_bytes: u64,
 }
 
 impl Default for EmbeddedSettings {
@@ -79,6 +86,7 @@ impl Default for EmbeddedSettings {
             pinned_growth: 1 << 30,
             cache_bytes: 256 << 20,
             log_bytes: 1 << 20,
+            spare_bytes: 32 << 20,
         }
     }
 }
@@ -98,13 +106,25 @@ struct Inner {
     writer: Mutex<Option<JoinHandle<()>>>,
 }
 
+/// What a store knows of its files besides their content.
+struct Place {
+    /// The store's name in errors.
+    name: String,
+    length: Length,
+    /// Without one, the file is not compacted.
+    folder: Option<Box<dyn Folder>>,
+    /// See [`Recovery::accepts_loss`].
+    accepts_loss: bool,
+}
+
 impl Embedded {
     /// Opens or creates the store in the file `path`, whose directory must exist. Its write-ahead log is `path`
     /// with `.log` added. Blocks for milliseconds to recover a store that was not closed.
     ///
     /// # Errors
     /// [`KvError::InUse`] if the file is already open, [`KvError::Format`] if a newer version wrote it,
-    /// [`KvError::Corrupted`] if it is not a store, [`KvError::Storage`] on file system errors.
+    /// [`KvError::Corrupted`] if it is not a store, or one of its two files is missing, cut short or from another time,
+    /// [`KvError::Storage`] on file system errors.
     pub fn open(
         path: &Path,
         settings: EmbeddedSettings,
@@ -112,8 +132,18 @@ impl Embedded {
         random: &dyn Random,
     ) -> Result<Self, KvError> {
         let backends = (file::open(path, random)?, file::open_log(path)?);
-        let length = file::length_of(path);
-        Self::open_measured(backends, &path.display().to_string(), length, settings, clock, random)
+        let accepts_loss = file::consent_name(path).exists();
+        let place = Place {
+            name: path.display().to_string(),
+            length: file::length_of(path),
+            folder: Some(Box::new(file::FolderOf::new(path)?)),
+            accepts_loss,
+        };
+        let store = Self::open_at(backends, place, settings, clock, random)?;
+        if accepts_loss {
+            file::remove_consent(path)?;
+        }
+        Ok(store)
     }
 
     /// Opens the store on the `backends` of its file and its log. For tests with failing disks.
@@ -139,13 +169,14 @@ impl Embedded {
         clock: Arc<dyn Clock>,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        Self::open_measured(backends, name, Box::new(|| 0), settings, clock, random)
+        let place =
+            Place { name: name.to_owned(), length: Box::new(|| 0), folder: None, accepts_loss: false };
+        Self::open_at(backends, place, settings, clock, random)
     }
 
-    fn open_measured(
+    fn open_at(
         (backend, log): (impl StorageBackend, impl StorageBackend),
-        name: &str,
-        length: Length,
+        Place { name, length, folder, accepts_loss }: Place,
         settings: EmbeddedSettings,
         clock: Arc<dyn Clock>,
         random: &dyn Random,
@@ -154,8 +185,10 @@ impl Embedded {
         let database = database.map_err(|error| format::open_error(error, &name))?;
         let store_id = format::prepare(&database, random)?;
         let leap = u64::from_be_bytes(random.bytes());
-        let durable = Durable::recover(database, Box::new(log), settings.log_bytes, leap)?;
-        let view = view::View::newest(durable.database(), format::last(durable.database())?)?;
+        let recovery = Recovery { name: &name, capacity: settings.log_bytes, leap, accepts_loss };
+        let compactor = folder.map(|folder| Compactor::new(folder, settings, store_id));
+        let durable = Durable::recover(database, Box::new(log), &recovery, compactor)?;
+        let view = durable.view(durable.last()?)?;
         let shared = Arc::new(Shared::new(settings, clock, Arc::clone(&view), length));
 
         let (jobs, queue) = mpsc::channel();

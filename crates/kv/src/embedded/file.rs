@@ -1,16 +1,18 @@
-//! Atomic creation of the store's file.
+//! The store's files on a file system.
 //!
 //! redb does not create a database atomically: a crash during creation leaves a file that it can never open.
 //! A new store is therefore created under another name, synced, and renamed.
 
+use super::compaction::Folder;
 use super::format::{self, failure};
 use super::shared::Length;
 use crate::KvError;
 use braid_types::Random;
-use redb::backends::FileBackend;
+use redb::{Database, backends::FileBackend};
 use std::{
     fs::{self, File, OpenOptions},
     io,
+    os::unix::fs::{MetadataExt, fchown},
     path::{Path, PathBuf},
 };
 
@@ -68,6 +70,17 @@ fn exists(path: &Path) -> io::Result<bool> {
 }
 
 fn make(path: &Path, random: &dyn Random) -> Result<(), KvError> {
+    // The log is created after the file.
+    let log = log_name(path);
+    if exists(&log).map_err(|error| storage("open the write-ahead log", &error))? {
+        let what = format!(
+            "'{}' is missing or empty, but its write-ahead log is there: restore both from one backup, or remove '{}' \
+             to start with an empty store",
+            path.display(),
+            log.display()
+        );
+        return Err(KvError::Corrupted { what });
+    }
     let new = name_while_new(path);
     let file = OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&new);
     let file = file.map_err(|error| storage("make the file", &error))?;
@@ -80,9 +93,57 @@ fn make(path: &Path, random: &dyn Random) -> Result<(), KvError> {
     fs::rename(&new, path).map_err(|error| storage("name the file", &error))
 }
 
-/// Returns the file's temporary name during creation.
+/// Returns the file's temporary name during creation or compaction.
 pub(super) fn name_while_new(path: &Path) -> PathBuf {
     path.with_added_extension("new")
+}
+
+/// Returns the name of the file by which an operator accepts the loss of commits, for one start.
+pub(super) fn consent_name(path: &Path) -> PathBuf {
+    path.with_added_extension("accept-loss")
+}
+
+/// Durably removes the file of [`consent_name`].
+pub(super) fn remove_consent(path: &Path) -> Result<(), KvError> {
+    let removed = fs::remove_file(consent_name(path)).and_then(|()| open_directory(path)?.sync_all());
+    removed.map_err(|error| storage("remove the file that accepts a loss", &error))
+}
+
+/// The folder of the store's file with this path.
+pub(super) struct FolderOf(PathBuf);
+
+impl FolderOf {
+    /// Follows links, so that a compacted file stays on its disk.
+    pub(super) fn new(path: &Path) -> Result<Self, KvError> {
+        fs::canonicalize(path).map(Self).map_err(|error| storage("open the file", &error))
+    }
+}
+
+impl Folder for FolderOf {
+    fn length(&self) -> u64 {
+        length_of(&self.0)()
+    }
+
+    fn create_copy(&self, builder: &redb::Builder) -> Result<Database, redb::Error> {
+        let file = File::create_new(name_while_new(&self.0))?;
+        let original = fs::metadata(&self.0)?;
+        // Only root may give a file away; any other user can go on using the copy.
+        let _ = fchown(&file, Some(original.uid()), Some(original.gid()));
+        file.set_permissions(original.permissions())?;
+        Ok(builder.create_file(file)?)
+    }
+
+    fn rename_copy(&self) -> io::Result<()> {
+        fs::rename(name_while_new(&self.0), &self.0)
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        open_directory(&self.0)?.sync_all()
+    }
+
+    fn remove_copy(&self) -> bool {
+        fs::remove_file(name_while_new(&self.0)).is_ok()
+    }
 }
 
 fn storage(operation: &'static str, error: &io::Error) -> KvError {

@@ -21,6 +21,8 @@ const CLOSED_FORMAT: u32 = 1;
 pub(super) const FORMAT: u32 = 2;
 /// The epoch of the log's records that are not in the file: a `u64`, big endian. Missing if the store never had a log.
 const EPOCH_FACT: &str = "log epoch";
+/// The epoch that it was written with, then [`Sizes`]: three `u64`, big endian. Versions without stamps leave it behind.
+const SIZES_FACT: &str = "sizes";
 /// 16 random bytes.
 const STORE_ID_FACT: &str = "store id";
 /// The greatest timestamp of a commit: a `u64`, big endian. Written with every checkpoint.
@@ -31,7 +33,7 @@ pub(super) fn prepare(database: &Database, random: &dyn Random) -> Result<[u8; 1
     let read = database.begin_read().map_err(|error| failure("open the store", error))?;
     if read.list_tables().map_err(|error| failure("open the store", error))?.next().is_none() {
         drop(read);
-        create(database, random).map_err(|error| failure("make a new store", error))?;
+        create(database, random.bytes()).map_err(|error| failure("make a new store", error))?;
         return prepare(database, random);
     }
     let found = u32::from_be_bytes(fact(&read, FORMAT_FACT)?);
@@ -41,13 +43,14 @@ pub(super) fn prepare(database: &Database, random: &dyn Random) -> Result<[u8; 1
     fact(&read, STORE_ID_FACT)
 }
 
-fn create(database: &Database, random: &dyn Random) -> Result<(), redb::Error> {
+/// Makes an empty database a store.
+pub(super) fn create(database: &Database, store_id: [u8; 16]) -> Result<(), redb::Error> {
     let write = database.begin_write()?;
     write.open_table(DATA)?;
     {
         let mut facts = write.open_table(FACTS)?;
         facts.insert(FORMAT_FACT, &CLOSED_FORMAT.to_be_bytes()[..])?;
-        facts.insert(STORE_ID_FACT, &random.bytes::<16>()[..])?;
+        facts.insert(STORE_ID_FACT, &store_id[..])?;
     }
     put_last(&write, Timestamp::default())?;
     commit_durably(write)
@@ -60,21 +63,41 @@ pub(super) fn commit_durably(mut write: WriteTransaction) -> Result<(), redb::Er
 }
 
 /// The state of the write-ahead log, as the file records it.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(super) struct LogState {
     pub(super) epoch: u64,
     /// Whether the log may hold commits that the file lacks.
     pub(super) is_open: bool,
+    /// None if the epoch was begun by a version that does not stamp the log.
+    pub(super) sizes: Option<Sizes>,
 }
 
-/// Returns the state of the log; none if the store never had one.
-pub(super) fn log_state(database: &Database) -> Result<Option<LogState>, KvError> {
+/// Sizes in bytes, as of a checkpoint.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Sizes {
+    /// The log's room for records.
+    pub(super) log: u64,
+    /// All rows.
+    pub(super) rows: u64,
+}
+
+/// Returns the state of the log; the default if the store never had one.
+pub(super) fn log_state(database: &Database) -> Result<LogState, KvError> {
     let read = database.begin_read().map_err(|error| failure("open the store", error))?;
     let is_open = u32::from_be_bytes(fact(&read, FORMAT_FACT)?) != CLOSED_FORMAT;
-    match fact(&read, EPOCH_FACT) {
-        Err(KvError::Corrupted { .. }) if !is_open => Ok(None),
-        epoch => Ok(Some(LogState { epoch: u64::from_be_bytes(epoch?), is_open })),
-    }
+    let epoch = match fact(&read, EPOCH_FACT) {
+        Err(KvError::Corrupted { .. }) if !is_open => return Ok(LogState::default()),
+        epoch => u64::from_be_bytes(epoch?),
+    };
+    let sizes = match fact::<24>(&read, SIZES_FACT) {
+        Err(KvError::Corrupted { .. }) => None,
+        bytes => {
+            let bytes = bytes?;
+            let [of, log, rows] = [0, 1, 2].map(|place| u64::from_be_bytes(bytes.as_chunks().0[place]));
+            (of == epoch).then_some(Sizes { log, rows })
+        }
+    };
+    Ok(LogState { epoch, is_open, sizes })
 }
 
 pub(super) fn put_log_state(write: &WriteTransaction, state: LogState) -> Result<(), redb::Error> {
@@ -82,6 +105,9 @@ pub(super) fn put_log_state(write: &WriteTransaction, state: LogState) -> Result
     let format = if state.is_open { FORMAT } else { CLOSED_FORMAT };
     facts.insert(FORMAT_FACT, &format.to_be_bytes()[..])?;
     facts.insert(EPOCH_FACT, &state.epoch.to_be_bytes()[..])?;
+    if let Some(Sizes { log, rows }) = state.sizes {
+        facts.insert(SIZES_FACT, [state.epoch, log, rows].map(u64::to_be_bytes).as_flattened())?;
+    }
     Ok(())
 }
 

@@ -3,7 +3,8 @@
 //! The log has a fixed size. A *checkpoint* makes the database durable and begins the next *epoch*, whose records overwrite the log from
 //! its start. Replaying an epoch twice gives the same state as replaying it once. `docs/formats/embedded-store.md` has the layout.
 
-use crate::{KvError, Timestamp};
+use super::stamp::{PLACE, Stamp};
+use crate::Timestamp;
 use redb::StorageBackend;
 use std::io;
 
@@ -18,6 +19,8 @@ pub(super) struct Log {
     capacity: usize,
     epoch: u64,
     end: usize,
+    /// The place of the next stamp: 0 or 1.
+    place: usize,
 }
 
 /// The changes of one batch, as far as the log has room for them.
@@ -35,22 +38,35 @@ pub(super) struct Logged<'a> {
 }
 
 impl Log {
-    /// Makes the file durably at least `capacity` bytes long. Its content stays.
-    pub(super) fn new(file: Box<dyn StorageBackend>, capacity: usize, epoch: u64) -> io::Result<Self> {
-        file.set_len(file.len()?.max(capacity as u64))?;
+    /// Makes the file durably long enough for `capacity` bytes of records, and the stamps. Its content stays.
+    pub(super) fn new(
+        file: Box<dyn StorageBackend>,
+        capacity: usize,
+        epoch: u64,
+        place: usize,
+    ) -> io::Result<Self> {
+        file.set_len(file.len()?.max((capacity + 2 * PLACE) as u64))?;
         file.sync_data()?;
-        Ok(Self { file, capacity, epoch, end: 0 })
+        Ok(Self { file, capacity, epoch, end: 0, place })
     }
 
-    /// Overwrites a log that is no longer needed. Its blocks are allocated then: appends sync faster, and need no free space.
+    /// Overwrites records that are no longer needed. Their blocks are allocated then: appends sync faster, and need no free space.
     pub(super) fn clear(&self) -> io::Result<()> {
         self.file.write(0, &vec![0; self.capacity])?;
         self.file.sync_data()
     }
 
-    /// Returns the epoch of the records that are written now.
-    pub(super) fn epoch(&self) -> u64 {
-        self.epoch
+    /// Returns the bytes for records.
+    pub(super) fn capacity(&self) -> usize {
+        self.capacity
+    }
+
+    /// Durably announces a checkpoint that skips `leap` epochs. Returns the epoch that it begins.
+    pub(super) fn stamp(&self, leap: u64) -> io::Result<u64> {
+        let stamp = Stamp { previous: self.epoch, next: self.epoch.wrapping_add(leap).wrapping_add(1) };
+        self.file.write((self.capacity + self.place * PLACE) as u64, &stamp.encode())?;
+        self.file.sync_data()?;
+        Ok(stamp.next)
     }
 
     /// Begins the next record.
@@ -76,7 +92,7 @@ impl Log {
 
     /// Begins the epoch that a checkpoint has made durable.
     pub(super) fn restart(&mut self, epoch: u64) {
-        (self.epoch, self.end) = (epoch, 0);
+        (self.epoch, self.end, self.place) = (epoch, 0, 1 - self.place);
     }
 }
 
@@ -87,25 +103,24 @@ pub(super) fn read(file: &dyn StorageBackend) -> io::Result<Vec<u8>> {
     Ok(content)
 }
 
-/// Returns the records of an epoch, in order. A last one that was not written whole was never acknowledged, and is left out.
-///
-/// # Errors
-/// [`KvError::Corrupted`] if the log is empty, or a record is damaged that others follow.
-pub(super) fn records(content: &[u8], epoch: u64) -> Result<Vec<Logged<'_>>, KvError> {
-    if content.is_empty() {
-        let what = "the store was not closed, and its write-ahead log is missing".to_owned();
-        return Err(KvError::Corrupted { what });
-    }
+/// Returns the records of an epoch, in order, up to the first that is not whole.
+pub(super) fn intact(content: &[u8], epoch: u64) -> Vec<Logged<'_>> {
     let (mut records, mut end) = (Vec::new(), 0);
     while let Some(record) = parse(&content[end..], epoch) {
         end += HEADER + record.changes.len();
         records.push(record);
     }
+    records
+}
+
+/// Checks that no record follows a damaged one. A last one that was not written whole was never acknowledged.
+pub(super) fn check(content: &[u8], epoch: u64) -> Result<(), String> {
+    let end: usize = intact(content, epoch).iter().map(|record| HEADER + record.changes.len()).sum();
     // A record is written only when the one before it is durable.
     if (end..content.len()).any(|at| parse(&content[at..], epoch).is_some()) {
-        return Err(KvError::Corrupted { what: format!("the write-ahead log is damaged at byte {end}") });
+        return Err(format!("the write-ahead log is damaged at byte {end}"));
     }
-    Ok(records)
+    Ok(())
 }
 
 fn parse(bytes: &[u8], epoch: u64) -> Option<Logged<'_>> {
@@ -168,7 +183,7 @@ mod tests {
     type Changes = Vec<(Vec<u8>, Option<Vec<u8>>)>;
 
     fn log(capacity: usize) -> Log {
-        Log::new(Box::new(InMemoryBackend::new()), capacity, 7).unwrap()
+        Log::new(Box::new(InMemoryBackend::new()), capacity, 7, 0).unwrap()
     }
 
     fn append(log: &mut Log, changes: &Changes) {
@@ -178,9 +193,10 @@ mod tests {
         log.append(record, 9.into()).unwrap();
     }
 
-    fn replayed(content: &[u8], epoch: u64) -> Result<Vec<Changes>, KvError> {
+    fn replayed(content: &[u8], epoch: u64) -> Result<Vec<Changes>, String> {
+        check(content, epoch)?;
         let owned = |(key, value): (&[u8], Option<&[u8]>)| (key.to_vec(), value.map(<[u8]>::to_vec));
-        Ok(records(content, epoch)?.iter().map(|record| record.changes().map(owned).collect()).collect())
+        Ok(intact(content, epoch).iter().map(|record| record.changes().map(owned).collect()).collect())
     }
 
     fn batch() -> Changes {
@@ -192,6 +208,7 @@ mod tests {
         let mut log = log(45);
         append(&mut log, &batch());
         let content = read(&*log.file).unwrap();
+        let content = &content[..45];
         assert_eq!(content[..8], 7_u64.to_be_bytes());
         assert_eq!(content[8..12], crc32c::crc32c(&[&content[..8], &content[12..]].concat()).to_be_bytes());
         let changes = b"\0\0\0\x01\0\0\0\x03anew\0\0\0\x01\xff\xff\xff\xffb";
@@ -216,7 +233,7 @@ mod tests {
         for bit in 0..90 * 8 {
             let mut damaged = content.clone();
             damaged[bit / 8] ^= 1 << (bit % 8);
-            let named = KvError::Corrupted { what: "the write-ahead log is damaged at byte 0".to_owned() };
+            let named = "the write-ahead log is damaged at byte 0".to_owned();
             assert_eq!(replayed(&damaged, 7), if bit < 45 * 8 { Err(named) } else { Ok(vec![batch()]) });
         }
     }

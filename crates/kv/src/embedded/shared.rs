@@ -183,7 +183,7 @@ impl Shared {
 
     /// Releases pins that are too old or have let the file grow too much. While a state is pinned, neither
     /// its pages nor pages freed since can be reused.
-    fn let_go_of_pins(&self) {
+    pub(super) fn let_go_of_pins(&self) {
         self.pins.expire(self.clock.now());
         let (length, growth) = (LazyCell::new(&self.length), self.settings.pinned_growth);
         self.pins.release_while(|pin| length.saturating_sub(pin.length) > growth.max(pin.length));

@@ -1,9 +1,11 @@
 mod batches;
+mod compaction;
 mod crash;
 mod disk;
 mod faults;
 mod files;
 mod memtable;
+mod mismatch;
 mod recovery;
 mod workload;
 

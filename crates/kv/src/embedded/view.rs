@@ -22,6 +22,18 @@ pub(super) struct View {
     pub(super) timestamp: Timestamp,
     data: Arc<ReadOnlyTable<&'static [u8], &'static [u8]>>,
     pub(super) memtable: Memtable,
+    _readers: Readers,
+}
+
+/// Counts the views of one database: each holds a clone.
+#[derive(Clone, Default)]
+pub(super) struct Readers(Arc<()>);
+
+impl Readers {
+    /// Returns whether this is the only clone.
+    pub(super) fn are_gone(&self) -> bool {
+        Arc::strong_count(&self.0) == 1
+    }
 }
 
 type Pair<'a> = (AccessGuard<'a, &'static [u8]>, AccessGuard<'a, &'static [u8]>);
@@ -34,10 +46,19 @@ enum Row<'a> {
 
 impl View {
     /// Returns the database's newest state, which has this timestamp.
-    pub(super) fn newest(database: &Database, timestamp: Timestamp) -> Result<Arc<Self>, KvError> {
+    pub(super) fn newest(
+        database: &Database,
+        readers: Readers,
+        timestamp: Timestamp,
+    ) -> Result<Arc<Self>, KvError> {
         let read = database.begin_read().map_err(|error| failure("begin to read", error))?;
         let data = read.open_table(DATA).map_err(|error| failure("begin to read", error))?;
-        Ok(Arc::new(Self { timestamp, data: Arc::new(data), memtable: Memtable::new_sync() }))
+        Ok(Arc::new(Self {
+            timestamp,
+            data: Arc::new(data),
+            memtable: Memtable::new_sync(),
+            _readers: readers,
+        }))
     }
 
     /// Returns whether a key exists. Its value may be corrupt.

@@ -1,6 +1,7 @@
 //! The writer thread: it batches waiting jobs, writes them together, syncs once and replies.
 
 use super::{
+    compaction::Compactor,
     durable::Durable,
     format::failure,
     job::{CommitJob, DestroyJob, Job},
@@ -15,7 +16,13 @@ use crate::{
 };
 use bytes::Bytes;
 use redb::StorageError;
-use std::sync::{Arc, mpsc};
+use std::{
+    sync::{
+        Arc,
+        mpsc::{self, RecvTimeoutError},
+    },
+    time::Duration,
+};
 use tokio::sync::oneshot;
 
 /// Maximum number of jobs per sync, which bounds the wait of the first job.
@@ -24,6 +31,8 @@ const BATCH: usize = 1024;
 const DESTROYED_AT_ONCE: usize = 4096;
 /// Number of keys at which the memtable is flushed. Commits wait for a flush; fewer flushes rewrite fewer pages.
 const MEMTABLE_KEYS: usize = 512;
+/// Time without a job after which the writer looks for space to give back.
+const IDLE: Duration = Duration::from_secs(1);
 
 pub(super) struct Writer {
     durable: Durable,
@@ -68,18 +77,22 @@ impl Writer {
     pub(super) fn run(mut self) {
         let _halting = HaltOnPanic(Arc::clone(&self.shared));
         let mut stop = None;
-        while stop.is_none()
-            && let Ok(first) = self.queue.recv()
-        {
+        while stop.is_none() {
+            self.compact();
+            let is_copying = self.durable.compactor().is_some_and(Compactor::is_copying);
             let mut batch = Vec::new();
-            stop = self.gather(first, &mut batch);
+            match self.queue.recv_timeout(if is_copying && self.is_sound() { Duration::ZERO } else { IDLE }) {
+                Ok(first) => stop = self.gather(first, &mut batch),
+                Err(RecvTimeoutError::Timeout) => self.tidy(),
+                Err(RecvTimeoutError::Disconnected) => break,
+            }
             if !batch.is_empty() {
                 self.process(batch);
             }
         }
         // Snapshots may outlive the last handle.
         self.shared.close();
-        if self.shared.not_halted().is_err() {
+        if !self.is_sound() {
             drop(self.durable);
         } else if let Err(error) = self.durable.close(&self.newest.memtable, self.shared.given()) {
             tracing::warn!(%error, "the embedded store was not closed; the next start replays its write-ahead log");
@@ -87,6 +100,31 @@ impl Writer {
         if let Some(Some(stopped)) = stop {
             // The caller may have stopped waiting.
             let _ = stopped.send(());
+        }
+    }
+
+    fn is_sound(&self) -> bool {
+        self.shared.not_halted().is_ok()
+    }
+
+    /// Releases what may keep a long file from shrinking: expired pins, and deletions in the memtable.
+    fn tidy(&mut self) {
+        let Some(compactor) = self.durable.compactor() else { return };
+        self.shared.let_go_of_pins();
+        if !self.newest.memtable.is_empty() && compactor.is_long() && self.is_sound() {
+            self.flush();
+        }
+    }
+
+    /// Does one step of compaction, if any is due.
+    fn compact(&mut self) {
+        if !self.is_sound() {
+            return;
+        }
+        match self.durable.compact(&self.newest.memtable, self.shared.given()) {
+            Ok(true) => self.publish(self.durable.view(self.newest.timestamp)),
+            Ok(false) => {}
+            Err(error) => self.shared.halt(failure("compact the file", error).to_string()),
         }
     }
 
@@ -148,7 +186,7 @@ impl Writer {
         } else {
             let write = self.durable.begin(&view.memtable).map_err(certain)?;
             self.durable.commit(write, last).map_err(uncertain)?;
-            self.publish(View::newest(self.durable.database(), last));
+            self.publish(self.durable.view(last));
         }
         Ok(())
     }
@@ -156,7 +194,7 @@ impl Writer {
     /// Moves the memtable into the database. If that fails, its changes stay readable, and the log has them.
     fn flush(&mut self) {
         let flushed = self.durable.flush(&self.newest.memtable).map_err(|error| failure("write", error));
-        match flushed.and_then(|()| View::newest(self.durable.database(), self.newest.timestamp)) {
+        match flushed.and_then(|()| self.durable.view(self.newest.timestamp)) {
             Ok(view) => self.publish(Ok(view)),
             Err(error) => self.shared.halt(error.to_string()),
         }

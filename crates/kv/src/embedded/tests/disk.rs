@@ -1,5 +1,6 @@
 //! A simulated disk that can be set up to lose power, fill up, fail or block.
 
+use crate::embedded::compaction::Folder;
 use parking_lot::{Condvar, Mutex};
 use rand::{RngExt, SeedableRng, rngs::SmallRng};
 use redb::StorageBackend;
@@ -43,7 +44,12 @@ struct State {
     plan: Plan,
     operations: usize,
     syncs: usize,
-    files: [Content; 2],
+    /// The store's first file, its log, and the copies in the order of their creation.
+    files: Vec<Content>,
+    /// The file that has the store's name, and the one that has it durably.
+    named: usize,
+    durably_named: usize,
+    copy: Option<usize>,
 }
 
 #[derive(Debug, Default)]
@@ -80,7 +86,7 @@ impl Disk {
             durable: content,
             pending: Vec::new(),
         });
-        let state = State { files, ..State::default() };
+        let state = State { files: files.into(), ..State::default() };
         Self(Arc::new(Shared {
             state: Mutex::new(state),
             gate: Mutex::default(),
@@ -90,7 +96,8 @@ impl Disk {
 
     /// The store's file and its log.
     pub(super) fn files(&self) -> (File, File) {
-        (File(self.clone(), 0), File(self.clone(), 1))
+        let named = self.0.state.lock().named;
+        (File(self.clone(), named), File(self.clone(), 1))
     }
 
     /// Returns the disk after a power loss: all synced data and a random part of the rest.
@@ -98,7 +105,9 @@ impl Disk {
         let mut random = SmallRng::seed_from_u64(seed);
         let kept = f64::from(random.random_range(0..=4u8)) / 4.0;
         let state = self.0.state.lock();
-        Self::holding(state.files.each_ref().map(|file| file.after_power_loss(kept, &mut random)))
+        let is_renamed = state.named != state.durably_named && random.random_bool(kept);
+        let named = if is_renamed { state.named } else { state.durably_named };
+        Self::holding([named, 1].map(|file| state.files[file].after_power_loss(kept, &mut random)))
     }
 
     /// Schedules the plan's faults, counting operations from now.
@@ -109,7 +118,7 @@ impl Disk {
 
     /// Returns a copy of the disk with one bit flipped in each occurrence of `pattern`.
     pub(super) fn rotten(&self, pattern: &[u8]) -> Self {
-        let mut contents = self.0.state.lock().files.each_ref().map(|file| file.durable.clone());
+        let mut contents = [0, 1].map(|file| self.0.state.lock().files[file].durable.clone());
         let mut changed = 0;
         for content in &mut contents {
             let places: Vec<_> =
@@ -119,6 +128,18 @@ impl Disk {
         }
         assert!(changed > 0, "the disk holds the pattern");
         Self::holding(contents)
+    }
+
+    /// Returns the number of the copy that has the name of the store's file, from 1; 0 for the first file.
+    pub(super) fn copies(&self) -> usize {
+        self.0.state.lock().named.saturating_sub(1)
+    }
+
+    /// Returns whether the planned power loss or failed sync has happened.
+    pub(super) fn has_failed(&self) -> bool {
+        let State { plan, operations, syncs, .. } = &*self.0.state.lock();
+        plan.power_off_at.is_some_and(|at| *operations >= at)
+            || plan.failing_sync.is_some_and(|at| *syncs > at)
     }
 
     pub(super) fn operations(&self) -> usize {
@@ -151,6 +172,39 @@ impl Disk {
             self.0.gate_moved.wait(&mut gate);
         }
         gate.waiting = false;
+    }
+}
+
+impl Folder for Disk {
+    fn length(&self) -> u64 {
+        self.files().0.len().unwrap()
+    }
+
+    fn create_copy(&self, builder: &redb::Builder) -> Result<redb::Database, redb::Error> {
+        let mut state = self.0.state.lock();
+        let number = state.files.len();
+        state.files.push(Content::default());
+        state.copy = Some(number);
+        drop(state);
+        Ok(builder.create_with_backend(File(self.clone(), number))?)
+    }
+
+    fn rename_copy(&self) -> io::Result<()> {
+        let mut state = self.0.state.lock();
+        state.begin()?;
+        state.named = state.copy.take().expect("there is a copy");
+        Ok(())
+    }
+
+    fn sync(&self) -> io::Result<()> {
+        let mut state = self.0.state.lock();
+        state.begin()?;
+        state.durably_named = state.named;
+        Ok(())
+    }
+
+    fn remove_copy(&self) -> bool {
+        self.0.state.lock().copy.take().is_some()
     }
 }
 

@@ -16,7 +16,7 @@ fn open(path: &Path) -> Result<Embedded, KvError> {
     Embedded::open(path, settings(), clock(), &SeededRandom::new(1))
 }
 
-async fn commit(store: &Embedded, key: &'static str, value: Option<&'static str>) {
+pub(super) async fn commit(store: &Embedded, key: &'static str, value: Option<&'static str>) {
     let mut txn = store.begin(Mode::Optimistic).await.unwrap();
     match value {
         Some(value) => txn.put(key.into(), value.into()),
@@ -25,7 +25,7 @@ async fn commit(store: &Embedded, key: &'static str, value: Option<&'static str>
     assert!(matches!(txn.commit().await, Outcome::Committed(_)));
 }
 
-async fn rows(store: &Embedded) -> Vec<(Bytes, Bytes)> {
+pub(super) async fn rows(store: &Embedded) -> Vec<(Bytes, Bytes)> {
     store.snapshot().await.unwrap().scan(&KeyRange::all(), ScanOptions::first(10_000)).await.unwrap()
 }
 
@@ -77,8 +77,8 @@ async fn only_a_closed_store_can_do_without_its_log() {
     let store = open(&path).unwrap();
     commit(&store, "a", Some("here")).await;
     fs::copy(&path, &copy).unwrap();
-    let what = "the store was not closed, and its write-ahead log is missing".to_owned();
-    assert_eq!(open(&copy).err(), Some(KvError::Corrupted { what }));
+    let refusal = open(&copy).unwrap_err().to_string();
+    assert!(refusal.contains("the store was not closed, and its write-ahead log is missing"), "{refusal}");
     assert_eq!(stored_format(&copy), [0, 0, 0, 2], "versions without a log refuse it");
 
     store.close().await;
@@ -102,7 +102,9 @@ async fn a_restored_copy_does_not_replay_its_later_commits() {
     // The restored file is opened, and its server dies before the old log is cleared.
     let _restored = open(&backup, 3);
     fs::copy(&backup, &crashed).unwrap();
-    fs::copy(file::log_name(&path), file::log_name(&crashed)).unwrap();
+    let [old, mut log] = [&path, &backup].map(|store| fs::read(file::log_name(store)).unwrap());
+    log[..settings().log_bytes].copy_from_slice(&old[..settings().log_bytes]);
+    fs::write(file::log_name(&crashed), log).unwrap();
     assert_eq!(rows(&open(&crashed, 4)).await, []);
 }
 
