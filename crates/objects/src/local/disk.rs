@@ -6,6 +6,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use super::files::{Files, ReadFile, WriteFile};
+use super::sweep::shards;
 
 /// Size of the index's in-memory cache.
 const INDEX_CACHE_BYTES: usize = 64 << 20;
@@ -25,6 +26,24 @@ impl DiskFiles {
             sync_folder(parent(dir))?;
         }
         Ok(Self { root: root.to_owned() })
+    }
+
+    /// Refuses to begin an index beside content files, which later starts would remove as unreferenced.
+    fn check_not_lost(&self, index: &Path) -> io::Result<()> {
+        let is_there = index.try_exists()? && fs::metadata(index)?.len() > 0;
+        if is_there {
+            return Ok(());
+        }
+        for shard in shards() {
+            if !self.list(&shard)?.is_empty() {
+                return Err(io::Error::other(format!(
+                    "'{}' is missing or empty, but its objects are there: restore it, or move '{}' away to start without them",
+                    index.display(),
+                    self.root.display()
+                )));
+            }
+        }
+        Ok(())
     }
 
     fn path(&self, path: &str) -> PathBuf {
@@ -80,6 +99,7 @@ impl Files for DiskFiles {
     }
 
     fn open_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {
+        self.check_not_lost(&self.path(path))?;
         redb::Builder::new().set_cache_size(INDEX_CACHE_BYTES).create(self.path(path))
     }
 }

@@ -42,6 +42,18 @@ async fn a_store_is_open_once() {
 }
 
 #[tokio::test]
+async fn content_is_not_given_a_new_index() {
+    let folder = tempfile::tempdir().unwrap();
+    drop(LocalStore::open(folder.path(), clock()).unwrap());
+    std::fs::write(folder.path().join("content/07/1-7"), "an object").unwrap();
+    std::fs::remove_file(folder.path().join("index.redb")).unwrap();
+    for _ in 0..2 {
+        let refusal = LocalStore::open(folder.path(), clock()).unwrap_err().to_string();
+        assert!(refusal.contains("index.redb' is missing or empty"), "{refusal}");
+    }
+}
+
+#[tokio::test]
 async fn buckets_do_not_share_keys() {
     let folder = tempfile::tempdir().unwrap();
     let store = LocalStore::open(folder.path(), clock()).unwrap();
