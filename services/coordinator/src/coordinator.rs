@@ -16,7 +16,7 @@ use crate::failure_detector::Beats;
 use crate::group::{Group, config};
 use crate::members::{Change, Command, Members};
 use crate::network::Network;
-use crate::storage::{Log, Machine};
+use crate::storage::Machine;
 use crate::store::{Store, StoreError};
 
 /// Timeout for replicating a change to a majority.
@@ -104,9 +104,9 @@ impl Core {
         let id = store.id;
         let (sender, members) = watch::channel(Members::default());
         let unusable = |error: &dyn std::error::Error| StartError::Log(error.to_string());
-        let machine = Machine::open(Arc::clone(&store), sender).await.map_err(|error| unusable(&error))?;
+        let machine = Machine::open(store, sender).await.map_err(|error| unusable(&error))?;
         let network = Network(coordinators.clone());
-        let raft = Raft::new(id, Arc::new(config()), network, Log(store), machine).await;
+        let raft = Raft::new(id, Arc::new(config()), network, machine.log(), machine).await;
         let raft = raft.map_err(|error| unusable(&error))?;
         Ok(Arc::new(Self {
             id,

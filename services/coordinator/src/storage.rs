@@ -32,7 +32,11 @@ async fn apart<T: Send + 'static>(
 
 /// The log.
 #[derive(Debug, Clone)]
-pub(crate) struct Log(pub(crate) Arc<Store>);
+pub(crate) struct Log {
+    store: Arc<Store>,
+    /// See [`Snapshots::saved`].
+    saved: watch::Receiver<Option<u64>>,
+}
 
 impl RaftLogReader<Group> for Log {
     async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + OptionalSend>(
@@ -40,7 +44,7 @@ impl RaftLogReader<Group> for Log {
         range: R,
     ) -> Result<Vec<Entry>, StorageError> {
         let range = (range.start_bound().cloned(), range.end_bound().cloned());
-        apart(&self.0, move |store| store.entries(range)).await
+        apart(&self.store, move |store| store.entries(range)).await
     }
 }
 
@@ -48,7 +52,7 @@ impl RaftLogStorage<Group> for Log {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> Result<LogState<Group>, StorageError> {
-        apart(&self.0, Store::log_state).await
+        apart(&self.store, Store::log_state).await
     }
 
     async fn get_log_reader(&mut self) -> Self {
@@ -57,20 +61,20 @@ impl RaftLogStorage<Group> for Log {
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
         let vote = *vote;
-        apart(&self.0, move |store| store.save_vote(&vote)).await
+        apart(&self.store, move |store| store.save_vote(&vote)).await
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        apart(&self.0, Store::vote).await
+        apart(&self.store, Store::vote).await
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
         let Some(committed) = committed else { return Ok(()) };
-        apart(&self.0, move |store| store.save_committed(committed)).await
+        apart(&self.store, move |store| store.save_committed(committed)).await
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
-        apart(&self.0, Store::committed).await
+        apart(&self.store, Store::committed).await
     }
 
     async fn append<I>(&mut self, entries: I, callback: LogFlushed<Group>) -> Result<(), StorageError>
@@ -79,24 +83,49 @@ impl RaftLogStorage<Group> for Log {
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<Entry> = entries.into_iter().collect();
-        apart(&self.0, move |store| store.append(&entries)).await?;
+        apart(&self.store, move |store| store.append(&entries)).await?;
         callback.log_io_completed(Ok(()));
         Ok(())
     }
 
     async fn truncate(&mut self, from: LogId) -> Result<(), StorageError> {
-        apart(&self.0, move |store| store.truncate(from.index)).await
+        apart(&self.store, move |store| store.truncate(from.index)).await
     }
 
+    /// Raft asks for this while a snapshot from the leader is still being saved. A crash in between would leave neither.
     async fn purge(&mut self, upto: LogId) -> Result<(), StorageError> {
-        apart(&self.0, move |store| store.purge(upto)).await
+        let saved = self.saved.wait_for(|saved| *saved >= Some(upto.index)).await.map(drop);
+        saved.map_err(|_| StorageIOError::write(openraft::AnyError::error("a snapshot was not saved")))?;
+        apart(&self.store, move |store| store.purge(upto)).await
+    }
+}
+
+/// Saves snapshots, and tells the log of them.
+#[derive(Debug, Clone)]
+struct Snapshots {
+    store: Arc<Store>,
+    /// The index of the last entry in the saved snapshot.
+    saved: watch::Sender<Option<u64>>,
+}
+
+impl Snapshots {
+    async fn save(&self, snapshot: &Snapshot) -> Result<(), StorageError> {
+        let kept = snapshot.clone();
+        apart(&self.store, move |store| store.save_snapshot(&kept)).await?;
+        self.announce(snapshot);
+        Ok(())
+    }
+
+    fn announce(&self, snapshot: &Snapshot) {
+        let index = snapshot.meta.last_log_id.map(|last| last.index);
+        self.saved.send_modify(|saved| *saved = index.max(*saved));
     }
 }
 
 /// The workers as of the last entry that was applied.
 #[derive(Debug)]
 pub(crate) struct Machine {
-    store: Arc<Store>,
+    snapshots: Snapshots,
     applied: Option<LogId>,
     membership: StoredMembership,
     members: watch::Sender<Members>,
@@ -108,11 +137,18 @@ impl Machine {
         store: Arc<Store>,
         members: watch::Sender<Members>,
     ) -> Result<Self, StorageError> {
-        let mut machine = Self { store, applied: None, membership: StoredMembership::default(), members };
-        if let Some(snapshot) = apart(&machine.store, Store::snapshot).await? {
+        let snapshots = Snapshots { store, saved: watch::Sender::default() };
+        let mut machine = Self { snapshots, applied: None, membership: StoredMembership::default(), members };
+        if let Some(snapshot) = machine.get_current_snapshot().await? {
+            machine.snapshots.announce(&snapshot);
             machine.be(snapshot);
         }
         Ok(machine)
+    }
+
+    /// Returns the log in the same store.
+    pub(crate) fn log(&self) -> Log {
+        Log { store: Arc::clone(&self.snapshots.store), saved: self.snapshots.saved.subscribe() }
     }
 
     fn be(&mut self, Snapshot { meta, snapshot }: Snapshot) {
@@ -160,7 +196,7 @@ impl RaftStateMachine<Group> for Machine {
         let meta =
             SnapshotMeta { last_log_id: self.applied, last_membership: self.membership.clone(), snapshot_id };
         let snapshot = Snapshot { meta, snapshot: Box::new(self.members.borrow().clone()) };
-        Writer { store: Arc::clone(&self.store), snapshot }
+        Writer { snapshots: self.snapshots.clone(), snapshot }
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Result<Box<Members>, StorageError> {
@@ -173,53 +209,95 @@ impl RaftStateMachine<Group> for Machine {
         snapshot: Box<Members>,
     ) -> Result<(), StorageError> {
         let snapshot = Snapshot { meta: meta.clone(), snapshot };
-        let kept = snapshot.clone();
-        apart(&self.store, move |store| store.save_snapshot(&kept)).await?;
+        self.snapshots.save(&snapshot).await?;
         self.be(snapshot);
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, StorageError> {
-        apart(&self.store, Store::snapshot).await
+        apart(&self.snapshots.store, Store::snapshot).await
     }
 }
 
 /// Writes a snapshot of the workers.
 #[derive(Debug)]
 pub(crate) struct Writer {
-    store: Arc<Store>,
+    snapshots: Snapshots,
     snapshot: Snapshot,
 }
 
 impl RaftSnapshotBuilder<Group> for Writer {
     async fn build_snapshot(&mut self) -> Result<Snapshot, StorageError> {
-        let snapshot = self.snapshot.clone();
-        apart(&self.store, move |store| store.save_snapshot(&snapshot)).await?;
+        self.snapshots.save(&self.snapshot).await?;
         Ok(self.snapshot.clone())
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use braid_types::SeededRandom;
-    use openraft::testing::{StoreBuilder, Suite};
+    use openraft::testing::{StoreBuilder, Suite, log_id};
     use tempfile::TempDir;
+    use tokio::time::timeout;
 
     use super::*;
+
+    async fn open(folder: &TempDir) -> Machine {
+        let store = Store::open(folder.path(), &SeededRandom::new(1)).unwrap();
+        Machine::open(store, watch::Sender::default()).await.unwrap()
+    }
+
+    async fn install(machine: &mut Machine, index: u64) {
+        let meta = SnapshotMeta { last_log_id: Some(log_id(1, 1, index)), ..SnapshotMeta::default() };
+        machine.install_snapshot(&meta, Box::default()).await.unwrap();
+    }
 
     struct OnDisk;
 
     impl StoreBuilder<Group, Log, Machine, TempDir> for OnDisk {
         async fn build(&self) -> Result<(TempDir, Log, Machine), StorageError> {
             let folder = tempfile::tempdir().unwrap();
-            let store = Store::open(folder.path(), &SeededRandom::new(1)).unwrap();
-            let machine = Machine::open(Arc::clone(&store), watch::Sender::default()).await?;
-            Ok((folder, Log(store), machine))
+            let machine = open(&folder).await;
+            // The suite purges entries that are in no snapshot.
+            let log = Log { saved: watch::channel(Some(u64::MAX)).1, ..machine.log() };
+            Ok((folder, log, machine))
         }
     }
 
     #[test]
     fn the_store_keeps_what_raft_asks_of_it() {
         Suite::test_all(OnDisk).unwrap();
+    }
+
+    /// The paused clock advances only while no disk work is under way.
+    #[tokio::test(start_paused = true)]
+    async fn entries_are_purged_only_once_a_saved_snapshot_has_them() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut machine = open(&folder).await;
+        let mut log = machine.log();
+        let mut purge = async |index| timeout(Duration::from_secs(1), log.purge(log_id(1, 1, index))).await;
+        install(&mut machine, 8).await;
+        assert!(purge(9).await.is_err(), "it waits");
+        install(&mut machine, 9).await;
+        purge(9).await.unwrap().unwrap();
+        drop(machine);
+        assert!(purge(10).await.unwrap().is_err(), "no snapshot will come");
+        drop(log);
+        let machine = open(&folder).await;
+        timeout(Duration::from_secs(1), machine.log().purge(log_id(1, 1, 9))).await.unwrap().unwrap();
+    }
+
+    #[tokio::test]
+    async fn an_older_snapshot_does_not_replace_a_newer_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut machine = open(&folder).await;
+        install(&mut machine, 3).await;
+        let mut slow = machine.get_snapshot_builder().await;
+        install(&mut machine, 9).await;
+        slow.build_snapshot().await.unwrap();
+        let saved = machine.get_current_snapshot().await.unwrap().unwrap();
+        assert_eq!(saved.meta.last_log_id, Some(log_id(1, 1, 9)));
     }
 }

@@ -2,6 +2,7 @@
 //! for the commit index, which Raft can recover.
 
 use std::fs::File;
+use std::io::ErrorKind;
 use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use std::sync::Arc;
 use braid_types::Random;
 use braid_wire::proto::{self, Candidacy, LogEntry, LogPosition};
 use openraft::LogState;
+use parking_lot::Mutex;
 use prost::Message;
 use redb::{
     Database, DatabaseError, Durability, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction,
@@ -21,6 +23,8 @@ use crate::record::{
 };
 
 const FILE: &str = "coordinator.redb";
+/// Its name while it is created.
+const NEW_FILE: &str = "coordinator.redb.new";
 
 /// Version of the record format. A newer version of Braid may write a different one.
 const FORMAT: u64 = 1;
@@ -77,10 +81,27 @@ fn disk(error: impl Into<redb::Error>) -> StoreError {
     Box::new(error.into()).into()
 }
 
+/// Creates the file atomically: redb never opens one whose creation was interrupted.
+fn create_if_absent(folder: &Path) -> Result<(), StoreError> {
+    let lock = File::open(folder)?;
+    lock.lock()?;
+    match std::fs::metadata(folder.join(FILE)) {
+        Ok(found) if found.len() > 0 => return Ok(()),
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
+        _ => {}
+    }
+    let file =
+        File::options().read(true).write(true).create(true).truncate(true).open(folder.join(NEW_FILE))?;
+    drop(Database::builder().create_file(file.try_clone()?).map_err(disk)?);
+    file.sync_all()?;
+    Ok(std::fs::rename(folder.join(NEW_FILE), folder.join(FILE))?)
+}
+
 /// The file. Calls block, so they must run outside asynchronous tasks.
 #[derive(Debug)]
 pub(crate) struct Store {
     database: Database,
+    saving_snapshot: Mutex<()>,
     /// Random id, generated when the folder is created.
     pub(crate) id: u64,
 }
@@ -89,7 +110,8 @@ impl Store {
     /// Opens the file in a folder, or creates both with a new id.
     pub(crate) fn open(folder: &Path, random: &dyn Random) -> Result<Arc<Self>, StoreError> {
         std::fs::create_dir_all(folder)?;
-        let database = Database::create(folder.join(FILE)).map_err(|error| match error {
+        create_if_absent(folder)?;
+        let database = Database::open(folder.join(FILE)).map_err(|error| match error {
             DatabaseError::DatabaseAlreadyOpen => StoreError::InUse,
             error => disk(error),
         })?;
@@ -113,7 +135,7 @@ impl Store {
             number(ID, u64::from_be_bytes(random.bytes()))?
         };
         txn.commit().map_err(disk)?;
-        Ok(Arc::new(Self { database, id }))
+        Ok(Arc::new(Self { database, saving_snapshot: Mutex::default(), id }))
     }
 
     fn write(
@@ -157,7 +179,12 @@ impl Store {
         Ok(self.get::<LogPosition>(COMMITTED)?.map(position_from_wire))
     }
 
+    /// Saves a snapshot, unless a newer one is saved: Raft builds its own while it installs that of the leader.
     pub(crate) fn save_snapshot(&self, snapshot: &Snapshot) -> Result<(), StoreError> {
+        let _saving = self.saving_snapshot.lock();
+        if self.snapshot()?.is_some_and(|saved| saved.meta.last_log_id > snapshot.meta.last_log_id) {
+            return Ok(());
+        }
         self.put(Durability::Immediate, SNAPSHOT, &snapshot_to_wire(snapshot))
     }
 
@@ -244,5 +271,14 @@ mod tests {
         };
         open().unwrap().write(Durability::Immediate, newer).unwrap();
         assert!(matches!(open(), Err(StoreError::Newer { found: 2 })));
+    }
+
+    #[test]
+    fn a_file_that_was_half_made_is_made_again() {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join(NEW_FILE), [0; 8192]).unwrap();
+        std::fs::write(folder.path().join(FILE), []).unwrap();
+        Store::open(folder.path(), &SeededRandom::new(1)).unwrap();
+        assert!(!folder.path().join(NEW_FILE).exists());
     }
 }
