@@ -8,7 +8,7 @@
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
 //! | `c` | commit | [`commit`] |
 //! | `d` | committed files that are not durable yet | [`pending_copy`] |
-//! | `e` | the change feed of a repository, and its consumers | [`feed`] |
+//! | `e` | the change feed of a repository, and its consumers | [`feed`], [`segment_intent`] |
 //! | `f` | the fence of a repository's state | [`repository`] |
 //! | `g` | what garbage collections know of a repository | [`gc`] |
 //! | `h` | webhook | [`webhook`] |
@@ -51,6 +51,7 @@ pub(crate) mod pull;
 pub(crate) mod ref_change;
 pub(crate) mod repository;
 pub(crate) mod request;
+pub(crate) mod segment_intent;
 pub(crate) mod setting;
 pub(crate) mod staged;
 pub(crate) mod tag;

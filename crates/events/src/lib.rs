@@ -6,4 +6,4 @@ mod segment;
 mod stored_event;
 
 pub use batch::Batch;
-pub use segment::{Segment, encode_segment, read_segment};
+pub use segment::{Segment, SegmentFormat, encode_segment, read_segment};

@@ -30,6 +30,16 @@ const TEXT_COLUMNS: [TextColumn; 13] = [
     ("attributes", |row| &mut row.attributes),
 ];
 
+/// The layouts of a segment, with their numbers. Readers take columns by position, and the first 16 are the same in both.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub enum SegmentFormat {
+    /// `time` is a timestamp in nanoseconds, which Spark refuses. Written only to finish a file that was begun so.
+    Nanos = 1,
+    /// The nanoseconds are the integer `time_nanos`, and `time` is a further column in microseconds.
+    Micros = 3,
+}
+
 /// An encoded segment.
 #[derive(Debug, PartialEq)]
 pub struct Segment {
@@ -47,35 +57,41 @@ pub struct Segment {
 /// depend on how the events are split into batches.
 pub fn encode_segment(
     name: &str,
+    format: SegmentFormat,
     first: Batch,
     later: impl Iterator<Item = Result<Batch>>,
 ) -> Result<Segment> {
     let failed = |error| Error::new(Code::Internal, name, format!("'{name}' cannot be encoded: {error}"));
-    let mut file = FileWriter::new(&schema()).map_err(failed)?;
+    let mut file = FileWriter::new(&schema(format)).map_err(failed)?;
     let (mut groups, mut time) = (Batcher::new(GROUP_BYTES, first.first), first.time());
     for batch in std::iter::once(Ok(first)).chain(later) {
         let batch = batch?;
         assert_eq!(groups.end(), batch.first, "a feed has no gaps");
         time = time.max(batch.time());
         for full in batch.rows.into_iter().filter_map(|row| groups.push(row)) {
-            add_group(&mut file, full).map_err(failed)?;
+            add_group(&mut file, format, full).map_err(failed)?;
         }
     }
     let end = groups.end();
     if let Some(last) = groups.finish() {
-        add_group(&mut file, last).map_err(failed)?;
+        add_group(&mut file, format, last).map_err(failed)?;
     }
     let (content, footer) = file.finish(name).map_err(failed)?;
     Ok(Segment { content, footer, end, time })
 }
 
-fn schema() -> String {
+fn schema(format: SegmentFormat) -> String {
     let texts = TEXT_COLUMNS.map(|(name, _)| format!("optional binary {name} (STRING);")).concat();
-    let numbers = "required int64 seq; required int64 time (TIMESTAMP(NANOS,true)); optional int64 layer;";
-    format!("message event {{ {numbers} {texts} }}")
+    let (nanos, micros) = match format {
+        SegmentFormat::Nanos => ("time (TIMESTAMP(NANOS,true))", ""),
+        SegmentFormat::Micros => ("time_nanos", "required int64 time (TIMESTAMP(MICROS,true));"),
+    };
+    format!(
+        "message event {{ required int64 seq; required int64 {nanos}; optional int64 layer; {texts} {micros} }}"
+    )
 }
 
-fn add_group(file: &mut FileWriter, mut batch: Batch) -> Result<(), ParquetError> {
+fn add_group(file: &mut FileWriter, format: SegmentFormat, mut batch: Batch) -> Result<(), ParquetError> {
     file.add_group(|group| {
         group.required::<Int64Type>((batch.first..batch.end()).map(u64::cast_signed))?;
         group.required::<Int64Type>(batch.rows.iter().map(|row| row.nanos))?;
@@ -83,6 +99,9 @@ fn add_group(file: &mut FileWriter, mut batch: Batch) -> Result<(), ParquetError
         for (_, field) in TEXT_COLUMNS {
             let texts = batch.rows.iter_mut().map(|row| std::mem::take(field(row)).into_bytes());
             group.optional::<ByteArrayType>(texts.map(|text| (!text.is_empty()).then_some(text)))?;
+        }
+        if format == SegmentFormat::Micros {
+            group.required::<Int64Type>(batch.rows.iter().map(|row| row.nanos.div_euclid(1000)))?;
         }
         Ok(())
     })
@@ -124,6 +143,8 @@ fn decode(mut group: Group) -> Result<Batch> {
 mod tests {
     use braid_files::testing::MemoryFiles;
     use braid_types::{Event, EventKind};
+    use parquet::file::reader::{FileReader, SerializedFileReader};
+    use parquet::record::Field;
 
     use super::*;
 
@@ -140,7 +161,7 @@ mod tests {
         let rows: Vec<StoredEvent> = (0..5).map(|number| event(number).into()).collect();
         let batches = (100..).step_by(length).zip(rows.chunks(length));
         let mut batches = batches.map(|(first, rows)| Batch { first, rows: rows.to_vec() });
-        encode_segment("a.parquet", batches.next().unwrap(), batches.map(Ok)).unwrap()
+        encode_segment("a.parquet", SegmentFormat::Micros, batches.next().unwrap(), batches.map(Ok)).unwrap()
     }
 
     #[test]
@@ -161,5 +182,39 @@ mod tests {
         }
         store.files.lock().clear();
         assert_eq!(read_segment(&store, &footer, 0).await.unwrap_err().code(), Code::Corrupt);
+    }
+
+    #[test]
+    fn other_readers_find_the_time_in_microseconds_and_no_timestamp_in_nanoseconds() {
+        let event = Event::new(EventKind::BranchCommitted, Time { seconds: 7, nanos: 123_456_789 });
+        let batch = Batch { first: 0, rows: vec![event.into()] };
+        let segment = encode_segment("a.parquet", SegmentFormat::Micros, batch, std::iter::empty()).unwrap();
+        let file = SerializedFileReader::new(segment.content).unwrap();
+        assert!(!format!("{:?}", file.metadata().file_metadata().schema()).contains("NANOS"));
+        let row = file.get_row_iter(None).unwrap().next().unwrap().unwrap().into_columns();
+        assert_eq!(row[1], ("time_nanos".to_owned(), Field::Long(7_123_456_789)));
+        assert_eq!(row[16], ("time".to_owned(), Field::TimestampMicros(7_123_456)));
+    }
+
+    /// The file is from a server of the last version that wrote this format.
+    #[tokio::test]
+    async fn a_segment_of_format_1_is_read_whole_and_written_again_with_the_same_bytes() {
+        let (store, content) =
+            (MemoryFiles::default(), Bytes::from_static(include_bytes!("format_1.parquet")));
+        let footer = Part {
+            name: "a.parquet".to_owned(),
+            start: 2540,
+            end: content.len() as u64,
+            checksum: 0x8081_cee5_b986_cdbc,
+        };
+        store.write(&footer.name, content.clone()).await.unwrap();
+        let batch = read_segment(&store, &footer, 0).await.unwrap();
+        let events = batch.clone().events_from(0).unwrap();
+        let kinds: Vec<_> = events.iter().map(|event| event.kind.name()).collect();
+        assert_eq!(kinds, ["repository.created", "object.created", "branch.committed", "object.deleted"]);
+        assert_eq!(events[1].time.to_string(), "2026-12-27T12:42:12.447573998Z");
+        assert_eq!((&*events[1].path, events[1].new.as_ref().unwrap().size), ("a.txt", 6));
+        let again = encode_segment(&footer.name, SegmentFormat::Nanos, batch, std::iter::empty()).unwrap();
+        assert!(again.content == content && again.footer == footer);
     }
 }

@@ -1,11 +1,11 @@
 //! Sealing events into segments, and deleting segments after their retention.
 //!
-//! A segment's bounds are stored before its file is written. A late writer, or a retry after a crash, writes
+//! A segment's bounds and format are stored before its file is written. A late writer, or a retry after a crash, writes
 //! the same bytes under the same name, so no event is in two files.
 
 use std::time::Duration;
 
-use braid_events::{Batch, Segment, encode_segment};
+use braid_events::{Batch, Segment, SegmentFormat, encode_segment};
 use braid_kv::ScanOptions;
 use braid_types::{Result, Time};
 use bytes::Bytes;
@@ -15,9 +15,9 @@ use super::read::BATCHES;
 use crate::attempt::finish;
 use crate::context::Context;
 use crate::lease::{Lease, Task};
-use crate::load::{load_first, load_repositories, load_row, reload_repository};
+use crate::load::{load_first, load_repositories, reload_repository};
 use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
-use crate::record::{RepositoryRecord, RepositoryState, Row};
+use crate::record::{RepositoryRecord, RepositoryState, Row, segment_intent};
 use crate::storage::Folder;
 use crate::view::scan_all;
 
@@ -52,6 +52,7 @@ struct Sealer<'a> {
 
 /// The batches of a segment.
 struct Due {
+    format: SegmentFormat,
     first: Batch,
     /// The other batches, not decoded.
     rows: Vec<Bytes>,
@@ -96,20 +97,23 @@ impl Sealer<'_> {
 
     /// Seals one segment if one is full, or its first batch has this age.
     async fn seal(&mut self, age: Duration) -> Result<bool> {
-        let Some(Due { first, rows, mut keys }) = self.due(age).await? else { return Ok(false) };
+        let Some(Due { format, first, rows, mut keys }) = self.due(age).await? else { return Ok(false) };
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
         let offset = first.first;
         let name = format!("{id}/{offset:020}.parquet");
         let later = rows.into_iter().map(|row| Batch::from_row(&row));
         let Segment { content, footer, end, time } =
-            self.context.pool().run(move || encode_segment(&name, first, later)).await?;
+            self.context.pool().run(move || encode_segment(&name, format, first, later)).await?;
         let mut segment =
             SegmentRecord { first: offset, end, time: time.seconds, ..SegmentRecord::default() };
-        self.write(Some((FeedKey::Intent.key(id, "", 0), &segment)), &[]).await?;
+        self.write(Some((FeedKey::Intent.key(id, "", 0), segment_intent::encode(&segment, format))), &[])
+            .await?;
         store.write(&footer.name, content).await?;
         segment.footer = footer;
         keys.push(FeedKey::Intent.key(id, "", 0));
-        self.write(Some((FeedKey::Segment.key(id, "", segment.end), &segment)), &keys).await.map(|()| true)
+        self.write(Some((FeedKey::Segment.key(id, "", segment.end), segment.to_row())), &keys)
+            .await
+            .map(|()| true)
     }
 
     /// Returns the batches of the next segment, if it is old enough or full.
@@ -119,11 +123,13 @@ impl Sealer<'_> {
         let Some(first) = load_first::<Batch>(&snapshot, &FeedKey::Batch.range(id)).await? else {
             return Ok(None);
         };
-        let intent = load_row::<SegmentRecord>(&snapshot, &FeedKey::Intent.key(id, "", 0)).await?;
+        let intent = snapshot.get(&FeedKey::Intent.key(id, "", 0)).await?;
+        let (intent, format) = intent.map(|row| segment_intent::decode(&row)).transpose()?.unzip();
+        let format = format.unwrap_or(SegmentFormat::Micros);
         let intended_last = intent.map(|intent| FeedKey::Batch.key(id, "", intent.end));
         let is_due = intended_last.is_some() || self.context.now().since(first.time()) >= age;
         let keys = vec![FeedKey::Batch.key(id, "", first.end())];
-        let (mut due, mut bytes) = (Due { first, rows: Vec::new(), keys }, 0);
+        let (mut due, mut bytes) = (Due { format, first, rows: Vec::new(), keys }, 0);
         loop {
             let later = FeedKey::Batch.range(id).after(due.last_key());
             let rows = snapshot.scan(&later, ScanOptions::first(BATCHES)).await?;
@@ -170,13 +176,13 @@ impl Sealer<'_> {
     }
 
     /// Writes and deletes rows in one transaction under the lease.
-    async fn write(&mut self, put: Option<(Bytes, &SegmentRecord)>, deleted: &[Bytes]) -> Result<()> {
+    async fn write(&mut self, put: Option<(Bytes, Bytes)>, deleted: &[Bytes]) -> Result<()> {
         self.lease.keep(self.context).await?;
         let mut txn = self.context.begin().await?;
         self.lease.check(&mut *txn).await?;
         reload_repository(&txn, self.repository).await?;
-        if let Some((key, segment)) = put {
-            txn.put(key, segment.to_row());
+        if let Some((key, row)) = put {
+            txn.put(key, row);
         }
         deleted.iter().for_each(|key| txn.delete(key.clone()));
         finish(txn, self.repository.name.as_str()).await?.into_result()

@@ -1,5 +1,6 @@
 //! Segments: crashes of the sealer, and retention.
 
+use braid_events::SegmentFormat;
 use braid_types::{Code, EventFilter, RepositoryId, RepositoryOptions, Result};
 use bytes::Bytes;
 
@@ -7,7 +8,8 @@ use super::{DAY, after, merged, rows_in};
 use crate::attempt::finish;
 use crate::lease::Task;
 use crate::load::load_feed_head;
-use crate::record::feed::FeedKey;
+use crate::record::feed::{FeedKey, SegmentRecord};
+use crate::record::{Row, segment_intent};
 use crate::storage::Folder;
 use crate::tests::backend::Backend;
 use crate::tests::lake::{Lake, repo};
@@ -38,6 +40,29 @@ async fn a_crash_at_any_step_repeats_nothing_and_loses_nothing() {
             folder.take_reads() > 0 && written.iter().all(|(name, file)| folder.files.lock()[name] == *file),
             "step {step}"
         );
+    }
+}
+
+/// The earlier version may still write the file, later than this one.
+#[tokio::test]
+async fn a_segment_that_an_earlier_version_began_is_finished_in_its_format() {
+    for was_begun in [true, false] {
+        let lake = merged().await;
+        let (events, id) = (lake.events().await, lake.catalog.repository(&repo()).await.unwrap().id);
+        let intent = SegmentRecord { end: feed_end(&lake, &id).await.unwrap(), ..SegmentRecord::default() };
+        if was_begun {
+            let mut txn = lake.catalog.begin().await.unwrap();
+            txn.put(FeedKey::Intent.key(&id, "", 0), intent.to_row());
+            finish(txn, "intent").await.unwrap().into_result().unwrap();
+        }
+        lake.world.clock.advance(DAY);
+        assert!(lake.catalog.seal_feeds().await.unwrap());
+        assert_eq!(lake.events().await, events);
+        let file = lake.world.ranges.folder(Folder::Events).files.lock().values().next().unwrap().clone();
+        assert_eq!(String::from_utf8_lossy(&file).contains("time_nanos"), !was_begun);
+
+        let earlier = SegmentRecord::from_row(&segment_intent::encode(&intent, SegmentFormat::Micros));
+        assert_eq!(earlier.unwrap_err().code(), Code::UnsupportedFormat, "it leaves a newer one alone");
     }
 }
 
