@@ -3,7 +3,10 @@ groups:
   - name: braid
     rules:
       - alert: BraidProcessDown
-        expr: up == 0 and on (job, instance) last_over_time(braid_build_info[1h])
+        # The alert's own series keeps it firing for as long as the process is down.
+        expr: |
+          up == 0 and on (job, instance)
+            (last_over_time(braid_build_info[1h]) or last_over_time(ALERTS{alertname="BraidProcessDown"}[1h]))
         for: 3m
         labels: {severity: critical}
         annotations:
