@@ -44,11 +44,24 @@ pub fn cloud_event(repository: &RepositoryName, event: &Event) -> Value {
         "id": event_id(event),
         "source": format!("braid://{repository}"),
         "type": format!("braid.{}", event.kind.name()),
-        "subject": format!("{}{separator}{}", event.reference, event.path),
+        "subject": printable(&format!("{}{separator}{}", event.reference, event.path)),
         "time": event.time.to_string(),
         "datacontenttype": "application/json",
         "data": without_empty(data),
     }))
+}
+
+/// Percent-encodes what CloudEvents forbids in an attribute: control characters, and Unicode's noncharacters.
+fn printable(text: &str) -> String {
+    let is_noncharacter = |c: char| matches!(c, '\u{fdd0}'..='\u{fdef}') || u32::from(c) & 0xfffe == 0xfffe;
+    let mut printable = String::with_capacity(text.len());
+    for c in text.chars() {
+        match c.is_control() || is_noncharacter(c) {
+            true => printable.extend(c.to_string().bytes().map(|byte| format!("%{byte:02X}"))),
+            false => printable.push(c),
+        }
+    }
+    printable
 }
 
 fn object(Object { entry, generation, .. }: &Object) -> Value {
@@ -68,4 +81,18 @@ fn without_empty(mut value: Value) -> Value {
         members.retain(|_, member| !member.is_null() && member != "");
     }
     value
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_subject_has_no_character_that_cloud_events_forbids() {
+        assert_eq!(
+            printable("main/a\n\u{7f}\u{85}\u{fdd0}\u{1ffff}"),
+            "main/a%0A%7F%C2%85%EF%B7%90%F0%9F%BF%BF"
+        );
+        assert_eq!(printable("main/é 100%"), "main/é 100%");
+    }
 }

@@ -163,7 +163,7 @@ pub(crate) fn count(task: &'static str, is_done_here: Result<bool, &Error>) {
 }
 
 /// Returns between 3/4 and 5/4 of `interval`, so that nodes do not run in lockstep.
-fn jittered(interval: Duration, chance: u16) -> Duration {
+pub(crate) fn jittered(interval: Duration, chance: u16) -> Duration {
     interval.mul_f64(0.75 + 0.5 * f64::from(chance) / f64::from(u16::MAX))
 }
 

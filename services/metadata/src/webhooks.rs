@@ -1,6 +1,7 @@
 //! Webhooks: each is delivered by the one process that has its lease, event by event, at least once.
 
 mod delivery;
+mod retries;
 mod sender;
 
 use std::sync::Arc;
@@ -22,7 +23,7 @@ impl Core {
             return;
         }
         let (repository, webhook) = (handle.repository.name.clone(), handle.webhook.name.clone());
-        let delivery = Delivery::new(handle, Arc::clone(&self.webhooks))
+        let delivery = Delivery::new(handle, Arc::clone(&self.webhooks), Arc::clone(&self.random))
             .run(self.catalog.clone(), self.calls.shutdown().draining.clone());
         let delivery = Box::pin(delivery).map_err(move |error| {
             if !is_deleted(&error) {
@@ -61,7 +62,7 @@ pub(crate) fn dead_letters(
         let mut last = 0;
         while let Some((number, mut letter)) = handle.dead_letter_after(last).await? {
             if redeliver {
-                letter.error = sender.send(&handle, &letter.id, &letter.body).await.err();
+                letter.error = sender.send(&handle, &letter.id, &letter.body).await.err().map(|failure| failure.reason);
             }
             if discard || letter.error.is_none() {
                 handle.remove_dead_letter(number).await?;

@@ -22,7 +22,7 @@ async fn endpoint(statuses: &'static [u16]) -> (String, mpsc::UnboundedReceiver<
         sender.send((headers, body)).unwrap();
         (
             StatusCode::from_u16(*statuses.lock().unwrap().next().unwrap_or(&200)).unwrap(),
-            [("location", "/elsewhere")],
+            [("location", "/elsewhere"), ("retry-after", "3")],
         )
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -75,4 +75,31 @@ async fn events_are_signed_retried_given_up_and_redelivered() {
     write(&key.client(&server), "main", "d/c", "1").await;
     assert_eq!(next().await, "main/d/c");
     key.run(&server, &["webhook", "delete", "lake", "hook"]).ok();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_endpoint_can_ask_for_a_pause_and_for_the_end() {
+    let ((host, mut requests), data) = (endpoint(&[429, 410]).await, tempfile::tempdir().unwrap());
+    let mut server = Server::start_with(data.path(), &["--webhook-hosts", &host], &[]).await;
+    let key = server.key().await;
+    create_lake(&key.client(&server)).await;
+    let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
+    run(&format!("webhook create lake hook http://{host}/")).ok();
+    write(&key.client(&server), "main", "a", "1").await;
+    let mut sent_at = async || -> i64 {
+        requests.recv().await.unwrap().0["webhook-timestamp"].to_str().unwrap().parse().unwrap()
+    };
+    let (first, second) = (sent_at().await, sent_at().await);
+    assert!(second - first >= 3, "{first}, {second}");
+
+    let position = loop {
+        let listed = run("webhook list lake -o json").json();
+        match listed[0]["error"].as_str().and_then(|error| error.split_once("--from ")) {
+            Some((reason, position)) if reason.contains("410 Gone") => break position.to_owned(),
+            _ => assert!(requests.is_empty(), "it was called again"),
+        }
+    };
+    run("webhook delete lake hook").ok();
+    let secret = run(&format!("webhook create lake hook http://{host}/ --from {position}")).ok();
+    assert_eq!(verified(&secret, requests.recv().await.unwrap()), "main/a");
 }

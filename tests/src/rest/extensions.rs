@@ -50,8 +50,10 @@ async fn server_sent_events_come_live_and_resume_from_the_last_id() {
         .await
         .unwrap();
     assert!(resumed.contains("main/b") && !resumed.contains("main/a"), "{resumed}");
+    assert!(resumed.ends_with("event: end\ndata: {}\n\n"), "{resumed}");
     served.server.stop().await.unwrap();
-    assert!(live.text().await.unwrap().contains("event: failure"));
+    let rest = live.text().await.unwrap();
+    assert!(rest.contains("event: failure") && !rest.contains("event: end"), "{rest}");
 }
 
 #[tokio::test]

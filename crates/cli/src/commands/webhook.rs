@@ -34,7 +34,7 @@ enum Action {
         name: ConsumerName,
         /// URL that each event is posted to, as a CloudEvent
         url: String,
-        /// Attempts before an event becomes a dead letter; 12 by default, over about half an hour
+        /// Attempts before an event becomes a dead letter; 84 by default, over about three days
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         attempts: Option<u32>,
     },

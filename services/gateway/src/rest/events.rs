@@ -54,18 +54,27 @@ async fn watch(
         prefix: query.paths()?.prefix,
         list_branches: query.flag("list_branches")?,
     };
+    let until_now = query.flag("until_now")?;
     let mut events = caller.client.watch(Watch {
         repository: repository.clone(),
         filter: Some(filter),
         from,
         consumer: None,
-        until_now: query.flag("until_now")?,
+        until_now,
     });
     // An error arrives instead of the first event, and sets the response status.
     let first = events.try_next().await?;
-    let messages = stream::iter(first.map(Ok))
-        .chain(events)
-        .map(move |event| Ok::<_, Infallible>(message(&repository, event)));
+    let mut has_failed = false;
+    let messages = stream::iter(first.map(Ok)).chain(events).map(Some).chain(stream::iter([None]));
+    let messages = messages.filter_map(move |event| {
+        has_failed |= matches!(event, Some(Err(_)));
+        let message = match event {
+            Some(event) => Some(message(&repository, event)),
+            // `EventSource` connects again after every end of a response, unless its program closes it.
+            None => (until_now && !has_failed).then(|| sse::Event::default().event("end").data("{}")),
+        };
+        std::future::ready(message.map(Ok::<_, Infallible>))
+    });
     Ok(([("x-accel-buffering", "no")], Sse::new(messages)).into_response())
 }
 

@@ -10,13 +10,30 @@ use braid_catalog::WebhookHandle;
 use braid_types::{Clock, Code, Error, limits};
 use braid_wire::WebhookSecret;
 use hmac::Mac;
+use reqwest::header::RETRY_AFTER;
 use reqwest::redirect::Policy;
-use reqwest::{Client, Url};
+use reqwest::{Client, StatusCode, Url};
 use tokio_util::task::TaskTracker;
 
+use super::retries::retry_after;
 use crate::intent::mac;
 
 const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Why an event was not accepted.
+pub(super) struct Failure {
+    pub(super) reason: String,
+    /// The pause that the endpoint asks for.
+    pub(super) retry_after: Option<Duration>,
+    /// Whether the endpoint wants no more events.
+    pub(super) is_gone: bool,
+}
+
+impl From<String> for Failure {
+    fn from(reason: String) -> Self {
+        Self { reason, retry_after: None, is_gone: false }
+    }
+}
 
 pub(crate) struct WebhookSender {
     hosts: Vec<String>,
@@ -69,8 +86,8 @@ impl WebhookSender {
         WebhookSecret { secret: format!("whsec_{}", STANDARD.encode(key_of(self.keys.signing(), webhook))) }
     }
 
-    /// Posts an event. The error is the reason it was not accepted.
-    pub(super) async fn send(&self, handle: &WebhookHandle, id: &str, body: &str) -> Result<(), String> {
+    /// Posts an event.
+    pub(super) async fn send(&self, handle: &WebhookHandle, id: &str, body: &str) -> Result<(), Failure> {
         let (url, time) =
             (self.check(&handle.webhook.url).map_err(|error| error.to_string())?, self.clock.now().seconds);
         let sign = |key| {
@@ -83,19 +100,25 @@ impl WebhookSender {
         let request = self
             .http
             .get_or_init(http_client)
-            .as_ref()?
+            .as_ref()
+            .map_err(String::clone)?
             .post(url)
             .header("content-type", "application/cloudevents+json")
             .header("webhook-id", id)
             .header("webhook-timestamp", time)
             .header("webhook-signature", signatures.join(" "));
-        let status = request
-            .body(body.to_owned())
-            .send()
-            .await
-            .map_err(|error| root_cause(&error.without_url()))?
-            .status();
-        if status.is_success() { Ok(()) } else { Err(format!("the endpoint answered {status}")) }
+        let answer =
+            request.body(body.to_owned()).send().await.map_err(|error| unanswered(&error.without_url()))?;
+        let status = answer.status();
+        if status.is_success() {
+            return Ok(());
+        }
+        let asked = answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok());
+        Err(Failure {
+            reason: format!("the endpoint answered {status}"),
+            retry_after: asked.and_then(|value| retry_after(value, self.clock.now())),
+            is_gone: status == StatusCode::GONE,
+        })
     }
 }
 
@@ -115,6 +138,17 @@ fn http_client() -> Result<Client, String> {
     let builder =
         || Client::builder().no_proxy().redirect(Policy::none()).timeout(TIMEOUT).user_agent("braid");
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
+}
+
+fn unanswered(error: &reqwest::Error) -> String {
+    match root_cause(error) {
+        cause if cause.contains("UnknownIssuer") => {
+            format!(
+                "{cause}: start the server with SSL_CERT_FILE, a PEM file that has the endpoint's authority"
+            )
+        }
+        cause => cause,
+    }
 }
 
 fn root_cause(error: &dyn std::error::Error) -> String {

@@ -188,6 +188,16 @@ impl WebhookHandle {
         self.change(|_, record| (record.from, record.leased_until) = (from.to_string(), 0)).await.map(drop)
     }
 
+    /// Stores the progress and the reason why delivery ends. The lease never ends, so no process resumes it.
+    pub async fn stop(&self, from: &WatchFrom, error: String) -> Result<()> {
+        self.change(|_, record| {
+            (record.from, record.error, record.leased_until) =
+                (from.to_string(), Some(error.clone()), i64::MAX);
+        })
+        .await
+        .map(drop)
+    }
+
     /// Stores a dead letter together with the progress after it. Returns `false` if there is no room for it.
     pub async fn give_up(&mut self, letter: &DeadLetter, from: &WatchFrom) -> Result<bool> {
         let (DeadLetter { id, time, error, body }, number) =

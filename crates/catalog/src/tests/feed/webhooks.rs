@@ -34,6 +34,11 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
     assert_eq!(second.claim().await, Ok(Some(next.clone())));
     assert_eq!(first.save(&next, None).await.unwrap_err().code(), Code::Conflict);
 
+    second.stop(&next, "gone".into()).await.unwrap();
+    lake.world.clock.advance(DAY);
+    assert!(lake.catalog.idle_webhooks().await.unwrap().is_empty());
+    assert_eq!(open().await.claim().await, Ok(None));
+
     lake.catalog.delete_webhook(&repository, &webhook.name, &lake.by()).await.unwrap();
     assert_eq!(rows_in(&lake, b"h").await, 0);
     create().await.unwrap();
