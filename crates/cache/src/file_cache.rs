@@ -16,6 +16,7 @@ use foyer::{
     BlockEngineConfig, DeviceBuilder, FsDeviceBuilder, HybridCacheBuilder, HybridCachePolicy, LfuConfig,
     PsyncIoEngineConfig,
 };
+use rustix::process::{Resource, getrlimit};
 
 use crate::disk_space::{DiskSpace, FreeBytes, free_bytes};
 use crate::file_reads::{FileCacheFigures, Place};
@@ -27,8 +28,11 @@ use crate::range_cache::{RangeCache, check_content};
 /// Unit of eviction on disk; the oldest block is evicted first. Also the size limit of a metarange on disk.
 const BLOCK_BYTES: usize = 64 << 20;
 
-/// Maximum bytes queued for writing to disk. The excess is dropped and cached again on the next read.
-const WAITING_BYTES: usize = 256 << 20;
+/// Bounds of the bytes queued for writing to disk. The excess is dropped and cached again on the next read.
+const WAITING_BYTES: (usize, usize) = (32 << 20, 256 << 20);
+
+/// Open files that a process needs at least, besides one for each block.
+const OTHER_FILES: usize = 64;
 
 /// Timeout for closing, as the disk may have failed.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -89,19 +93,21 @@ impl FileCache {
         let builder = match options.disk.clone() {
             None => builder,
             Some((folder, bytes)) => {
+                let (block, waiting) = (BLOCK_BYTES.min(bytes / 4), waiting_bytes(options.memory_bytes));
+                check_open_files(bytes / block.max(1), getrlimit(Resource::Nofile).current)?;
                 lock = Some(take(&folder).await?);
                 let device = FsDeviceBuilder::new(folder).with_capacity(bytes).build().map_err(failed)?;
                 let engine = BlockEngineConfig::new(device)
-                    .with_block_size(BLOCK_BYTES.min(bytes / 4))
-                    .with_buffer_pool_size(WAITING_BYTES)
-                    .with_submit_queue_size_threshold(WAITING_BYTES)
+                    .with_block_size(block)
+                    .with_buffer_pool_size(waiting)
+                    .with_submit_queue_size_threshold(waiting)
                     .with_flushers(2);
                 builder.with_io_engine_config(PsyncIoEngineConfig::new()).with_engine_config(engine)
             }
         };
         let kept = builder.build().await.map_err(failed)?;
         let room = options.disk.as_ref().map_or(options.memory_bytes, |(_, bytes)| *bytes);
-        let reserve = WAITING_BYTES.min(room / 16);
+        let reserve = WAITING_BYTES.1.min(room / 16);
         let disk = options.disk.clone().map(|(folder, _)| DiskSpace::new(folder, reserve, free_bytes));
         let kept = Arc::new(CachedPieces::new(kept, room, disk));
         Ok(Self { kept, flights: Flights::new(), options, _lock: lock })
@@ -229,6 +235,21 @@ impl FileCache {
     }
 }
 
+/// Returns the bytes of the queue to the disk. foyer takes twice as many again for its buffers.
+fn waiting_bytes(memory_bytes: usize) -> usize {
+    (memory_bytes / 8).clamp(WAITING_BYTES.0, WAITING_BYTES.1)
+}
+
+/// Refuses more blocks than the process may open: foyer keeps a file open for each.
+fn check_open_files(blocks: usize, limit: Option<u64>) -> Result<(), Error> {
+    let Some(limit) = limit.filter(|limit| *limit < (blocks + OTHER_FILES) as u64) else { return Ok(()) };
+    let message = format!(
+        "it keeps {blocks} files open, and this process may open {limit} in all: raise the hard limit (ulimit -Hn, \
+         LimitNOFILE= of systemd), or lower --cache-disk"
+    );
+    Err(Error::new(Code::LimitExceeded, "cache", message))
+}
+
 /// Returns the disk space allocated to the files of a folder. Their lengths are no guide: they are created at
 /// their maximum length.
 fn bytes_in(folder: &Path) -> u64 {
@@ -253,5 +274,15 @@ async fn take(folder: &Path) -> Result<File, Error> {
 impl fmt::Debug for FileCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("FileCache").finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_buffers_of_the_disk_follow_the_memory() {
+        assert_eq!([64, 512, 1024, 65_536].map(|mib| waiting_bytes(mib << 20) >> 20), [32, 64, 128, 256]);
     }
 }

@@ -28,7 +28,10 @@ pub use port::{
     PresignPutOptions, Presigned, PutOptions, PutResult, check_key,
 };
 pub use range::ByteRange;
-pub use s3::{NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption, S3Timeouts};
+pub use s3::{
+    InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption, S3Timeouts,
+    check_ca_bundle,
+};
 pub use stores::{Buckets, Durability, FastCopies, SingleStore, StoreSet, Stores};
 pub use stream::{ByteStream, Reading, Source};
 #[cfg(any(test, feature = "testing"))]

@@ -116,9 +116,7 @@ impl Presigner {
         options: PresignPutOptions,
     ) -> Result<Presigned, ObjectError> {
         let length = options.content_length.map(|length| signed_length(key, length)).transpose()?;
-        // A caller that asks for no header may be unable to send any.
-        let takes_headers = options.if_absent || options.content_type.is_some();
-        let encryption = S3Encryption::headers(self.encryption.as_ref().filter(|_| takes_headers));
+        let encryption = S3Encryption::headers(self.encryption.as_ref());
         let headers = [
             (CONTENT_LENGTH, length.as_deref()),
             ("content-type", options.content_type.as_deref()),

@@ -28,6 +28,11 @@ pub trait Stores: Send + Sync + Debug + 'static {
         let _ = namespace;
         None
     }
+
+    /// Returns whether every URL for an upload needs headers, because they name the encryption.
+    fn uploads_need_headers(&self) -> bool {
+        false
+    }
 }
 
 /// Copies of committed trees in a directory bucket.
@@ -64,6 +69,7 @@ pub struct StoreSet {
     copies: Option<FastCopies>,
     /// Location for the data of remote namespaces.
     data: Option<StorageUri>,
+    names_encryption: bool,
     open: DashMap<String, Arc<dyn ObjectStore>>,
     local_traffic: Arc<Counters>,
     remote_traffic: Arc<Counters>,
@@ -78,6 +84,7 @@ impl StoreSet {
             remote,
             copies: None,
             data: None,
+            names_encryption: false,
             open: DashMap::default(),
             local_traffic: Arc::default(),
             remote_traffic: Arc::default(),
@@ -94,6 +101,12 @@ impl StoreSet {
     #[must_use]
     pub fn with_data_in(self, data: Option<StorageUri>) -> Self {
         Self { data, ..self }
+    }
+
+    /// Says whether writes to S3 name their encryption.
+    #[must_use]
+    pub fn naming_encryption(self, names_encryption: bool) -> Self {
+        Self { names_encryption, ..self }
     }
 
     /// Returns the request counts of the local and the remote storage.
@@ -133,6 +146,10 @@ impl Stores for StoreSet {
 
     fn data_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
         self.data.as_ref().filter(|_| is_ordinary(namespace)).map(|data| data.place_for(namespace))
+    }
+
+    fn uploads_need_headers(&self) -> bool {
+        self.names_encryption
     }
 }
 

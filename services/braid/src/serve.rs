@@ -6,6 +6,7 @@ use crate::shutdown;
 
 /// Serves until a shutdown signal, which also interrupts startup. Calls `announce` once the server is up.
 pub(crate) async fn run(config: ServerConfig, announce: impl FnOnce(&Server)) -> anyhow::Result<()> {
+    config.storage.check()?;
     let server = tokio::select! {
         started = Box::pin(Server::start(config)) => started?,
         requested = shutdown::requested() => return requested,

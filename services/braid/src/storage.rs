@@ -5,9 +5,9 @@ use std::sync::Arc;
 use braid_auth::MasterKey;
 use braid_objects::{
     Buckets, Durability, FastCopies, InternalKey, LocalBuckets, LocalStore, S3Buckets, S3Config, StorageUri,
-    StoreSet,
+    StoreSet, Stores,
 };
-use braid_types::{Clock, Random};
+use braid_types::{Clock, Random, SystemClock, SystemRandom};
 
 /// The bucket of the local store. The dot prevents collisions with repository names, which cannot contain
 /// one.
@@ -62,6 +62,31 @@ impl StorageConfig {
         matches!(self, Self::S3 { express: Some(copies), .. } if copies.durability == Durability::Express)
     }
 
+    /// Refuses settings of the environment that cannot work, and warns, in the background, of directory buckets that cannot
+    /// be reached: a server starts without them.
+    pub(crate) fn check(&self) -> anyhow::Result<()> {
+        let Self::S3 { express, express_data, .. } = self else { return Ok(()) };
+        braid_objects::check_ca_bundle()?;
+        let places = [
+            (
+                express.as_ref().map(|copies| &copies.storage),
+                "--express-storage",
+                "trees come from --storage",
+            ),
+            (express_data.as_ref(), "--express-data", "uploads fail"),
+        ];
+        for (place, option, consequence) in places {
+            let Some(place) = place.cloned() else { continue };
+            let store = self.stores(None, Arc::new(SystemClock), Arc::new(SystemRandom)).open(&place)?;
+            tokio::spawn(async move {
+                if let Err(error) = store.reach().await {
+                    tracing::warn!(%error, "{option} {place} cannot be reached; until it can, {consequence}");
+                }
+            });
+        }
+        Ok(())
+    }
+
     /// Returns the stores that namespaces are opened in. `local` is this process's store; there is none
     /// without a data folder.
     pub(crate) fn stores(
@@ -81,6 +106,7 @@ impl StorageConfig {
                 // bucket.
                 let far = config.endpoint_url.is_some().then(|| Arc::clone(&remote));
                 let stores = StoreSet::new(far.or(own), Some(remote));
+                let stores = stores.naming_encryption(config.encryption.is_some());
                 stores.with_fast_copies(express.clone()).with_data_in(express_data.clone())
             }
         })

@@ -54,6 +54,9 @@ struct Finding {
     ok: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
+    /// Whether the store said that a permission is missing.
+    #[serde(skip)]
+    is_denied: bool,
 }
 
 impl Storage {
@@ -62,6 +65,7 @@ impl Storage {
         logging::start("braid", "error");
         let Action::Check(Check { storage, s3 }) = self.action;
         let config = s3.storage(&storage).await?;
+        braid_objects::check_ca_bundle()?;
         let (clock, random) = (Arc::new(SystemClock), Arc::new(SystemRandom));
         let store = config.stores(None, clock, random).open(&storage)?;
         let findings = check(&*store, is_directory_bucket(storage.bucket()), &SystemRandom).await;
@@ -85,23 +89,27 @@ fn line(finding: &Finding) -> String {
     match &finding.problem {
         None => format!("ok       {}", finding.check),
         Some(problem) => {
-            let needs = match finding.permissions {
-                [] => String::new(),
-                permissions => format!(" (needs {})", permissions.join(", ")),
+            let needs = match finding.is_denied && !finding.permissions.is_empty() {
+                true => format!(" (needs {})", finding.permissions.join(", ")),
+                false => String::new(),
             };
             format!("missing  {}{needs}: {problem}", finding.check)
         }
     }
 }
 
-/// Runs every check, even after one fails.
+/// Runs every check, even after one fails, unless there is no bucket or the store does not answer.
 async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random) -> Vec<Finding> {
     let key = format!("_braid/check-{}", hex::encode(random.bytes::<8>()));
     let (copy, parts) = (format!("{key}-copy"), format!("{key}-parts"));
     let mut findings = Findings { is_directory, found: Vec::new() };
     let reached = store.reach().await;
-    let is_unusable = matches!(reached, Err(ObjectError::InvalidRequest { .. }));
+    let is_unusable = reached.as_ref().is_err_and(|error| !matches!(error, ObjectError::Denied { .. }));
+    let is_silent = matches!(reached, Err(ObjectError::Unknown { .. } | ObjectError::Timeout { .. }));
     findings.add("find the bucket", if is_unusable { &[] } else { &["s3:ListBucket"] }, reached);
+    if is_silent && let Some(problem) = &mut findings.found[0].problem {
+        problem.insert_str(0, "the store cannot be reached: ");
+    }
     if is_unusable {
         return findings.found;
     }
@@ -146,9 +154,10 @@ impl Findings {
         permissions: &'static [&'static str],
         outcome: Result<T, ObjectError>,
     ) {
+        let is_denied = matches!(outcome, Err(ObjectError::Denied { .. }));
         let problem = outcome.err().map(|error| error.to_string());
         let permissions = if self.is_directory && !permissions.is_empty() { SESSION } else { permissions };
-        self.found.push(Finding { check, permissions, ok: problem.is_none(), problem });
+        self.found.push(Finding { check, permissions, ok: problem.is_none(), problem, is_denied });
     }
 }
 
@@ -233,13 +242,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_missing_is_named_with_its_permission() {
+    async fn what_fails_is_named_and_its_permission_only_if_it_was_denied() {
         let folder = tempfile::tempdir().unwrap();
         let store = store(&folder);
         store.fail(Operation::Delete, 1, Failure::Unavailable);
         let findings = check(&store, false, &SeededRandom::new(1)).await;
         let missing: Vec<String> = findings.iter().filter(|finding| !finding.ok).map(line).collect();
         assert_eq!(missing.len(), 1, "{missing:?}");
-        assert!(missing[0].starts_with("missing  delete objects (needs s3:DeleteObject): "), "{missing:?}");
+        assert!(missing[0].starts_with("missing  delete objects: "), "{missing:?}");
+        let denied = line(&Finding { is_denied: true, ..findings[findings.len() - 1].clone() });
+        assert!(denied.starts_with("missing  delete objects (needs s3:DeleteObject): "), "{denied}");
     }
 }

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use opentelemetry::trace::TracerProvider;
 use opentelemetry::{KeyValue, global};
-use opentelemetry_otlp::SpanExporter;
+use opentelemetry_otlp::tonic_types::transport::{Certificate, ClientTlsConfig};
+use opentelemetry_otlp::{SpanExporter, WithTonicConfig};
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::error::{OTelSdkError, OTelSdkResult};
 use opentelemetry_sdk::propagation::TraceContextPropagator;
@@ -40,7 +41,7 @@ where
     }
     // Fails only if the process already has a provider, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let exporter = SpanExporter::builder().build().map_err(|error| format!("no traces are sent: {error}"))?;
+    let exporter = exporter(variable).map_err(|error| format!("no traces are sent: {error}"))?;
     let exporter = Exporter {
         inner: Arc::new(exporter),
         runtime: Handle::current(),
@@ -54,6 +55,37 @@ where
     let is_first = PROVIDER.set(provider).is_ok();
     let layer = tracing_opentelemetry::layer().with_tracer(tracer).with_location(false).with_threads(false);
     Ok(is_first.then(|| layer.with_filter(filter_fn(is_sent).with_max_level_hint(LevelFilter::DEBUG))))
+}
+
+/// Builds the exporter. Over gRPC the library trusts no authority by itself.
+fn exporter(variable: impl Fn(&str) -> Option<String>) -> Result<SpanExporter, String> {
+    let setting = |name: &str| {
+        variable(&format!("OTEL_EXPORTER_OTLP_TRACES_{name}"))
+            .or_else(|| variable(&format!("OTEL_EXPORTER_OTLP_{name}")))
+    };
+    if !is_grpc_with_tls(setting) {
+        return SpanExporter::builder().build().map_err(|error| error.to_string());
+    }
+    let tls = match setting("CERTIFICATE") {
+        None => ClientTlsConfig::new().with_enabled_roots(),
+        Some(file) => {
+            let unreadable =
+                |error| format!("cannot read '{file}' of OTEL_EXPORTER_OTLP_CERTIFICATE: {error}");
+            ClientTlsConfig::new()
+                .ca_certificate(Certificate::from_pem(std::fs::read(&file).map_err(unreadable)?))
+        }
+    };
+    SpanExporter::builder().with_tonic().with_tls_config(tls).build().map_err(|error| error.to_string())
+}
+
+/// An endpoint without a scheme uses TLS, unless it is declared insecure.
+fn is_grpc_with_tls(setting: impl Fn(&str) -> Option<String>) -> bool {
+    let is = |name, value: &str| setting(name).is_some_and(|set| set.trim().eq_ignore_ascii_case(value));
+    is("PROTOCOL", "grpc")
+        && setting("ENDPOINT").is_some_and(|endpoint| match endpoint.split_once("://") {
+            Some((scheme, _)) => scheme.eq_ignore_ascii_case("https"),
+            None => !is("INSECURE", "true"),
+        })
 }
 
 /// Flushes the last spans before the process exits.

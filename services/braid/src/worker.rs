@@ -86,6 +86,7 @@ impl WorkerNode {
         self.metrics.apply();
         let (master, tls) = (self.master_key.required()?, self.ring.tls.given()?);
         let storage = self.s3.storage(&self.storage).await?;
+        storage.check()?;
         let stores = storage.stores(None, Arc::new(SystemClock), Arc::new(SystemRandom));
         metrics::read_from(&stores);
         let stores: Arc<dyn Stores> = stores;

@@ -24,6 +24,7 @@ use tonic::{Request, Response, Status};
 use super::binary::run;
 use super::ground::ClusterFixture;
 use super::server::Server;
+use super::storage_check::with_private_authority;
 use crate::lake::{create_lake, write};
 
 const PARENT: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
@@ -53,9 +54,13 @@ impl Collector {
     }
 
     async fn grpc(&self) -> SocketAddr {
+        self.grpc_on(tonic::transport::Server::builder()).await
+    }
+
+    async fn grpc_on(&self, mut server: tonic::transport::Server) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let server = tonic::transport::Server::builder().add_service(TraceServiceServer::new(self.clone()));
+        let server = server.add_service(TraceServiceServer::new(self.clone()));
         tokio::spawn(server.serve_with_incoming(TcpIncoming::from(listener)));
         address
     }
@@ -170,4 +175,27 @@ async fn a_request_to_the_gateway_is_found_in_traces_and_logs() {
     let lines: Vec<Json> = log.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let named = lines.iter().find(|line| line["trace_id"] == TRACE);
     assert_eq!(named.expect(&log)["http_request_id"], "mine");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_collector_over_grpc_with_tls_is_trusted_by_the_system_or_by_its_certificate() {
+    let (server, authority) = with_private_authority();
+    let (collector, data) = (Collector::default(), tempfile::tempdir().unwrap());
+    let address = collector.grpc_on(server).await;
+    for (scheme, variable, arrives) in [
+        ("https://", "UNRELATED", false),
+        ("https://", "SSL_CERT_FILE", true),
+        ("", "OTEL_EXPORTER_OTLP_CERTIFICATE", true),
+    ] {
+        let environment = [
+            ("OTEL_EXPORTER_OTLP_ENDPOINT", &*format!("{scheme}{address}")),
+            ("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc"),
+            (variable, authority.path().to_str().unwrap()),
+        ];
+        let server = Server::start_with(data.path(), &[], &environment).await;
+        let request = crate::http::client().get(format!("http://{}/api/v1/repositories", server.http));
+        request.header("traceparent", PARENT).send().await.unwrap();
+        let (_, _, log) = server.terminate().await;
+        assert_eq!(!std::mem::take(&mut *collector.0.lock()).is_empty(), arrives, "{variable}: {log}");
+    }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use aws_sdk_s3::config::retry::RetryConfig;
 use aws_sdk_s3::config::timeout::TimeoutConfig;
-use aws_sdk_s3::config::{Builder, RequestChecksumCalculation, StalledStreamProtectionConfig};
+use aws_sdk_s3::config::{Builder, StalledStreamProtectionConfig};
 use aws_sdk_s3::primitives::{ByteStream as SdkStream, SdkBody};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -81,12 +81,6 @@ pub(super) fn streamed(key: &str, source: Source, length: u64) -> (SdkStream, Br
 /// transfer itself. The content can be read only once, so there are no retries.
 pub(super) fn carrying(timeouts: &S3Timeouts) -> Builder {
     patient(timeouts, None).retry_config(RetryConfig::disabled())
-}
-
-/// Returns the settings for uploading a part. S3 accepts the newer checksums on parts only if the upload was
-/// created with them, and then requires them on all parts, including those sent by presigned URL.
-pub(super) fn part(settings: Builder) -> Builder {
-    settings.request_checksum_calculation(RequestChecksumCalculation::WhenRequired)
 }
 
 /// Returns the settings for a request that makes S3 process content that it already holds. S3 sends nothing

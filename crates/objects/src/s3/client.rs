@@ -11,6 +11,7 @@ use aws_smithy_http_client::tls::{Provider, rustls_provider::CryptoMode};
 use aws_smithy_http_client::{Builder, Connector};
 use aws_smithy_runtime_api::client::http::{HttpConnectorSettings, SharedHttpConnector};
 
+use super::authorities::tls_context;
 use super::config::{S3Config, S3Timeouts};
 
 /// Creates a client for sending or presigning requests from `config`, using `endpoint_url` if given.
@@ -35,7 +36,8 @@ pub(crate) fn client(config: &S3Config, endpoint_url: Option<&str>) -> Client {
         })
         .force_path_style(config.path_style.unwrap_or(endpoint_url.is_some()));
     builder = match endpoint_url {
-        Some(url) => builder.endpoint_url(url),
+        // The SDK appends a bucket's name to the endpoint's path as it is.
+        Some(url) => builder.endpoint_url(format!("{}/", url.trim_end_matches('/'))),
         None => builder.use_fips(config.fips).use_dual_stack(config.dual_stack),
     };
     Client::from_conf(builder.build())
@@ -48,7 +50,7 @@ pub(crate) fn in_region(client: &Client, region: &str) -> Client {
 
 /// Returns the HTTP client for requests to AWS and to credential providers.
 pub(super) fn http_client() -> SharedHttpClient {
-    Builder::new().tls_provider(Provider::Rustls(CryptoMode::Ring)).build_https()
+    Builder::new().tls_provider(Provider::Rustls(CryptoMode::Ring)).tls_context(tls_context()).build_https()
 }
 
 /// Returns a pool of connections like that of [`http_client`], for requests without the SDK.
@@ -56,7 +58,7 @@ pub(super) fn http_connector(timeouts: &S3Timeouts) -> SharedHttpConnector {
     let settings = HttpConnectorSettings::builder().connect_timeout(timeouts.connect).build();
     let connector =
         Connector::builder().connector_settings(settings).tls_provider(Provider::Rustls(CryptoMode::Ring));
-    SharedHttpConnector::new(connector.build())
+    SharedHttpConnector::new(connector.tls_context(tls_context()).build())
 }
 
 fn timeout_config(timeouts: &S3Timeouts) -> TimeoutConfig {
@@ -65,4 +67,47 @@ fn timeout_config(timeouts: &S3Timeouts) -> TimeoutConfig {
         .operation_attempt_timeout(timeouts.attempt)
         .operation_timeout(timeouts.request)
         .build()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::time::Duration;
+
+    use axum::Router;
+    use axum::routing::any;
+    use braid_types::SeededRandom;
+
+    use super::*;
+    use crate::testing::{clock, credentials, serve_router};
+    use crate::{Buckets, PresignGetOptions, PutOptions, S3Buckets};
+
+    #[tokio::test]
+    async fn the_path_of_an_endpoint_is_kept() {
+        let object = any(async || ([("etag", "\"e\"")], "body"));
+        let served = serve_router(Router::new().route("/storage/s3/lake/key", object)).await;
+        for path in ["/storage/s3", "/storage/s3/"] {
+            let config = S3Config {
+                endpoint_url: Some(format!("{}{path}", served.url)),
+                public_url: Some(format!("http://store.example{path}")),
+                ..served.config_for(credentials())
+            };
+            let open =
+                |config| S3Buckets::new(&config, clock(), Arc::new(SeededRandom::new(1))).bucket("lake");
+            let store = open(config.clone());
+            store.put("key", "body".into(), PutOptions::default()).await.unwrap();
+            assert_eq!(store.get("key", None).await.unwrap(), "body");
+            for (store, start) in [
+                (store, "http://store.example/storage/s3/lake/key?"),
+                (
+                    open(S3Config { path_style: Some(false), ..config }),
+                    "http://lake.store.example/storage/s3/key?",
+                ),
+            ] {
+                let signed =
+                    store.presign_get("key", Duration::from_secs(9), PresignGetOptions::default()).await;
+                assert!(signed.as_ref().unwrap().url.starts_with(start), "{signed:?}");
+            }
+        }
+    }
 }

@@ -10,6 +10,9 @@ use aws_sdk_s3::types::ServerSideEncryption;
 /// Enough for 8,000 requests a second at 30 ms each.
 const DEFAULT_CONCURRENCY: usize = 256;
 
+/// Time after which credentials without an expiry are asked for again, as their file may have changed.
+pub(super) const REREAD: Duration = Duration::from_secs(60);
+
 /// The endpoint, credentials and other settings for S3.
 #[derive(Debug, Clone)]
 pub struct S3Config {
@@ -172,6 +175,8 @@ pub struct S3Timeouts {
     pub attempts: u32,
     /// The pause before the second attempt; each later one is twice as long.
     pub first_pause: Duration,
+    /// Time for which the SDK keeps credentials that have no expiry.
+    pub credentials: Duration,
 }
 
 impl Default for S3Timeouts {
@@ -182,6 +187,7 @@ impl Default for S3Timeouts {
             request: Duration::from_secs(120),
             attempts: 6,
             first_pause: Duration::from_millis(50),
+            credentials: REREAD,
         }
     }
 }

@@ -1,16 +1,17 @@
 //! AWS settings from the process environment, read as AWS's own tools read them.
 
 use aws_config::imds::region::ImdsRegionProvider;
-use aws_config::meta::region::RegionProviderChain;
+use aws_config::meta::region::{ProvideRegion, RegionProviderChain};
 use aws_config::profile::ProfileFileRegionProvider;
 use aws_config::provider_config::ProviderConfig;
-use aws_config::{BehaviorVersion, Region};
-use aws_credential_types::provider::ProvideCredentials;
+use aws_config::{BehaviorVersion, Region, SdkConfig};
 use aws_credential_types::provider::error::CredentialsError;
+use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
 use aws_sdk_s3::error::DisplayErrorContext;
 
 use super::client::http_client;
 use super::error::root;
+use super::renewal::{ProfileFiles, Rereading};
 use super::{S3Config, S3Credentials};
 
 /// The region used if none is configured.
@@ -25,7 +26,7 @@ impl S3Config {
     /// Builds the configuration from the environment of this process. Credentials come from the first of
     /// these sources that has any: the variables `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and
     /// `AWS_SESSION_TOKEN`; the profile in AWS's files; a web identity; the container; the instance. They are
-    /// refreshed from that source before they expire.
+    /// refreshed from that source before they expire, and when a profile file changes.
     ///
     /// `region` and `endpoint_url` override the environment. The region of a profile or an instance applies
     /// to AWS only.
@@ -37,10 +38,8 @@ impl S3Config {
         region: Option<String>,
         endpoint_url: Option<String>,
     ) -> Result<Self, NoCredentials> {
-        let region = regions(region, endpoint_url.is_none());
-        let loader = aws_config::defaults(BehaviorVersion::latest()).http_client(http_client());
-        let found = loader.region(region).load().await;
-        let credentials = found.credentials_provider().expect("the loader makes a chain of sources");
+        let files = ProfileFiles::read();
+        let (found, credentials) = load(regions(region, endpoint_url.is_none())).await;
         check(credentials.provide_credentials().await.err())?;
         let region = found.region().map_or(DEFAULT_REGION, Region::as_ref);
         let (fips, dual_stack) = (found.use_fips(), found.use_dual_stack());
@@ -48,9 +47,17 @@ impl S3Config {
             endpoint_url,
             fips: fips.unwrap_or_default(),
             dual_stack: dual_stack.unwrap_or_default(),
-            ..Self::aws(region, credentials)
+            ..Self::aws(region, Rereading::new(Region::new(region.to_owned()), files, credentials))
         })
     }
+}
+
+/// Returns the environment's settings, and its chain of sources for credentials.
+pub(super) async fn load(region: impl ProvideRegion + 'static) -> (SdkConfig, SharedCredentialsProvider) {
+    let loader = aws_config::defaults(BehaviorVersion::latest()).http_client(http_client());
+    let found = loader.region(region).load().await;
+    let credentials = found.credentials_provider().expect("the loader makes a chain of sources");
+    (found, credentials)
 }
 
 /// Returns the chain of region providers. Instance metadata is not queried if keys are set in variables,
@@ -102,12 +109,20 @@ mod tests {
     /// Set in the child process.
     const PROBE: &str = "BRAID_TEST_ENVIRONMENT";
 
+    /// `FILE:CONTENT`, which the child process writes after its start.
+    const REWRITE: &str = "BRAID_TEST_REWRITE";
+
     /// Entry point of the child processes of the other tests.
     #[tokio::test]
     async fn probe() {
         let Ok(endpoint) = std::env::var(PROBE) else { return };
         let endpoint = Some(endpoint).filter(|url| !url.is_empty());
-        match S3Config::from_environment(None, endpoint).await {
+        let found = S3Config::from_environment(None, endpoint).await;
+        if let Ok(rewrite) = std::env::var(REWRITE) {
+            let (file, content) = rewrite.split_once(':').unwrap();
+            std::fs::write(Path::new(&std::env::var("HOME").unwrap()).join(file), content).unwrap();
+        }
+        match found {
             Ok(found) => match found.credentials.provide_credentials().await {
                 Ok(credentials) => println!("found {} in {}.", credentials.access_key_id(), found.region),
                 Err(error) => println!("found nothing for now: {error}."),
@@ -163,6 +178,20 @@ mod tests {
         assert_eq!(found(&home, &variables).await, "default in ap-south-1.");
         let endpoint = "http://127.0.0.1:1";
         assert_eq!(found_for(endpoint, home.path(), &KEYS).await, "variable in us-east-1.");
+    }
+
+    #[tokio::test]
+    async fn a_profile_file_that_changes_is_read_again() {
+        let keys = |id: &str| format!("[default]\naws_access_key_id = {id}\naws_secret_access_key = s\n");
+        for (file, moved) in [(".aws/credentials", ""), (".aws/config", ""), ("keys", "~/keys")] {
+            for (content, expected) in [(keys("new"), "new"), ("[defau".to_owned(), "old")] {
+                let rewrite = format!("{file}:{content}");
+                let mut variables = vec![(REWRITE, &*rewrite)];
+                variables.extend((!moved.is_empty()).then_some(("AWS_SHARED_CREDENTIALS_FILE", moved)));
+                let found = found(&home(&[(file, &keys("old"))]), &variables).await;
+                assert_eq!(found, format!("{expected} in us-east-1."), "{rewrite}");
+            }
+        }
     }
 
     #[tokio::test]

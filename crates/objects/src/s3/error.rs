@@ -57,7 +57,11 @@ fn response_error(key: String, response: &HttpResponse, meta: &ErrorMetadata) ->
 /// Returns the error for a request that may have reached the store.
 pub(super) fn no_response(key: &str, error: &(impl Error + 'static)) -> ObjectError {
     tracing::warn!(key, error = %DisplayErrorContext(error), "an S3 request got no response");
-    ObjectError::Unknown { key: key.to_owned(), reason: root(error) }
+    let mut reason = root(error);
+    if reason.contains("UnknownIssuer") {
+        reason.push_str(": name the PEM file of the store's authority in AWS_CA_BUNDLE");
+    }
+    ObjectError::Unknown { key: key.to_owned(), reason }
 }
 
 /// Returns the error for a request that could not be signed and so was not sent.

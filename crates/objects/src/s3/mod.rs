@@ -1,6 +1,7 @@
 //! S3 and S3-compatible stores, through the SDK.
 
 mod attempts;
+mod authorities;
 mod body;
 mod bucket;
 mod client;
@@ -15,6 +16,7 @@ mod head;
 mod listing;
 mod put;
 mod regions;
+mod renewal;
 mod requester_pays;
 mod sender;
 mod sessions;
@@ -25,7 +27,9 @@ mod traffic;
 mod transfers;
 mod upload;
 mod xml;
+mod zones;
 
+pub use authorities::{InvalidCaBundle, check_ca_bundle};
 pub use bucket::S3Buckets;
 pub use config::{S3Config, S3Credentials, S3Encryption, S3Timeouts};
 pub use environment::NoCredentials;

@@ -14,10 +14,12 @@ use dashmap::DashMap;
 use super::client::http_client;
 use super::config::S3Config;
 use super::error::bucket_region;
+use super::renewal::Expiring;
 use super::requester_pays::RequesterPays;
 use super::sender::Sender;
 use super::sessions::Sessions;
 use super::traffic::{Retries, Traffic, through};
+use super::zones::region_of_directory;
 use super::{SigningCredentials, client};
 use crate::presign::Presigner;
 
@@ -73,16 +75,19 @@ impl Regions {
     pub(super) fn to_directory(&self, bucket: &str) -> Route {
         let traffic = Traffic::new(bucket, self.config.concurrency);
         let http = through(Arc::clone(&traffic), http_client());
-        let with_iam = Client::from_conf(settings(&self.config, &traffic, &http).build());
+        let region = self.others.as_ref().and_then(|_| region_of_directory(bucket));
+        let region = region.unwrap_or_else(|| self.config.region.clone());
+        let settings = settings(&self.config, &traffic, &http).region(Region::new(region.clone()));
+        let with_iam = Client::from_conf(settings.clone().build());
         let sessions = Sessions::new(with_iam, bucket, Arc::clone(&self.clock));
         let credentials = SigningCredentials::new(self.config.credentials.clone(), Arc::clone(&self.clock));
-        let settings = settings(&self.config, &traffic, &http)
+        let settings = settings
             .identity_cache(IdentityCache::no_cache())
             .credentials_provider(credentials)
             .express_credentials_provider(sessions.clone())
             .interceptor(sessions.clone())
             .retry_classifier(sessions);
-        let presigner = self.home.presigner.to_directory();
+        let presigner = self.home.presigner.to(&region).to_directory();
         Route { client: Client::from_conf(settings.build()), presigner, traffic, sender: None }
     }
 
@@ -115,5 +120,6 @@ fn settings(config: &S3Config, traffic: &Arc<Traffic>, http: &SharedHttpClient) 
     let partition = RetryPartition::custom("braid").token_bucket(TokenBucket::unlimited()).build();
     let plain = client(config, config.endpoint_url.as_deref());
     let settings = plain.config().to_builder().http_client(http.clone()).retry_partition(partition);
-    settings.retry_classifier(Retries(Arc::clone(traffic)))
+    let credentials = Expiring(config.credentials.clone(), config.timeouts.credentials);
+    settings.credentials_provider(credentials).retry_classifier(Retries(Arc::clone(traffic)))
 }

@@ -12,12 +12,11 @@ use braid_types::Clock;
 use parking_lot::RwLock;
 use tokio::sync::Mutex;
 
+use super::config::REREAD;
+
 /// Maximum seconds to wait before asking a provider again that had no longer-lived credentials. Many return
 /// the same credentials until shortly before expiry.
 const PAUSE: i64 = 60;
-
-/// Seconds after which credentials without an expiry are reloaded, as their file may have changed.
-const REREAD: i64 = 15 * 60;
 
 /// Typical maximum duration of a request, in seconds.
 const LONGEST_REQUEST: i64 = 60;
@@ -51,7 +50,7 @@ impl Kept {
     fn is_fresh_enough(&self, now: i64, end: i64) -> bool {
         let age = now - self.asked_at;
         match self.ends_at {
-            None => age < REREAD,
+            None => age < REREAD.as_secs().cast_signed(),
             // A signed URL must stay valid for a while.
             Some(own_end) => end <= own_end || age < PAUSE.min((own_end - self.asked_at) / 4),
         }

@@ -226,10 +226,9 @@ async fn whatever_makes_an_object_says_how_it_is_encrypted() {
     let signed = store.presign_put("key", Duration::from_secs(9), options).await.unwrap();
     assert!(signed.headers.contains(&("x-amz-server-side-encryption".to_owned(), "aws:kms".to_owned())));
     let bare = store.presign_put("key", Duration::from_secs(9), PresignPutOptions::default()).await.unwrap();
-    assert_eq!(bare.headers, [], "who can send no header is not asked for one");
+    assert_eq!(bare.headers.len(), 2, "no URL writes under the bucket's default key: {bare:?}");
 }
 
-/// Parts omit the newer checksums, because every part of the upload would then need one.
 #[tokio::test]
 async fn content_travels_with_a_checksum_where_that_is_wanted() {
     for (checksums, expected) in [(Some(true), true), (None, false)] {
@@ -240,8 +239,10 @@ async fn content_travels_with_a_checksum_where_that_is_wanted() {
         store.write("large", Source::new(futures::stream::iter(chunks), None), None).await.unwrap();
         for request in said.lock().iter() {
             let newer = request.contains("x-amz-checksum-") || request.contains("x-amz-trailer");
-            assert_eq!(newer, expected && request.contains("x-id=PutObject"), "{request}");
-            let is_own_part = request.contains("/large?") && request.contains("x-id=UploadPart");
+            let is_part = request.contains("x-id=UploadPart");
+            let is_own_part = is_part && request.contains("/large?");
+            let has_crc = request.contains("x-id=PutObject") || is_part && !is_own_part;
+            assert_eq!(newer, expected && has_crc, "{request}");
             assert_eq!(request.contains("content-md5"), expected && is_own_part, "{request}");
         }
     }

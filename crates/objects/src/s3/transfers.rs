@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
+use aws_sdk_s3::config::RequestChecksumCalculation;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
 use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart, EncodingType};
@@ -12,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use md5::{Digest, Md5};
 
-use super::body::{self, carrying, streamed, working};
+use super::body::{carrying, streamed, working};
 use super::bucket::{S3Bucket, bare, size};
 use super::copy::copy_in_parts;
 use super::{decode_name, encode_name, gather, request_error};
@@ -55,10 +56,14 @@ impl S3Bucket {
     ) -> Result<PutResult, ObjectError> {
         let request =
             self.client().await.upload_part().bucket(&self.bucket).key(part.key).upload_id(part.upload);
-        // A directory bucket refuses MD5.
-        let md5 = (self.checksums && !self.is_directory()).then(|| STANDARD.encode(Md5::digest(&bytes)));
-        let request = request.part_number(part.number.into()).set_content_md5(md5).body(bytes.into());
-        let request = request.customize().config_override(body::part(aws_sdk_s3::Config::builder()));
+        let mut request = request.part_number(part.number.into());
+        let mut settings = aws_sdk_s3::Config::builder();
+        // More stores know MD5 than the SDK's CRC, but a directory bucket refuses it.
+        if self.checksums && !self.is_directory() {
+            request = request.content_md5(STANDARD.encode(Md5::digest(&bytes)));
+            settings = settings.request_checksum_calculation(RequestChecksumCalculation::WhenRequired);
+        }
+        let request = request.body(bytes.into()).customize().config_override(settings);
         let put = request.send().await.map_err(|error| request_error(part.key, error))?;
         Ok(PutResult { etag: bare(put.e_tag()) })
     }
@@ -131,7 +136,7 @@ impl Transfers for S3Bucket {
             self.client().await.upload_part().bucket(&self.bucket).key(part.key).upload_id(part.upload);
         let request = request.part_number(part.number.into()).body(content);
         let request = request.content_length(signed(part.key, length)?).customize();
-        let put = request.config_override(body::part(carrying(&self.timeouts))).send().await;
+        let put = request.config_override(carrying(&self.timeouts)).send().await;
         let put = put.map_err(|error| broken.or(request_error(part.key, error)))?;
         Ok(PutResult { etag: bare(put.e_tag()) })
     }

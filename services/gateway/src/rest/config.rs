@@ -119,13 +119,15 @@ fn version(_: &App) -> Version {
 fn storage(app: &App) -> Storage {
     let settings = &app.settings;
     let local = settings.is_local();
+    // lakeFS's clients send no headers with a presigned upload.
+    let presigns = !app.parts.stores.uploads_need_headers();
     Storage {
         blockstore_type: if local { "local" } else { "s3" },
         blockstore_namespace_example: format!("{}example", settings.default_storage_prefix),
         blockstore_namespace_validity_regex: if local { "^(s3|local)://" } else { "^s3://" },
         default_namespace_prefix: settings.default_storage_prefix.clone(),
-        pre_sign_support: true,
-        pre_sign_support_ui: true,
+        pre_sign_support: presigns,
+        pre_sign_support_ui: presigns,
         import_support: true,
         import_validity_regex: if local { "^(s3|local)://" } else { "^s3://" },
         pre_sign_multipart_upload: true,

@@ -12,6 +12,7 @@ use futures::future::{Either, select};
 use tokio::time::{Instant, sleep};
 
 use super::Traffic;
+use super::latency::Latency;
 use super::retries::is_retry;
 
 type Answer = Result<HttpResponse, ConnectorError>;
@@ -70,14 +71,30 @@ impl Traffic {
         under_way.increment(1.0);
         let _under_way = InFlightGuard(under_way);
         let started = Instant::now();
-        let answer = match second(&request) {
-            Some(second) => self.send_twice(connector, request, second).await,
+        let latency = self.latency_of(&request);
+        let answer = match latency.and_then(|latency| Some((latency, request.try_clone()?))) {
+            Some((latency, second)) => self.send_twice(connector, request, second, latency).await,
             None => connector.call(request).await,
         };
-        if answer.as_ref().is_ok_and(|answer| !answer.status().is_server_error()) {
+        if !has_failed(&answer) {
             self.answered(started.elapsed());
+            if let Some(latency) = latency {
+                latency.learn(started.elapsed());
+            }
         }
         answer
+    }
+
+    /// Returns the usual latency of requests like this one; none if it writes.
+    fn latency_of(&self, request: &HttpRequest) -> Option<&Latency> {
+        let query = request.uri().split_once('?').map_or("", |(_, query)| query);
+        let mut names = query.split('&').filter_map(|parameter| parameter.split('=').next());
+        let lists = names.any(|name| ["list-type", "uploads", "uploadId"].contains(&name));
+        ["GET", "HEAD"].contains(&request.method()).then_some(if lists {
+            &self.listings
+        } else {
+            &self.reads
+        })
     }
 
     /// Sends a read, and hedges it if the response takes longer than usual. The cause is usually one slow
@@ -87,26 +104,24 @@ impl Traffic {
         connector: &SharedHttpConnector,
         request: HttpRequest,
         second: HttpRequest,
+        latency: &Latency,
     ) -> Answer {
         let first = connector.call(request);
-        let first = match select(first, Box::pin(sleep(self.latency.usual()))).await {
+        let first = match select(first, Box::pin(sleep(latency.usual()))).await {
             Either::Left((answer, _)) => return answer,
             Either::Right(((), first)) => first,
         };
         if !self.may_hedge() {
             return first.await;
         }
-        match select(first, connector.call(second)).await {
-            Either::Left((Err(_), other)) | Either::Right((Err(_), other)) => other.await,
-            Either::Left((answer, _)) | Either::Right((answer, _)) => answer,
-        }
+        let (answer, other) = select(first, connector.call(second)).await.factor_first();
+        if has_failed(&answer) { other.await } else { answer }
     }
 }
 
-/// Clones a request if it is read-only.
-fn second(request: &HttpRequest) -> Option<HttpRequest> {
-    let reads = ["GET", "HEAD"].contains(&request.method());
-    reads.then(|| request.try_clone()).flatten()
+/// Returns whether the store gave no answer, failed, or asks for fewer requests.
+fn has_failed(answer: &Answer) -> bool {
+    !answer.as_ref().is_ok_and(|answer| !answer.status().is_server_error() && answer.status().as_u16() != 429)
 }
 
 /// Guard that decrements the in-flight gauge, even if the request is cancelled.
@@ -134,6 +149,8 @@ mod tests {
         calls: AtomicUsize,
         under_way: AtomicUsize,
         most: AtomicUsize,
+        /// The status of all responses but the first, if not 200.
+        later: Option<u16>,
     }
 
     #[derive(Debug, Clone)]
@@ -148,7 +165,8 @@ mod tests {
                 server.most.fetch_max(under_way, Ordering::SeqCst);
                 sleep(Duration::from_millis(if call == 0 { 1000 } else { 1 })).await;
                 server.under_way.fetch_sub(1, Ordering::SeqCst);
-                Ok(HttpResponse::new(200.try_into().unwrap(), SdkBody::empty()))
+                let status = server.later.filter(|_| call > 0).unwrap_or(200);
+                Ok(HttpResponse::new(status.try_into().unwrap(), SdkBody::empty()))
             })
         }
     }
@@ -179,5 +197,29 @@ mod tests {
         let all = (0..20).map(|_| traffic.send(&connector, request("PUT")));
         assert!(join_all(all).await.into_iter().all(|answer| answer.is_ok()));
         assert_eq!(server.0.most.load(Ordering::SeqCst), 3);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_throttled_second_read_does_not_cancel_the_first() {
+        for status in [503, 429] {
+            let server = Shared(Arc::new(SlowFirst { later: Some(status), ..SlowFirst::default() }));
+            let connector = SharedHttpConnector::new(server.clone());
+            let answer = Traffic::new("test", 8).send(&connector, request("GET")).await.unwrap();
+            assert_eq!((answer.status().as_u16(), server.0.calls.load(Ordering::SeqCst)), (200, 2));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_reads_of_objects_change_when_those_are_hedged() {
+        for (method, uri, changes) in [
+            ("PUT", "http://store.example/key", false),
+            ("GET", "http://store.example/?list-type=2&prefix=a", false),
+            ("GET", "http://store.example/uploads?x-id=GetObject", true),
+        ] {
+            let (traffic, mut request) = (Traffic::new("test", 8), request(method));
+            request.set_uri(uri).unwrap();
+            traffic.send(&SharedHttpConnector::new(Shared(Arc::default())), request).await.unwrap();
+            assert_eq!(traffic.reads.usual() != Latency::default().usual(), changes, "{method} {uri}");
+        }
     }
 }

@@ -28,7 +28,8 @@ const RETRIES: (f64, f64) = (0.2, 100.0);
 pub(super) struct Traffic {
     store: String,
     places: Semaphore,
-    latency: Latency,
+    reads: Latency,
+    listings: Latency,
     hedges: Budget,
     retries: Budget,
     meters: OnceLock<Meters>,
@@ -51,7 +52,8 @@ impl Traffic {
         Arc::new(Self {
             store: store.into(),
             places: Semaphore::new(most.clamp(1, Semaphore::MAX_PERMITS)),
-            latency: Latency::default(),
+            reads: Latency::default(),
+            listings: Latency::default(),
             hedges: Budget::new(HEDGES.0, HEDGES.1),
             retries: Budget::new(RETRIES.0, RETRIES.1),
             meters: OnceLock::new(),
@@ -85,7 +87,6 @@ impl Traffic {
 
     /// Records a response.
     fn answered(&self, time: Duration) {
-        self.latency.learn(time);
         self.meters().seconds.record(time);
         self.hedges.earn();
         self.retries.earn();
