@@ -16,12 +16,12 @@ use foyer::{
     BlockEngineConfig, DeviceBuilder, FsDeviceBuilder, HybridCacheBuilder, HybridCachePolicy, LfuConfig,
     PsyncIoEngineConfig,
 };
-use rustix::process::{Resource, getrlimit};
 
 use crate::disk_space::{DiskSpace, FreeBytes, free_bytes};
 use crate::file_reads::{FileCacheFigures, Place};
 use crate::flights::Flights;
 use crate::kept_pieces::{CachedPieces, Part, Wanted};
+use crate::open_files::check_open_files;
 use crate::pieces::{PieceName, join, pieces};
 use crate::range_cache::{RangeCache, check_content};
 
@@ -30,9 +30,6 @@ const BLOCK_BYTES: usize = 64 << 20;
 
 /// Bounds of the bytes queued for writing to disk. The excess is dropped and cached again on the next read.
 const WAITING_BYTES: (usize, usize) = (32 << 20, 256 << 20);
-
-/// Open files that a process needs at least, besides one for each block.
-const OTHER_FILES: usize = 64;
 
 /// Timeout for closing, as the disk may have failed.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -94,7 +91,7 @@ impl FileCache {
             None => builder,
             Some((folder, bytes)) => {
                 let (block, waiting) = (BLOCK_BYTES.min(bytes / 4), waiting_bytes(options.memory_bytes));
-                check_open_files(bytes / block.max(1), getrlimit(Resource::Nofile).current)?;
+                check_open_files(bytes / block.max(1))?;
                 lock = Some(take(&folder).await?);
                 let device = FsDeviceBuilder::new(folder).with_capacity(bytes).build().map_err(failed)?;
                 let engine = BlockEngineConfig::new(device)
@@ -238,16 +235,6 @@ impl FileCache {
 /// Returns the bytes of the queue to the disk. foyer takes twice as many again for its buffers.
 fn waiting_bytes(memory_bytes: usize) -> usize {
     (memory_bytes / 8).clamp(WAITING_BYTES.0, WAITING_BYTES.1)
-}
-
-/// Refuses more blocks than the process may open: foyer keeps a file open for each.
-fn check_open_files(blocks: usize, limit: Option<u64>) -> Result<(), Error> {
-    let Some(limit) = limit.filter(|limit| *limit < (blocks + OTHER_FILES) as u64) else { return Ok(()) };
-    let message = format!(
-        "it keeps {blocks} files open, and this process may open {limit} in all: raise the hard limit (ulimit -Hn, \
-         LimitNOFILE= of systemd), or lower --cache-disk"
-    );
-    Err(Error::new(Code::LimitExceeded, "cache", message))
 }
 
 /// Returns the disk space allocated to the files of a folder. Their lengths are no guide: they are created at

@@ -113,6 +113,7 @@ fn examples(root: &clap::Command, words: impl Iterator<Item = String>) -> String
 ///
 /// Not `async`: the caller's crate would compile all commands a second time.
 pub fn run(braid: Braid) -> ExitCode {
+    braid_cache::raise_open_file_limit();
     let runtime =
         tokio::runtime::Runtime::new().expect("the operating system gives threads to a starting process");
     let exit = runtime.block_on(Box::pin(run_command(braid)));

@@ -1,6 +1,6 @@
 //! The pauses between attempts to deliver an event.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use braid_types::Time;
 
@@ -14,6 +14,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
 /// The longest pause that an endpoint can ask for.
 const LONGEST_ASKED: Duration = Duration::from_secs(24 * 3600);
 
+const MONTHS: [&str; 12] =
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+
 /// Returns the pause after this many failures in a row, at least what the endpoint has `asked` for. `chance` is random.
 pub(super) fn pause(failures: u32, asked: Option<Duration>, chance: u16) -> Duration {
     let doubled = FIRST_PAUSE.saturating_mul(2_u32.saturating_pow(failures.saturating_sub(1)));
@@ -25,8 +28,9 @@ pub(super) fn retry_after(value: &str, now: Time) -> Option<Duration> {
     if let Ok(seconds) = value.parse() {
         return Some(Duration::from_secs(seconds));
     }
-    let since_1970 = httpdate::parse_http_date(value).ok()?.duration_since(UNIX_EPOCH).ok()?;
-    Some(since_1970.saturating_sub(now.since(Time::from_seconds(0))))
+    let [_, day, month, year, time, "GMT"] = value.split(' ').collect::<Vec<_>>()[..] else { return None };
+    let month = MONTHS.iter().position(|name| *name == month)? + 1;
+    Some(Time::parse_rfc3339(&format!("{year}-{month:02}-{day}T{time}Z"))?.since(now))
 }
 
 #[cfg(test)]
