@@ -59,7 +59,8 @@ async fn a_segment_that_an_earlier_version_began_is_finished_in_its_format() {
         assert!(lake.catalog.seal_feeds().await.unwrap());
         assert_eq!(lake.events().await, events);
         let file = lake.world.ranges.folder(Folder::Events).files.lock().values().next().unwrap().clone();
-        assert_eq!(String::from_utf8_lossy(&file).contains("time_nanos"), !was_begun);
+        // In the footer, a column's name follows its length.
+        assert_eq!(String::from_utf8_lossy(&file).contains("\x0atime_nanos"), !was_begun);
 
         let earlier = SegmentRecord::from_row(&segment_intent::encode(&intent, SegmentFormat::Micros));
         assert_eq!(earlier.unwrap_err().code(), Code::UnsupportedFormat, "it leaves a newer one alone");

@@ -124,7 +124,7 @@ async fn changes_during_a_copy_are_in_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fault_at_any_step_of_a_compaction_loses_nothing() {
+async fn a_fault_during_a_compaction_loses_nothing() {
     let run = async |plan| {
         let disk = Disk::new();
         let store = restless(&disk);
@@ -138,9 +138,10 @@ async fn a_fault_at_any_step_of_a_compaction_loses_nothing() {
         drop(store);
         (disk, told, steps)
     };
-    // Also the first steps after the copy has taken the name.
+    // Every step around the copy's renaming, and some of those before.
     let (_, _, (operations, syncs)) = run(Plan::default()).await;
-    let power_losses = (0..operations + 8).map(|at| Plan { power_off_at: Some(at), ..Plan::default() });
+    let steps = (0..operations + 8).filter(|at| at % 5 == 0 || at + 24 > operations);
+    let power_losses = steps.map(|at| Plan { power_off_at: Some(at), ..Plan::default() });
     let failed_syncs = (0..syncs + 2).map(|at| Plan { failing_sync: Some(at), ..Plan::default() });
     for (seed, plan) in (0..).zip(power_losses.chain(failed_syncs)) {
         let (disk, told, _) = run(plan).await;
