@@ -1,5 +1,7 @@
 //! Calls to in-process services, without encoding or a connection.
 
+mod checksums;
+
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,7 +10,7 @@ use braid_types::Error;
 use braid_wire::proto::commit_service_server::CommitService;
 use braid_wire::proto::object_service_server::ObjectService;
 use braid_wire::proto::ref_service_server::RefService;
-use braid_wire::rpc::Unary;
+use braid_wire::rpc::{DirectChecksums, Unary};
 use braid_wire::{Call, DirectLists, proto};
 use futures::future::BoxFuture;
 use prost::Message;
@@ -58,6 +60,7 @@ pub(crate) struct Direct {
     pub(crate) commits: Option<Arc<dyn CommitCalls>>,
     pub(crate) refs: Option<Arc<dyn RefCalls>>,
     pub(crate) lists: Option<Arc<dyn DirectLists>>,
+    pub(crate) checksums: Option<Arc<dyn DirectChecksums>>,
 }
 
 impl fmt::Debug for Direct {

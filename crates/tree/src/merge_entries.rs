@@ -4,14 +4,61 @@ use braid_types::{Entry, check_metadata, merge_attributes};
 
 use crate::Value;
 
-/// Returns the destination's entry with the attributes of both sides, if they have the same data and no attribute conflicts.
+/// Returns an entry with the attributes of both sides, if they have the same data and no attribute conflicts. Its address is the
+/// destination's, unless only the source has changed it.
 pub(crate) fn merge_entries(base: Option<&Value>, dest: &Value, source: &Value) -> Option<Value> {
-    let (dest, source) = (dest.entry().ok()?, source.entry().ok()?);
-    if !dest.has_data_of(&source) {
+    let (ours, theirs) = (dest.entry().ok()?, source.entry().ok()?);
+    if !ours.has_data_of(&theirs) {
         return None;
     }
-    let base = base.map(Value::entry).transpose().ok()?.map(|base| base.metadata).unwrap_or_default();
-    let metadata = merge_attributes(&base, &dest.metadata, &source.metadata)?;
+    let base = base.map(Value::entry).transpose().ok()?;
+    let has_old_address = |entry: &Entry| base.as_ref().is_some_and(|base| base.address == entry.address);
+    let takes_source = has_old_address(&ours) && !has_old_address(&theirs);
+    let base = base.map(|base| base.metadata).unwrap_or_default();
+    let metadata = merge_attributes(&base, &ours.metadata, &theirs.metadata)?;
     check_metadata("", &metadata).ok()?;
-    Some(Value::of(&Entry { metadata, ..dest }))
+    let (entry, sides) = if takes_source { (theirs, [source, dest]) } else { (ours, [dest, source]) };
+    // The data is the same, so the checksums of either side are true.
+    let checksums = sides.into_iter().map(Value::checksums).find(|checksums| !checksums.is_empty());
+    Some(Value::with_checksums(&Entry { metadata, ..entry }, checksums.unwrap_or_default()))
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_types::{AddressType, Time};
+
+    use super::*;
+
+    fn value(address: &str, attributes: &[&str], checksums: &str) -> Value {
+        let entry = Entry {
+            address: address.to_owned(),
+            address_type: AddressType::Relative,
+            size: 3,
+            checksum: "tag".to_owned(),
+            content_type: String::new(),
+            metadata: attributes.iter().map(|name| ((*name).to_owned(), "1".to_owned())).collect(),
+            mtime: Time::from_seconds(1),
+        };
+        Value::with_checksums(&entry, checksums.as_bytes())
+    }
+
+    #[test]
+    fn a_merged_entry_keeps_checksums_and_the_address_that_was_changed() {
+        let base = value("old", &[], "");
+        for (dest, source, (address, checksums)) in [
+            (("old", "d"), ("old", "s"), ("old", "d")),
+            (("old", ""), ("old", "s"), ("old", "s")),
+            (("old", "d"), ("theirs", "s"), ("theirs", "s")),
+            (("old", "d"), ("theirs", ""), ("theirs", "d")),
+            (("ours", "d"), ("old", "s"), ("ours", "d")),
+            (("ours", "d"), ("theirs", "s"), ("ours", "d")),
+        ] {
+            let merged = merge_entries(
+                Some(&base),
+                &value(dest.0, &["a"], dest.1),
+                &value(source.0, &["b"], source.1),
+            );
+            assert_eq!(merged, Some(value(address, &["a", "b"], checksums)), "{dest:?} {source:?}");
+        }
+    }
 }

@@ -1,13 +1,14 @@
 //! The stored form of entries: lakeFS's protobuf `Entry`.
 //!
 //! The field numbers are lakeFS's. Maps are written in key order, so that equal entries have equal bytes; unknown
-//! fields are ignored. [`EntryView`](crate::EntryView) reads what is written here.
+//! fields are ignored. One field is Braid's own: the checksums of S3's protocol, which are opaque here.
+//! [`EntryView`](crate::EntryView) reads what is written here.
 
 use braid_types::{AddressType, Entry, Time};
 use prost::Message;
-use prost::encoding::{btree_map, int32, int64, message, string};
+use prost::encoding::{WireType, btree_map, encode_key, encode_varint, int32, int64, message, string};
 
-use crate::protobuf::Fields;
+use crate::protobuf::{Fields, LENGTH_DELIMITED};
 
 pub(crate) const ADDRESS: u32 = 1;
 pub(crate) const LAST_MODIFIED: u32 = 2;
@@ -16,6 +17,8 @@ pub(crate) const E_TAG: u32 = 4;
 pub(crate) const METADATA: u32 = 5;
 pub(crate) const ADDRESS_TYPE: u32 = 6;
 pub(crate) const CONTENT_TYPE: u32 = 7;
+/// Far from lakeFS's numbers, which may grow.
+const CHECKSUMS: u32 = 1000;
 
 /// `google.protobuf.Timestamp`.
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -47,6 +50,27 @@ pub(crate) fn encode(entry: &Entry, out: &mut Vec<u8>) {
         int32::encode(ADDRESS_TYPE, &address_type, out);
     }
     put_text(CONTENT_TYPE, &entry.content_type, out);
+}
+
+/// Appends an entry's checksums, if it has any.
+pub(crate) fn encode_checksums(checksums: &[u8], out: &mut Vec<u8>) {
+    if !checksums.is_empty() {
+        encode_key(CHECKSUMS, WireType::LengthDelimited, out);
+        encode_varint(checksums.len() as u64, out);
+        out.extend_from_slice(checksums);
+    }
+}
+
+/// Returns the checksums of a stored entry; `None` if it has none or the fields cannot be parsed.
+pub(crate) fn checksums(data: &[u8]) -> Option<&[u8]> {
+    let mut fields = Fields::new(data);
+    while let Some((number, wire_type)) = fields.next().ok()? {
+        if (number, wire_type) == (CHECKSUMS, LENGTH_DELIMITED) {
+            return Some(fields.message(wire_type).ok()?.rest());
+        }
+        fields.skip(number, wire_type).ok()?;
+    }
+    None
 }
 
 /// Returns the size in bytes that a stored entry states, without decoding the rest; `None` if the size is
@@ -88,7 +112,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::{EntryView, Record, RecordEncoder};
+    use crate::{EntryView, Record, RecordEncoder, Value};
 
     #[derive(Clone, PartialEq, Message)]
     struct StoredEntry {
@@ -179,6 +203,17 @@ mod tests {
         }
 
         #[test]
+        fn checksums_are_outside_the_identity_and_skipped_by_other_readers(entry in entries(), checksums: Vec<u8>) {
+            let (plain, value) = (Value::of(&entry), Value::with_checksums(&entry, &checksums));
+            prop_assert_eq!(value.checksums(), &checksums[..]);
+            prop_assert!(plain.checksums().is_empty());
+            prop_assert_eq!(value.identity(), plain.identity());
+            prop_assert_eq!(value == plain, checksums.is_empty());
+            prop_assert_eq!(decode_by_prost(value.data()), Some(entry));
+            assert_read_alike(value.data());
+        }
+
+        #[test]
         fn entries_are_written_as_by_prost(entry in entries()) {
             let data = encode(&entry);
             let stored = StoredEntry {
@@ -244,6 +279,7 @@ mod tests {
         let expected = b"\x0a\x01a\x12\x04\x08\x05\x10\x06\x18\x03\x22\x01e\
             \x2a\x06\x0a\x01x\x12\x011\x2a\x06\x0a\x01y\x12\x012\x30\x02\x3a\x01c";
         assert_eq!(encode(&entry), expected);
+        assert_eq!(Value::with_checksums(&entry, b"s").data(), [&expected[..], b"\xc2\x3e\x01s"].concat());
     }
 
     #[test]

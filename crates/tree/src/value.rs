@@ -46,8 +46,14 @@ pub struct Value(Bytes);
 impl Value {
     /// Encodes an entry as a value.
     pub fn of(entry: &Entry) -> Self {
+        Self::with_checksums(entry, &[])
+    }
+
+    /// Encodes an entry and the [checksums](Self::checksums) of its data.
+    pub fn with_checksums(entry: &Entry, checksums: &[u8]) -> Self {
         let mut data = Vec::with_capacity(USUAL_ENTRY_BYTES);
         stored_entry::encode(entry, &mut data);
+        stored_entry::encode_checksums(checksums, &mut data);
         Self::framed(&entry.identity(), &data)
     }
 
@@ -87,6 +93,12 @@ impl Value {
     /// Reads the data as an entry in place.
     pub fn entry_view(&self) -> Result<EntryView<'_>, ValueError> {
         EntryView::parse(self.data())
+    }
+
+    /// Returns what the S3 API keeps of the entry's data: its checksums and the sizes of its parts. Empty if
+    /// there is nothing. It is not part of the identity, or equal content would differ by the way it was sent.
+    pub fn checksums(&self) -> &[u8] {
+        stored_entry::checksums(self.data()).unwrap_or_default()
     }
 
     fn parts(&self) -> (&[u8], &[u8]) {

@@ -271,7 +271,7 @@ fn over(
 ) -> anyhow::Result<Gateway> {
     let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));
     let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock)?;
-    let client = client.calling_directly(metadata.direct());
+    let client = client.calling_directly(metadata.direct()).keeping_checksums(metadata.direct());
     let settings = braid_gateway::Settings {
         version: settings.version,
         storage_kind: settings.storage_kind,

@@ -5,6 +5,7 @@ use braid_catalog::{
     StagedOperation,
 };
 use braid_types::{BranchName, Error, RepositoryName};
+use braid_wire::rpc::CopiedData;
 use braid_wire::{Copy, CopyObject, Object, SetObjectMetadata};
 
 use crate::service::Core;
@@ -24,6 +25,31 @@ impl Core {
             if_generation: asked.if_generation,
         };
         self.restage(repository, branch, copying(copy)?, by).await
+    }
+
+    /// Stages a new object that has the data of another.
+    pub(crate) async fn share_data(
+        &self,
+        asked: CopyObject,
+        copied: CopiedData,
+        by: &RequestContext,
+    ) -> Result<Object, Error> {
+        let copy = StagedOperation::CopyData {
+            condition: write_condition(
+                &asked.path,
+                asked.if_absent,
+                asked.if_etag.as_deref(),
+                asked.if_generation,
+            )?,
+            source: CopySource { reference: Some(asked.reference), path: asked.source },
+            generation: copied.generation,
+            path: asked.path,
+            content_type: copied.content_type,
+            metadata: asked.metadata.unwrap_or_default().entries,
+            checksums: copied.checksums,
+            mtime: self.clock.now().whole_seconds(),
+        };
+        self.restage(asked.repository, asked.branch, copy, by).await
     }
 
     /// Replaces an object's metadata by copying the object onto itself.
@@ -73,9 +99,12 @@ pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
 /// Returns the object that an operation put, in a repository with this storage namespace.
 pub(crate) fn answered(operation: StagedOperation, applied: &Applied, namespace: &str) -> Option<Object> {
     match (operation, applied) {
-        (StagedOperation::Copy { path, .. } | StagedOperation::Edit { path, .. }, Applied::Copied(entry)) => {
-            Some(Object::resolved(path, entry.clone(), namespace))
-        }
+        (
+            StagedOperation::Copy { path, .. }
+            | StagedOperation::CopyData { path, .. }
+            | StagedOperation::Edit { path, .. },
+            Applied::Copied(entry),
+        ) => Some(Object::resolved(path, entry.clone(), namespace)),
         (operation, _) => staged(operation, namespace),
     }
 }

@@ -6,11 +6,13 @@ use braid_catalog::{
     UploadRecord,
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
-use braid_types::{Code, Entry, Error, Time, limits};
+use braid_types::{Code, Entry, Error, IdentityHasher, Time, limits};
 use braid_wire::{
-    CompleteMultipartUpload, CreateMultipartUpload, ListMultipartUploads, ListParts, MultipartUpload,
-    MultipartUploads, Object, Part, PartUpload, Parts, PresignParts, UploadAddress, page_items,
+    CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, ListMultipartUploads, ListParts,
+    MultipartUpload, MultipartUploads, Object, Part, PartUpload, Parts, PresignParts, UploadAddress,
+    page_items,
 };
+use bytes::Bytes;
 
 use crate::namespaces::{Location, upload_address_type};
 use crate::service::Core;
@@ -30,6 +32,7 @@ impl Core {
     pub(crate) async fn create_multipart(
         &self,
         asked: CreateMultipartUpload,
+        checksums: Bytes,
     ) -> Result<MultipartUpload, Error> {
         let repository = self.catalog.check_upload(&asked.repository, &asked.branch).await?;
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
@@ -39,6 +42,7 @@ impl Core {
             content_type: asked.content_type,
             metadata: asked.metadata,
             started: self.clock.now(),
+            checksums,
             completed: None,
         };
         entry(&record, &not_yet()).check(asked.path.as_str())?;
@@ -55,9 +59,42 @@ impl Core {
         Ok(shown(place, record))
     }
 
-    pub(crate) async fn multipart(&self, upload: UploadAddress) -> Result<MultipartUpload, Error> {
+    /// Returns an upload in progress, and the checksums that it is to have.
+    pub(crate) async fn multipart(&self, upload: UploadAddress) -> Result<(MultipartUpload, Bytes), Error> {
         let found = self.under_way(upload).await?;
-        Ok(shown(found.place, found.record))
+        let checksums = found.record.checksums.clone();
+        Ok((shown(found.place, found.record), checksums))
+    }
+
+    pub(crate) async fn note_part(
+        &self,
+        upload: UploadAddress,
+        part: &CompletedPart,
+        checksums: &[u8],
+    ) -> Result<(), Error> {
+        let Found { place, record, .. } = self.under_way(upload).await?;
+        let (expires, part) = (self.expiry(&record), (part.number, part.etag.as_str()));
+        self.catalog.note_part(&place.repository, &record.address, expires, part, checksums).await
+    }
+
+    /// Returns the checksums that an upload is to have, and those of these parts.
+    pub(crate) async fn noted_parts(
+        &self,
+        upload: UploadAddress,
+        parts: &[CompletedPart],
+    ) -> Result<(Bytes, Vec<Bytes>), Error> {
+        let Found { place, record, .. } = self.find(upload).await?;
+        let parts: Vec<_> = parts.iter().map(|part| (part.number, part.etag.as_str())).collect();
+        let noted = self
+            .catalog
+            .noted_parts(&place.repository, &record.address, self.expiry(&record), &parts)
+            .await?;
+        Ok((record.checksums, noted))
+    }
+
+    /// Returns the time until which an upload can be completed.
+    fn expiry(&self, record: &UploadRecord) -> Time {
+        record.started.plus(self.settings.multipart_ttl)
     }
 
     async fn find(&self, upload: UploadAddress) -> Result<Found, Error> {
@@ -80,9 +117,7 @@ impl Core {
         if found.record.completed.is_none() {
             return Ok(found);
         }
-        let UploadPlace { upload, path, .. } = &found.place;
-        let message = format!("the upload '{upload}' to '{path}' was completed");
-        Err(Error::new(Code::UploadNotFound, upload.as_str(), message))
+        Err(found.over("was completed"))
     }
 
     pub(crate) async fn list_multiparts(
@@ -140,27 +175,54 @@ impl Core {
     }
 
     /// Assembles the parts and stages the object. A retry resumes after any step, because each is recorded:
-    /// the object in the object store, its completion in the catalog, and the request by staging.
+    /// the object in the object store, its completion in the catalog, and the link by staging.
     pub(crate) async fn complete_multipart(
         &self,
         asked: CompleteMultipartUpload,
+        checksums: Bytes,
         by: &RequestContext,
     ) -> Result<Object, Error> {
         check_count("parts", asked.parts.len(), limits::UPLOAD_PARTS)?;
         let mut found = self.find(asked.upload.clone()).await?;
         self.catalog.writable_repository(&asked.upload.repository).await?;
+        let expires = self.expiry(&found.record);
+        if expires < self.clock.now() {
+            return Err(found.over(&format!("expired at {expires}")));
+        }
         let (if_etag, if_generation) = (asked.if_etag.as_deref(), asked.if_generation);
         let condition = write_condition(&found.place.path, asked.if_absent, if_etag, if_generation)?;
         let completed = match found.record.completed.clone() {
             Some(completed) => completed,
             None => self.put_together(&mut found, &asked, &condition).await?,
         };
+        match completed.parts {
+            Some(parts) if parts == hash(&asked.parts) => {}
+            Some(_) => return Err(found.over("was completed with other parts")),
+            None => return self.completed_without_note(&found, &asked.upload).await,
+        }
         let entry = found.entry(asked, &completed);
         let path = found.place.path.clone();
-        let operation = StagedOperation::Put { path, entry, condition };
+        let operation = StagedOperation::Link { path, entry, checksums, expires: Some(expires), condition };
         let operations = [operation.clone()];
         self.catalog.stage_in(&found.repository, &found.place.branch, &operations, by).await?;
         Ok(staged(operation, &found.repository.storage_namespace).expect("what was put is an object"))
+    }
+
+    /// Answers for an upload of which it is not known whether it was staged. Nothing is written.
+    async fn completed_without_note(&self, found: &Found, upload: &UploadAddress) -> Result<Object, Error> {
+        let there = self.current(upload).await?.filter(|entry| entry.address == found.record.address);
+        let entry = there.ok_or_else(|| found.over("was completed"))?;
+        Ok(Object::resolved(upload.path.clone(), entry, &found.repository.storage_namespace))
+    }
+
+    /// Returns the entry at an upload's path.
+    async fn current(&self, upload: &UploadAddress) -> Result<Option<Entry>, Error> {
+        let at = braid_types::RefExpression::parse(upload.branch.as_str())?;
+        match self.catalog.stat(&upload.repository, &at, &upload.path).await {
+            Ok(object) => Ok(Some(object.entry)),
+            Err(error) if error.code() == Code::ObjectNotFound => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 
     /// Assembles the parts and records the completion. All validation happens first.
@@ -176,8 +238,13 @@ impl Core {
         let parts = parts.collect::<Result<Vec<_>, Error>>()?;
         let Location { store, key } = &found.location;
         match store.complete_upload(key, &found.place.upload, &parts).await {
+            Ok(_) => {}
             // An earlier caller has completed or aborted the upload.
-            Ok(_) | Err(ObjectError::NoSuchUpload { .. }) => {}
+            Err(ObjectError::NoSuchUpload { .. }) => {
+                if let Some(completed) = self.catalog.upload(&found.place).await?.completed {
+                    return Ok(completed);
+                }
+            }
             Err(error) => return Err(found.error(&error)),
         }
         let meta = match store.head(key).await {
@@ -186,7 +253,8 @@ impl Core {
             Err(error) => return Err(found.error(&error)),
         };
         let mtime = Time::from_seconds(meta.last_modified);
-        let completed = CompletedUpload { etag: meta.etag, size: meta.size, mtime };
+        let completed =
+            CompletedUpload { etag: meta.etag, size: meta.size, mtime, parts: Some(hash(&asked.parts)) };
         found.record.completed = Some(completed.clone());
         self.catalog.put_upload(&found.place, &found.record).await?;
         Ok(completed)
@@ -203,13 +271,7 @@ impl Core {
             self.catalog.branch(&asked.upload.repository, &asked.upload.branch).await?;
             return Ok(());
         }
-        let at = braid_types::RefExpression::parse(asked.upload.branch.as_str())?;
-        let path = &asked.upload.path;
-        let there = match self.catalog.stat(&asked.upload.repository, &at, path).await {
-            Ok(object) => Some(object.entry),
-            Err(error) if error.code() == Code::ObjectNotFound => None,
-            Err(error) => return Err(error),
-        };
+        let (path, there) = (&asked.upload.path, self.current(&asked.upload).await?);
         if condition.holds(there.as_ref()) {
             return Ok(());
         }
@@ -241,7 +303,7 @@ impl Core {
     }
 
     /// Aborts uploads older than the configured limit, and deletes the records of completed ones. Returns
-    /// their number.
+    /// their number. Also removes the notes on expired uploads of any kind.
     pub(crate) async fn end_old_multiparts(&self) -> Result<usize, Error> {
         let age = i64::try_from(self.settings.multipart_ttl.as_secs()).unwrap_or(i64::MAX);
         let before = Time::from_seconds(self.clock.now().seconds.saturating_sub(age));
@@ -252,6 +314,7 @@ impl Core {
                 Err(error) => tracing::warn!(path = %place.path, %error, "cannot abort an old upload"),
             }
         }
+        self.catalog.remove_expired_upload_notes().await?;
         Ok(ended)
     }
 }
@@ -275,13 +338,16 @@ impl Found {
         entry
     }
 
-    fn error(&self, error: &ObjectError) -> Error {
+    /// Returns the error for an upload that has ended in this way.
+    fn over(&self, how: &str) -> Error {
         let UploadPlace { path, upload, .. } = &self.place;
+        Error::new(Code::UploadNotFound, upload.as_str(), format!("the upload '{upload}' to '{path}' {how}"))
+    }
+
+    fn error(&self, error: &ObjectError) -> Error {
+        let path = &self.place.path;
         match error {
-            ObjectError::NoSuchUpload { .. } => {
-                let message = format!("the upload '{upload}' to '{path}' was completed or aborted");
-                Error::new(Code::UploadNotFound, upload.as_str(), message)
-            }
+            ObjectError::NoSuchUpload { .. } => self.over("was completed or aborted"),
             ObjectError::InvalidPart { rule, .. } => {
                 let message = format!("the upload to '{path}' cannot be completed with these parts: {rule}");
                 Error::new(Code::InvalidParts, path.as_str(), message)
@@ -303,9 +369,16 @@ fn entry(record: &UploadRecord, completed: &CompletedUpload) -> Entry {
     }
 }
 
+fn hash(parts: &[CompletedPart]) -> [u8; 32] {
+    parts
+        .iter()
+        .fold(IdentityHasher::new(), |hasher, part| hasher.int64(part.number.into()).string(&part.etag))
+        .finish()
+}
+
 /// Returns a placeholder for an upload that is not completed yet.
 fn not_yet() -> CompletedUpload {
-    CompletedUpload { etag: "none".to_owned(), size: 0, mtime: Time::default() }
+    CompletedUpload { etag: "none".to_owned(), size: 0, mtime: Time::default(), parts: None }
 }
 
 fn shown(place: UploadPlace, record: UploadRecord) -> MultipartUpload {

@@ -24,6 +24,7 @@ use braid_wire::proto::search_service_server::SearchServiceServer;
 use braid_wire::proto::server_service_server::ServerServiceServer;
 use braid_wire::proto::settings_service_server::SettingsServiceServer;
 use braid_wire::proto::{MAX_HEADER_BYTES, MAX_MESSAGE_BYTES, public_descriptors};
+use braid_wire::rpc::DirectChecksums;
 use tokio::net::TcpListener;
 use tonic::server::NamedService;
 use tonic::service::{Routes, RoutesBuilder};
@@ -104,7 +105,9 @@ impl Metadata {
     }
 
     /// Returns the bare services that in-process callers use most. Their writes need a principal.
-    pub fn direct(&self) -> Arc<impl ObjectService + CommitService + RefService + DirectLists> {
+    pub fn direct(
+        &self,
+    ) -> Arc<impl ObjectService + CommitService + RefService + DirectLists + DirectChecksums> {
         Arc::clone(&self.core)
     }
 

@@ -4,6 +4,7 @@ mod attributes;
 mod auth;
 mod cluster;
 mod commits;
+mod direct_checksums;
 mod direct_lists;
 mod feed;
 mod gc;

@@ -7,6 +7,7 @@ use braid_catalog::{Condition, RepositoryRecord, RequestContext, StagedChange, S
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits};
 use braid_wire::{DirectUpload, Link, LinkUpload, Object, Upload, UploadTarget};
+use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 use tonic::Request;
@@ -41,6 +42,9 @@ pub(crate) struct Checked {
     link: Link,
     address: String,
     data: Data,
+    /// The end of the intent's life. Inline data has none: to send it again is a new write.
+    expires: Option<Time>,
+    checksums: Bytes,
 }
 
 enum Data {
@@ -176,13 +180,42 @@ impl Core {
     ) -> Result<Vec<Object>, Error> {
         check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
         let (record, checked) = self.check_links(repository, branch, links).await?;
+        self.stage_links(&record, branch, checked, route, by).await
+    }
+
+    /// Stages one upload with the checksums of its data.
+    pub(crate) async fn link_upload_with(
+        &self,
+        asked: LinkUpload,
+        checksums: Bytes,
+        route: Route,
+        by: &RequestContext,
+    ) -> Result<Object, Error> {
+        let (record, mut checked) =
+            self.check_links(&asked.repository, &asked.branch, vec![asked.link]).await?;
+        checked[0].checksums = checksums;
+        Ok(self.stage_links(&record, &asked.branch, checked, route, by).await?.remove(0))
+    }
+
+    async fn stage_links(
+        &self,
+        record: &RepositoryRecord,
+        branch: &BranchName,
+        checked: Vec<Checked>,
+        route: Route,
+        by: &RequestContext,
+    ) -> Result<Vec<Object>, Error> {
         let operations: Vec<StagedOperation> = if route == Route::Direct {
             let now = self.clock.now().whole_seconds();
-            checked.into_iter().map(|checked| checked.into_put(now)).collect::<Result<_, _>>()?
+            // The intent stays in this process, which links it under one request id.
+            checked
+                .into_iter()
+                .map(|checked| Checked { expires: None, ..checked }.into_put(now))
+                .collect::<Result<_, _>>()?
         } else {
             stream::iter(checked).map(uploaded).buffered(PARALLEL_HEADS).try_collect().await?
         };
-        self.catalog.stage_in(&record, branch, &operations, by).await?;
+        self.catalog.stage_in(record, branch, &operations, by).await?;
         Ok(operations
             .into_iter()
             .filter_map(|operation| staged(operation, &record.storage_namespace))
@@ -249,15 +282,15 @@ impl Core {
         branch: &BranchName,
         link: Link,
     ) -> Result<Checked, Error> {
-        let (address, data) = match inline::data(&link.intent) {
+        let (address, data, expires) = match inline::data(&link.intent) {
             Some(data) => {
                 check_inline(repository, &link, &data)?;
-                (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()))
+                (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()), None)
             }
             None => self.check_intent(repository, branch, &link)?,
         };
         condition(&link)?;
-        let checked = Checked { link, address, data };
+        let checked = Checked { link, address, data, expires, checksums: Bytes::new() };
         checked.entry(Time::default()).check(checked.link.path.as_str())?;
         Ok(checked)
     }
@@ -267,7 +300,7 @@ impl Core {
         repository: &RepositoryRecord,
         branch: &BranchName,
         link: &Link,
-    ) -> Result<(String, Data), Error> {
+    ) -> Result<(String, Data, Option<Time>), Error> {
         let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
         let intent = self.intents.check(&link.intent, &place, self.clock.now())?;
         if !intent.content_type.is_empty() && link.content_type != intent.content_type {
@@ -279,14 +312,15 @@ impl Core {
         }
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let location = self.namespaces.locate_upload(&namespace, &intent.address)?;
-        Ok((intent.address, Data::Stored(location)))
+        Ok((intent.address, Data::Stored(location), Some(intent.expires)))
     }
 }
 
 impl Checked {
     fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
         let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
-        Ok(StagedOperation::Put { path: self.link.path, entry, condition })
+        let Self { link, checksums, expires, .. } = self;
+        Ok(StagedOperation::Link { path: link.path, entry, checksums, expires, condition })
     }
 
     fn entry(&self, mtime: Time) -> Entry {
@@ -387,10 +421,13 @@ fn linked(change: &StagedChange) -> Object {
 
 pub(crate) fn staged(operation: StagedOperation, namespace: &str) -> Option<Object> {
     match operation {
-        StagedOperation::Put { path, entry, .. } => Some(Object::resolved(path, entry, namespace)),
+        StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
+            Some(Object::resolved(path, entry, namespace))
+        }
         StagedOperation::Delete { .. }
         | StagedOperation::Move { .. }
         | StagedOperation::Copy { .. }
+        | StagedOperation::CopyData { .. }
         | StagedOperation::Edit { .. } => None,
     }
 }

@@ -26,6 +26,7 @@ pub(super) enum Table {
     Staging = b's',
     Tag = b't',
     Pull = b'u',
+    UploadNote = b'v',
     RefChange = b'w',
     GcRun = b'x',
     PendingChanges = b'y',

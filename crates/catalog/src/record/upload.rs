@@ -4,6 +4,8 @@
 //! The row proves that the upload was requested, and records its completion. It stays, marked as completed,
 //! until the completion can no longer be retried.
 
+pub(crate) mod note;
+
 use std::collections::BTreeMap;
 
 use braid_kv::KeyRange;
@@ -42,6 +44,8 @@ pub struct UploadRecord {
     pub metadata: BTreeMap<String, String>,
     /// Its start time.
     pub started: Time,
+    /// The checksums that the S3 API was asked to keep, as it encodes them; empty for none.
+    pub checksums: Bytes,
     /// The resulting object; `None` while it accepts parts.
     pub completed: Option<CompletedUpload>,
 }
@@ -55,6 +59,8 @@ pub struct CompletedUpload {
     pub size: u64,
     /// The completion time.
     pub mtime: Time,
+    /// A hash of the list of its parts. Versions that leave no note of a link do not write it.
+    pub parts: Option<[u8; 32]>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -71,6 +77,8 @@ struct StoredUpload {
     started: Option<StoredTime>,
     #[prost(message, optional, tag = "6")]
     completed: Option<StoredCompleted>,
+    #[prost(bytes = "bytes", tag = "7")]
+    checksums: Bytes,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -81,6 +89,8 @@ struct StoredCompleted {
     size: u64,
     #[prost(message, optional, tag = "3")]
     mtime: Option<StoredTime>,
+    #[prost(bytes = "vec", tag = "4")]
+    parts: Vec<u8>,
 }
 
 impl UploadRecord {
@@ -89,6 +99,7 @@ impl UploadRecord {
             etag: completed.etag.clone(),
             size: completed.size,
             mtime: Some(completed.mtime.into()),
+            parts: completed.parts.map(Vec::from).unwrap_or_default(),
         });
         value::encode(&StoredUpload {
             namespace: self.namespace.clone(),
@@ -96,6 +107,7 @@ impl UploadRecord {
             content_type: self.content_type.clone(),
             metadata: self.metadata.clone(),
             started: Some(self.started.into()),
+            checksums: self.checksums.clone(),
             completed,
         })
     }
@@ -106,6 +118,7 @@ impl UploadRecord {
             etag: completed.etag,
             size: completed.size,
             mtime: value::time(completed.mtime),
+            parts: completed.parts.try_into().ok(),
         });
         Ok(Self {
             namespace: stored.namespace,
@@ -113,6 +126,7 @@ impl UploadRecord {
             content_type: stored.content_type,
             metadata: stored.metadata,
             started: value::time(stored.started),
+            checksums: stored.checksums,
             completed,
         })
     }
@@ -174,18 +188,19 @@ mod tests {
     proptest! {
         #[test]
         fn uploads_round_trip(
-            id: [u8; 16], path in ".{1,20}", upload in "[a-zA-Z0-9._-]{1,30}", size: u64, done: bool,
+            id: [u8; 16], path in ".{1,20}", upload in "[a-zA-Z0-9._-]{1,30}", size: u64, done: bool, parts: Option<[u8; 32]>,
             metadata in proptest::collection::btree_map(".{0,8}", ".{0,8}", 0..3),
         ) {
             let (repository, branch) = (RepositoryId::from_bytes(id), BranchName::new("main").unwrap());
             let mtime = Time::from_seconds(7);
-            let completed = done.then(|| CompletedUpload { etag: "e-1".to_owned(), size, mtime });
+            let completed = done.then(|| CompletedUpload { etag: "e-1".to_owned(), size, mtime, parts });
             let record = UploadRecord {
                 namespace: "s3://lake".to_owned(),
                 address: "data/1".to_owned(),
                 content_type: "text/plain".to_owned(),
                 metadata,
                 started: mtime,
+                checksums: Bytes::from_static(b"sums"),
                 completed,
             };
             prop_assert_eq!(UploadRecord::decode(&record.encode()).unwrap(), record);

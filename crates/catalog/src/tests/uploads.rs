@@ -13,6 +13,7 @@ pub(super) fn record(started: Time) -> UploadRecord {
         content_type: "text/plain".to_owned(),
         metadata: BTreeMap::new(),
         started,
+        checksums: bytes::Bytes::new(),
         completed: None,
     }
 }
@@ -64,7 +65,8 @@ async fn uploads_are_listed_by_path_and_id_from_anywhere() {
 async fn a_completed_upload_is_found_but_not_listed() {
     let lake = Lake::new().await;
     let place = begin(&lake, "main", "a", "1").await;
-    let completed = CompletedUpload { etag: "e-1".to_owned(), size: 5, mtime: Time::from_seconds(3) };
+    let completed =
+        CompletedUpload { etag: "e-1".to_owned(), size: 5, mtime: Time::from_seconds(3), parts: None };
     let record = UploadRecord { completed: Some(completed), ..record(lake.catalog.now()) };
     lake.catalog.put_upload(&place, &record).await.unwrap();
     assert_eq!(lake.catalog.upload(&place).await.unwrap(), record);

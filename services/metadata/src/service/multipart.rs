@@ -3,6 +3,7 @@
 use braid_catalog::RequestContext;
 use braid_wire::proto::multipart_service_server::MultipartService;
 use braid_wire::{self as wire, proto};
+use bytes::Bytes;
 use tonic::{Request, async_trait};
 
 use super::Core;
@@ -11,7 +12,7 @@ use crate::caller::Caller;
 use crate::stream::fitting;
 
 /// Returns the repository of an upload address.
-fn repository(upload: &Option<proto::UploadAddress>) -> &str {
+pub(super) fn repository(upload: &Option<proto::UploadAddress>) -> &str {
     upload.as_ref().map_or("", |upload| upload.repository.as_str())
 }
 
@@ -22,7 +23,7 @@ impl MultipartService for Core {
         request: Request<proto::CreateMultipartUploadRequest>,
     ) -> Answer<proto::MultipartUpload> {
         let span = span!("grpc.multipart.create_multipart_upload", request.get_ref().repository);
-        self.calls.read(span, request, |asked| self.create_multipart(asked)).await
+        self.calls.read(span, request, |asked| self.create_multipart(asked, Bytes::new())).await
     }
 
     async fn get_multipart_upload(
@@ -30,7 +31,8 @@ impl MultipartService for Core {
         request: Request<proto::GetMultipartUploadRequest>,
     ) -> Answer<proto::MultipartUpload> {
         let span = span!("grpc.multipart.get_multipart_upload", repository(&request.get_ref().upload));
-        let answer = |asked: wire::GetMultipartUpload| self.multipart(asked.upload);
+        let answer =
+            |asked: wire::GetMultipartUpload| async move { Ok(self.multipart(asked.upload).await?.0) };
         self.calls.read(span, request, answer).await
     }
 
@@ -74,7 +76,7 @@ impl MultipartService for Core {
     ) -> Answer<proto::Object> {
         let span = span!("grpc.multipart.complete_multipart_upload", repository(&request.get_ref().upload));
         let answer = |asked: wire::CompleteMultipartUpload, by: RequestContext| async move {
-            self.complete_multipart(asked, &by).await
+            self.complete_multipart(asked, Bytes::new(), &by).await
         };
         self.calls.write(span, request, answer).await
     }

@@ -6,7 +6,7 @@ use braid_client::{
     MultipartUpload, PartTarget, SetBranchProtection, UploadAddress,
 };
 use braid_objects::{ObjectStore, PartPlace, Transfers};
-use braid_types::{Code, RequestId};
+use braid_types::{Code, RequestId, Time};
 use bytes::Bytes;
 
 use super::support::*;
@@ -115,6 +115,46 @@ async fn completing_again_under_the_same_id_answers_as_the_first_did() {
     node.write(&client, &main_branch(), "a", "newer").await;
     assert_eq!(client.complete_multipart_upload_as(&id, request).await.unwrap(), first);
     assert_eq!(entry(&client, "main", "a").await.size, 5, "what came later stays");
+}
+
+#[tokio::test]
+async fn a_repeated_completion_never_overwrites_what_came_later() {
+    let (node, client) = Node::with_lake().await;
+    let service = metadata(&node.installation, Settings::default()).await;
+    let (upload, address) = begin(&client, "a").await;
+    let other = complete(address.clone(), vec![put_part(&node, &upload, 2, "other").await]);
+    let request = complete(address, vec![put_part(&node, &upload, 1, "abc").await]);
+    let id = RequestId::new("complete-a").unwrap();
+    let first = client.complete_multipart_upload_as(&id, request.clone()).await.unwrap();
+    assert_eq!(client.complete_multipart_upload(request.clone()).await.unwrap(), first);
+    assert_eq!(code(client.complete_multipart_upload(other).await), Code::UploadNotFound);
+    node.write(&client, &main_branch(), "a", "newer").await;
+    assert_eq!(code(client.complete_multipart_upload(request.clone()).await), Code::UploadNotFound);
+    node.installation.clock.advance(Duration::from_secs(25 * 3600));
+    service.core.end_old_multiparts().await.unwrap();
+    assert_eq!(code(client.complete_multipart_upload_as(&id, request.clone()).await), Code::UploadNotFound);
+    node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
+    assert_eq!(service.core.catalog.remove_expired_upload_notes().await.unwrap(), 2);
+    assert_eq!(code(client.complete_multipart_upload(request).await), Code::UploadNotFound);
+    assert_eq!(entry(&client, "main", "a").await.size, 5);
+}
+
+#[tokio::test]
+async fn an_upload_that_was_completed_without_a_note_is_not_staged_again() {
+    let (node, client) = Node::with_lake().await;
+    let catalog = metadata(&node.installation, Settings::default()).await.core.catalog.clone();
+    let (upload, address) = begin(&client, "a").await;
+    let request = complete(address, vec![put_part(&node, &upload, 1, "abc").await]);
+    let first = client.complete_multipart_upload(request.clone()).await.unwrap();
+    let (place, mut record) = catalog.uploads_before(Time::from_seconds(i64::MAX)).await.unwrap().remove(0);
+    record.completed.as_mut().unwrap().parts = None;
+    // Notes are found by the time of the upload.
+    record.started = record.started.plus(Duration::from_secs(3600));
+    catalog.put_upload(&place, &record).await.unwrap();
+    assert_eq!(client.complete_multipart_upload(request.clone()).await.unwrap(), first);
+    node.write(&client, &main_branch(), "a", "newer").await;
+    assert_eq!(code(client.complete_multipart_upload(request).await), Code::UploadNotFound);
+    assert_eq!(entry(&client, "main", "a").await.size, 5);
 }
 
 #[tokio::test]

@@ -162,3 +162,75 @@ async fn no_upload_is_given_out_for_a_place_that_is_not_there() {
     let no_repository = client.create_upload(&repository("pond"), &main_branch(), target("a")).await;
     assert_eq!(code(no_repository), Code::RepositoryNotFound);
 }
+
+#[tokio::test]
+async fn a_repeated_link_never_overwrites_what_came_later() {
+    let (node, client) = Node::with_lake().await;
+    let (lake, main) = (lake(), main_branch());
+    let link = node.uploaded(&client, &main, "a", "old").await;
+    let again = || client.link_upload(&lake, &main, link.clone());
+    let first = again().await.unwrap();
+    commit(&client, &main, "first").await.unwrap();
+    assert_eq!(again().await.unwrap(), first);
+    client
+        .set_object_metadata(&lake, &main, &path("a"), [("k".into(), "later".into())].into())
+        .await
+        .unwrap();
+    again().await.unwrap();
+    assert_eq!(entry(&client, "main", "a").await.metadata["k"], "later");
+    let meant = braid_client::Link { metadata: [("k".into(), "meant".into())].into(), ..link.clone() };
+    client.link_upload(&lake, &main, meant).await.unwrap();
+    assert_eq!(entry(&client, "main", "a").await.metadata["k"], "meant");
+
+    node.write(&client, &main, "a", "newer").await;
+    assert_eq!(code(again().await), Code::UploadNotFound);
+    commit(&client, &main, "newer").await.unwrap();
+    assert_eq!(code(client.link_uploads(&lake, &main, vec![link.clone()]).await), Code::UploadNotFound);
+    let operation = braid_client::Operation::Put(link.clone());
+    let operations =
+        vec![braid_client::ApplyOperation { repository: lake.clone(), branch: main.clone(), operation }];
+    let apply = braid_client::Apply { preconditions: Vec::new(), operations };
+    assert_eq!(code(client.apply(apply).await), Code::UploadNotFound);
+    assert_eq!(entry(&client, "main", "a").await.size, 5);
+    client.delete_object(&lake, &main, &path("a")).await.unwrap();
+    assert_eq!(code(again().await), Code::UploadNotFound);
+    assert!(paths(&client, "main").await.is_empty());
+}
+
+#[tokio::test]
+async fn data_is_shared_only_with_the_version_that_the_caller_has_seen() {
+    let (node, remote) = Node::with_lake().await;
+    let service = metadata(&node.installation, crate::Settings::default()).await;
+    let principal = braid_auth::Principal { user: "ada".to_owned(), key_id: "K".to_owned() };
+    let client = remote.with_extension(principal).keeping_checksums(service.core.clone());
+    node.write(&remote, &main_branch(), "a", "old").await;
+    let stat =
+        async |at: &str| client.stat_with_checksums(&lake(), &reference("main"), &path(at)).await.unwrap();
+    let copy = |generation| {
+        let request = braid_client::CopyObject {
+            repository: lake(),
+            reference: reference("main"),
+            source: path("a"),
+            branch: main_branch(),
+            path: path("b"),
+            metadata: None,
+            if_absent: false,
+            if_etag: None,
+            if_generation: None,
+        };
+        client.copy_data(request, generation, "text/csv".into(), "sums".into())
+    };
+    let (source, _) = stat("a").await;
+    copy(source.generation).await.unwrap();
+    let (copied, checksums) = stat("b").await;
+    assert_eq!(
+        (copied.entry.address, &*copied.entry.content_type, &*checksums),
+        (source.entry.address, "text/csv", &b"sums"[..])
+    );
+    node.write(&remote, &main_branch(), "a", "newer").await;
+    assert_eq!(code(copy(source.generation).await), Code::PreconditionFailed);
+    assert_eq!(
+        code(remote.stat_with_checksums(&lake(), &reference("main"), &path("a")).await),
+        Code::InvalidArgument
+    );
+}

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use braid_kv::{Snapshot, prefetch_snapshot};
+use braid_tree::Record;
 use braid_types::{Code, Commit, CommitId, Error, ObjectPath, RefExpression, RepositoryName, Result};
+use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::commits::RepositoryCommits;
@@ -25,6 +27,28 @@ impl Context {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<Object> {
+        let (record, namespace) = self.record_at(repository, reference, path).await?;
+        Object::from_record(&record, &namespace)
+    }
+
+    /// As [`stat`](Self::stat), with the object's [checksums](braid_tree::Value::checksums).
+    pub async fn stat_with_checksums(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &ObjectPath,
+    ) -> Result<(Object, Bytes)> {
+        let (record, namespace) = self.record_at(repository, reference, path).await?;
+        Ok((Object::from_record(&record, &namespace)?, Bytes::copy_from_slice(record.value.checksums())))
+    }
+
+    /// Returns the record at `path`, and the repository's storage namespace.
+    async fn record_at(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &ObjectPath,
+    ) -> Result<(Record, Arc<str>)> {
         let mut snapshot = self.snapshot().await?;
         if snapshot.is_remote()
             && let Some(keys) = self.hints().reads(repository, reference, path)
@@ -39,7 +63,7 @@ impl Context {
                 format!("there is no object '{path}' at '{reference}' of repository '{}'", repository.name);
             Error::new(Code::ObjectNotFound, path.as_str(), message)
         })?;
-        Object::from_record(&record, &repository.storage_namespace)
+        Ok((record, repository.storage_namespace))
     }
 
     /// Returns the objects at `paths`, in order and from one snapshot; `None` for a missing object.

@@ -1,11 +1,12 @@
-//! Records of multipart uploads. The parts are in the object store, which this module does not access.
+//! Records of multipart uploads, and notes on uploads. The parts are in the object store, which this module does not access.
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{BranchName, Code, Error, RepositoryId, Result, Time};
+use bytes::Bytes;
 
-use crate::attempt::{finish, retry};
+use crate::attempt::{finish, repeatable, retry};
 use crate::context::Context;
-use crate::record::upload::{self, UploadPlace, UploadRecord};
+use crate::record::upload::{self, UploadPlace, UploadRecord, note};
 
 /// Number of rows read at once.
 const BATCH: usize = 1000;
@@ -100,6 +101,55 @@ impl Context {
             }
         }
         Ok(found)
+    }
+
+    /// Keeps the checksums of a part, given by number and entity tag, until its upload to `address` expires.
+    pub async fn note_part(
+        &self,
+        repository: &RepositoryId,
+        address: &str,
+        expires: Time,
+        part: (u32, &str),
+        checksums: &[u8],
+    ) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            txn.put(note::part_key(expires, repository, address, part), note::encode(checksums));
+            repeatable(finish(txn, address).await)
+        })
+        .await
+    }
+
+    /// Returns what [`note_part`](Self::note_part) has kept of each of these parts; empty if nothing.
+    pub async fn noted_parts(
+        &self,
+        repository: &RepositoryId,
+        address: &str,
+        expires: Time,
+        parts: &[(u32, &str)],
+    ) -> Result<Vec<Bytes>> {
+        let keys: Vec<_> =
+            parts.iter().map(|part| note::part_key(expires, repository, address, *part)).collect();
+        let rows = self.snapshot().await?.get_many(&keys).await?;
+        rows.into_iter().map(|row| row.map_or(Ok(Bytes::new()), |row| note::decode(&row))).collect()
+    }
+
+    /// Removes the notes on uploads that have expired, and returns their number. Stops if another node is doing the same.
+    pub async fn remove_expired_upload_notes(&self) -> Result<usize> {
+        let (mut range, mut removed) = (note::expired_range(self.now()), 0);
+        loop {
+            let rows = self.snapshot().await?.scan(&range, ScanOptions::first(BATCH)).await?;
+            let Some((last, _)) = rows.last() else { return Ok(removed) };
+            range = range.after(last);
+            let mut txn = self.begin().await?;
+            rows.iter().for_each(|(key, _)| txn.delete(key.clone()));
+            if !finish(txn, "notes on uploads").await?.is_done() {
+                return Ok(removed);
+            }
+            removed += rows.len();
+            // Reads of the embedded store never wait, so calls on this thread would.
+            tokio::task::yield_now().await;
+        }
     }
 
     /// Removes the record of an upload.

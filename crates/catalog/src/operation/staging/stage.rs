@@ -14,11 +14,13 @@ use std::sync::Arc;
 
 use braid_types::{
     AttributeEdit, BranchName, Entry, Error, ObjectPath, RefExpression, RepositoryId, RepositoryName, Result,
-    limits,
+    Time, limits,
 };
+use bytes::Bytes;
 
 use crate::branch_address::BranchAddress;
 use crate::record::RepositoryRecord;
+use crate::record::upload::note;
 use crate::request_context::RequestContext;
 
 pub use condition::Condition;
@@ -37,6 +39,20 @@ pub enum StagedOperation {
         path: ObjectPath,
         /// The new entry.
         entry: Entry,
+        /// The condition on the path.
+        condition: Condition,
+    },
+    /// Maps a path to the entry of an upload, which takes effect once. While the path has this upload, linking it again changes
+    /// nothing, unless the entry differs from that of the last link. Once the path has another object or none, it is refused.
+    Link {
+        /// The path.
+        path: ObjectPath,
+        /// The new entry.
+        entry: Entry,
+        /// The [checksums](braid_tree::Value::checksums) of its data.
+        checksums: Bytes,
+        /// The time until which the upload can be linked; the same in each link of it. `None` if no caller can link it again.
+        expires: Option<Time>,
         /// The condition on the path.
         condition: Condition,
     },
@@ -67,6 +83,25 @@ pub enum StagedOperation {
         /// The condition on the destination path.
         condition: Condition,
     },
+    /// As `Copy`, for one version of the source. The copy has nothing of the source but its data.
+    CopyData {
+        /// The source.
+        source: CopySource,
+        /// The [generation](Entry::generation) that the source must have.
+        generation: u64,
+        /// The destination path.
+        path: ObjectPath,
+        /// MIME type of the copy; may be empty.
+        content_type: String,
+        /// User metadata of the copy.
+        metadata: BTreeMap<String, String>,
+        /// The [checksums](braid_tree::Value::checksums) of the data.
+        checksums: Bytes,
+        /// The time of the copy.
+        mtime: Time,
+        /// The condition on the destination path.
+        condition: Condition,
+    },
     /// Edits the attributes of an object. The result is the same as for a copy.
     Edit {
         /// The path.
@@ -78,6 +113,14 @@ pub enum StagedOperation {
         /// The condition on the path.
         condition: Condition,
     },
+}
+
+impl StagedOperation {
+    /// Returns the key of the note that an upload was linked, for an operation that needs one.
+    fn note_key(&self, repository: &RepositoryId) -> Option<Bytes> {
+        let Self::Link { entry, expires: Some(expires), .. } = self else { return None };
+        Some(note::linked_key(*expires, repository, &entry.address))
+    }
 }
 
 /// The source of a copy, in the same repository.

@@ -12,6 +12,7 @@ use super::path_states::PathStates;
 use super::sources::{Committed, Source};
 use super::{Applied, Condition, CopySource, StagedOperation};
 use crate::record::path_change::PathState;
+use crate::record::upload::note;
 
 /// One path of one branch, before and after.
 #[derive(Debug, PartialEq, Eq)]
@@ -32,6 +33,8 @@ pub(super) struct Decision {
     pub(super) steps: Vec<Step>,
     /// Branches and paths that the job depends on but might not write.
     pub(super) relied: Vec<(usize, Bytes)>,
+    /// The notes on the uploads that are linked, with their keys.
+    pub(super) notes: Vec<(Bytes, Bytes)>,
     /// Total size of the entries copied so far, in bytes.
     copied_bytes: usize,
 }
@@ -41,19 +44,26 @@ struct Deciding<'a> {
     path_states: &'a [PathStates],
     job: &'a Job,
     committed: &'a Committed,
+    notes: &'a HashMap<Bytes, Bytes>,
     /// By branch and path.
     changed: Vec<HashMap<&'a [u8], PathState>>,
     decision: Decision,
 }
 
 /// Decides `job`. Preconditions see the state before the job; each operation's condition sees the effects of
-/// earlier operations. `committed` holds the copy sources that are not staged.
+/// earlier operations. `committed` holds the copy sources that are not staged, and `notes` those of its uploads that were linked before.
 ///
 /// # Errors
 /// [`Code::PreconditionFailed`] names the first path whose condition does not hold, the operation and the rule.
-pub(super) fn decide(path_states: &[PathStates], committed: &Committed, job: &Job) -> Result<Decision> {
+pub(super) fn decide(
+    path_states: &[PathStates],
+    committed: &Committed,
+    notes: &HashMap<Bytes, Bytes>,
+    job: &Job,
+) -> Result<Decision> {
     let changed = vec![HashMap::new(); path_states.len()];
-    let mut deciding = Deciding { path_states, job, committed, changed, decision: Decision::default() };
+    let mut deciding =
+        Deciding { path_states, job, committed, notes, changed, decision: Decision::default() };
     for (index, placed) in job.preconditions.iter().enumerate() {
         let what = ("precondition", index, job.preconditions.len());
         deciding.demand(placed.on, &placed.what.path, &placed.what.condition, what)?;
@@ -76,6 +86,11 @@ impl<'a> Deciding<'a> {
             StagedOperation::Put { path, entry, condition } => {
                 self.demand(on, path, condition, what)?;
                 self.change(on, path, PathState::Put(Value::of(entry)));
+                Ok(Applied::Put)
+            }
+            StagedOperation::Link { path, entry, checksums, condition, .. } => {
+                self.demand(on, path, condition, what)?;
+                self.link(on, path, entry, checksums, self.job.note_key(what.1))?;
                 Ok(Applied::Put)
             }
             StagedOperation::Delete { path, condition } => {
@@ -104,14 +119,70 @@ impl<'a> Deciding<'a> {
                     None => value,
                     Some(metadata) => {
                         entry.metadata.clone_from(metadata);
-                        Value::of(&entry)
+                        Value::with_checksums(&entry, value.checksums())
                     }
                 };
                 self.weigh(path, &value)?;
                 self.change(on, path, PathState::Put(value));
                 Ok(Applied::Copied(entry))
             }
+            StagedOperation::CopyData {
+                source,
+                generation,
+                path,
+                content_type,
+                metadata,
+                checksums,
+                mtime,
+                condition,
+            } => {
+                let found = self.copied_version(source, *generation, what.1)?;
+                self.demand(on, path, condition, what)?;
+                let entry = Entry {
+                    content_type: content_type.clone(),
+                    metadata: metadata.clone(),
+                    mtime: *mtime,
+                    ..found
+                };
+                entry.check(path.as_str())?;
+                let value = Value::with_checksums(&entry, checksums);
+                self.weigh(path, &value)?;
+                self.change(on, path, PathState::Put(value));
+                Ok(Applied::Copied(entry))
+            }
         }
+    }
+
+    /// Stages an upload, unless its note shows that this was done before.
+    fn link(
+        &mut self,
+        on: usize,
+        path: &'a ObjectPath,
+        entry: &Entry,
+        checksums: &[u8],
+        note_key: Option<Bytes>,
+    ) -> Result<()> {
+        let value = Value::with_checksums(entry, checksums);
+        if let Some(linked) = note_key.as_ref().and_then(|key| self.notes.get(key)) {
+            let place = self.job.place(on, path);
+            let found = self.value(on, path).map(Value::entry_view).transpose();
+            if found
+                .map_err(|error| unreadable(&place, &error))?
+                .is_none_or(|found| found.address != entry.address)
+            {
+                let message = format!(
+                    "this upload was staged at {place} before, and has been replaced or removed: upload again"
+                );
+                return Err(Error::new(Code::UploadNotFound, path.as_str(), message));
+            }
+            if note::decode(linked)? == value.identity() {
+                self.rely(on, path);
+                return Ok(());
+            }
+        }
+        self.decision.notes.extend(note_key.map(|key| (key, note::encode(value.identity()))));
+        self.change(on, path, PathState::Put(value));
+        Ok(())
     }
 
     fn edit(
@@ -129,7 +200,8 @@ impl<'a> Deciding<'a> {
         })?;
         edit.apply(&mut entry.metadata);
         check_metadata(path.as_str(), &entry.metadata)?;
-        let value = Value::of(&entry);
+        let value =
+            Value::with_checksums(&entry, self.value(on, path).map(Value::checksums).unwrap_or_default());
         self.weigh(path, &value)?;
         if found.as_ref() == Some(&entry) {
             self.rely(on, path);
@@ -181,6 +253,17 @@ impl<'a> Deciding<'a> {
             };
             Error::new(Code::ObjectNotFound, path.as_str(), message)
         })
+    }
+
+    /// Returns the source entry of the copy with this index, if it has this generation.
+    fn copied_version(&mut self, source: &'a CopySource, generation: u64, index: usize) -> Result<Entry> {
+        let place = format!("'{}'", source.path);
+        let entry = self.copied(source, index)?.entry().map_err(|error| unreadable(&place, &error))?;
+        if entry.generation() == generation {
+            return Ok(entry);
+        }
+        let message = format!("{place} was replaced while it was being copied: try again");
+        Err(Error::new(Code::PreconditionFailed, source.path.as_str(), message))
     }
 
     fn weigh(&mut self, path: &ObjectPath, value: &Value) -> Result<()> {

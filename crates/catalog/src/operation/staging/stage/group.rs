@@ -215,10 +215,18 @@ impl Drop for TaskGuard {
 
 /// Estimates the bytes that a job writes for its paths and entries.
 fn weight(job: &Job) -> usize {
+    let pairs = |metadata: &BTreeMap<String, String>| -> usize {
+        metadata.iter().map(|(key, value)| key.len() + value.len()).sum()
+    };
     let one = |operation: &StagedOperation| match operation {
         StagedOperation::Put { path, entry, .. } => {
-            let metadata: usize = entry.metadata.iter().map(|(key, value)| key.len() + value.len()).sum();
-            path.as_str().len() + entry.address.len() + metadata
+            path.as_str().len() + entry.address.len() + pairs(&entry.metadata)
+        }
+        StagedOperation::Link { path, entry, checksums, .. } => {
+            path.as_str().len() + entry.address.len() + pairs(&entry.metadata) + checksums.len()
+        }
+        StagedOperation::CopyData { path, metadata, checksums, .. } => {
+            path.as_str().len() + MOVED_ENTRY_BYTES + pairs(metadata) + checksums.len()
         }
         StagedOperation::Delete { path, .. } => path.as_str().len(),
         StagedOperation::Edit { path, edit, .. } => {
@@ -228,8 +236,7 @@ fn weight(job: &Job) -> usize {
             source.as_str().len() + destination.as_str().len() + MOVED_ENTRY_BYTES
         }
         StagedOperation::Copy { path, metadata, .. } => {
-            let metadata = metadata.iter().flatten().map(|(key, value)| key.len() + value.len());
-            path.as_str().len() + MOVED_ENTRY_BYTES + metadata.sum::<usize>()
+            path.as_str().len() + MOVED_ENTRY_BYTES + metadata.as_ref().map_or(0, pairs)
         }
     };
     job.operations.iter().map(|placed| one(&placed.what)).sum()

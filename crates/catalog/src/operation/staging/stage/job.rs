@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use braid_tree::Value;
 use braid_types::{Code, Error, IdentityHasher, ObjectPath, RepositoryId, Result, check_metadata, limits};
+use bytes::Bytes;
 
 use super::sources::Source;
 use super::{Applied, Condition, StagedOperation};
@@ -106,6 +107,12 @@ impl Job {
         self.by.with_fingerprint(self.fingerprint)
     }
 
+    /// Returns the key of the note that the operation with this index needs. Links are always pinned to a repository.
+    pub(super) fn note_key(&self, index: usize) -> Option<Bytes> {
+        let placed = &self.operations[index];
+        placed.what.note_key(self.pins[placed.on].as_ref()?)
+    }
+
     /// Returns the request's context.
     pub(crate) fn by(&self) -> &RequestContext {
         &self.by
@@ -139,11 +146,13 @@ impl Job {
         };
         let mut copies = copies.iter();
         let mut one = |(index, placed): (usize, &OnBranch<StagedOperation>)| match &placed.what {
-            StagedOperation::Put { .. } => Ok(Applied::Put),
+            StagedOperation::Put { .. } | StagedOperation::Link { .. } => Ok(Applied::Put),
             StagedOperation::Move { .. } => Ok(Applied::Moved),
             StagedOperation::Delete { .. } if existed.get(index) == Some(&false) => Ok(Applied::Missing),
             StagedOperation::Delete { .. } => Ok(Applied::Deleted),
-            StagedOperation::Copy { path, .. } | StagedOperation::Edit { path, .. } => {
+            StagedOperation::Copy { path, .. }
+            | StagedOperation::CopyData { path, .. }
+            | StagedOperation::Edit { path, .. } => {
                 let entry = copies.next().map(Value::entry).and_then(std::result::Result::ok);
                 entry.map(Applied::Copied).ok_or_else(|| {
                     let message = format!("the stored response does not record what was copied to '{path}'");
@@ -179,9 +188,12 @@ fn check<'a>(
     }
     for operation in each {
         match operation {
-            StagedOperation::Put { path, entry, .. } => entry.check(path.as_str())?,
+            StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
+                entry.check(path.as_str())?
+            }
             StagedOperation::Edit { edit, .. } => edit.check()?,
-            StagedOperation::Copy { path, metadata: Some(metadata), .. } => {
+            StagedOperation::Copy { path, metadata: Some(metadata), .. }
+            | StagedOperation::CopyData { path, metadata, .. } => {
                 check_metadata(path.as_str(), metadata)?;
             }
             StagedOperation::Copy { .. } | StagedOperation::Delete { .. } | StagedOperation::Move { .. } => {}
@@ -192,7 +204,8 @@ fn check<'a>(
 
 fn operation_identity(hasher: IdentityHasher, operation: &StagedOperation) -> IdentityHasher {
     match operation {
-        StagedOperation::Put { path, entry, condition } => {
+        StagedOperation::Put { path, entry, condition }
+        | StagedOperation::Link { path, entry, condition, .. } => {
             let hasher = hasher.string(path.as_str()).object(&entry.identity()).string(&entry.address);
             condition_identity(hasher, condition)
         }
@@ -209,6 +222,11 @@ fn operation_identity(hasher: IdentityHasher, operation: &StagedOperation) -> Id
         StagedOperation::Move { source, destination, overwrite } => {
             let paths = [source.as_str(), destination.as_str()];
             hasher.string("move").strings(&paths).int64(i64::from(*overwrite))
+        }
+        // The time differs between retries, so it is not hashed.
+        StagedOperation::CopyData { generation, path, content_type, metadata, condition, .. } => {
+            let hasher = hasher.strings(&["copy data", path.as_str(), content_type]);
+            condition_identity(hasher.bytes(&generation.to_be_bytes()).map(metadata), condition)
         }
         StagedOperation::Copy { source, path, metadata, condition } => {
             let reference = source.reference.as_ref().map_or("", |reference| reference.text());

@@ -54,17 +54,19 @@ pub(super) struct ReadSet {
     pub(super) all: BTreeSet<Bytes>,
     /// The paths whose values are needed.
     values: BTreeSet<Bytes>,
+    /// The key of each link's note, and its path. The value is needed if the note exists.
+    pub(super) links: Vec<(Bytes, Bytes)>,
 }
 
-/// Reads the paths of each branch together with the rows under `keys`. Ranges are opened only for deletes and
-/// preconditions on paths that no layer mentions.
+/// Reads the paths of each branch together with the rows under `keys`, and returns the rows that exist. Ranges are opened only
+/// for deletes, preconditions and repeated links on paths that no layer mentions.
 pub(super) async fn read_path_states(
     context: &Context,
     reads: &dyn Reads,
     branches: &[StagingBranch],
     asked: &[ReadSet],
     keys: Vec<Bytes>,
-) -> Result<(Vec<PathStates>, Vec<Option<Bytes>>)> {
+) -> Result<(Vec<PathStates>, HashMap<Bytes, Bytes>)> {
     let known = keys.len();
     let mut wanted = keys;
     let traces: Vec<Vec<Trace>> =
@@ -72,6 +74,8 @@ pub(super) async fn read_path_states(
     wanted.extend(traces.iter().flatten().flat_map(keys_of));
     let mut rows = reads.get_many(&wanted).await?;
     let mut layers = rows.split_off(known).into_iter();
+    let rows: HashMap<_, _> =
+        wanted.into_iter().zip(rows).filter_map(|(key, row)| Some((key, row?))).collect();
     let mut path_states = Vec::with_capacity(branches.len());
     for ((branch, asked), traces) in branches.iter().zip(asked).zip(traces) {
         let mut states = PathStates::default();
@@ -79,7 +83,9 @@ pub(super) async fn read_path_states(
             let state = newest_state(path, layers.by_ref().take(trace.staged.len()), trace)?;
             states.set(path.clone(), state);
         }
-        look_up(context, branch, &mut states, &asked.values).await?;
+        let repeated = asked.links.iter().filter(|(note, _)| rows.contains_key(note)).map(|(_, path)| path);
+        let values = asked.values.iter().chain(repeated).cloned().collect();
+        look_up(context, branch, &mut states, &values).await?;
         path_states.push(states);
     }
     Ok((path_states, rows))
@@ -97,6 +103,11 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
                 StagedOperation::Put { path, condition, .. } => {
                     asked[placed.on].path(path.as_bytes(), condition.needs_value());
                 }
+                StagedOperation::Link { path, condition, .. } => {
+                    asked[placed.on].path(path.as_bytes(), condition.needs_value());
+                    let link = |note| (note, Bytes::copy_from_slice(path.as_bytes()));
+                    asked[placed.on].links.extend(job.note_key(index).map(link));
+                }
                 StagedOperation::Delete { path, .. } | StagedOperation::Edit { path, .. } => {
                     asked[placed.on].path(path.as_bytes(), true);
                 }
@@ -104,7 +115,8 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
                     asked[placed.on].path(source.as_bytes(), true);
                     asked[placed.on].path(destination.as_bytes(), !overwrite);
                 }
-                StagedOperation::Copy { source, path, condition, .. } => {
+                StagedOperation::Copy { source, path, condition, .. }
+                | StagedOperation::CopyData { source, path, condition, .. } => {
                     asked[placed.on].path(path.as_bytes(), condition.needs_value());
                     if let Source::Staged(on) = job.source(index) {
                         asked[on].path(source.path.as_bytes(), true);

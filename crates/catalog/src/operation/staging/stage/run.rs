@@ -25,8 +25,8 @@ struct Running<'a> {
     context: &'a Context,
     staging: Staging,
     path_states: Vec<PathStates>,
-    /// Stored results of requests, including those of this transaction.
-    results: HashMap<Bytes, Bytes>,
+    /// Stored results of requests and notes on uploads, including those of this transaction.
+    rows: HashMap<Bytes, Bytes>,
     writes: bool,
 }
 
@@ -74,8 +74,9 @@ impl Context {
 
     /// Makes one attempt to run all jobs in one transaction. After a lost race, no job was applied.
     async fn try_jobs(&self, branches: &[BranchAddress], jobs: &[&Job]) -> Result<Attempt<Vec<JobResult>>> {
-        let keys: Vec<Bytes> = jobs.iter().map(|job| job.request().key()).collect();
         let asked = asked(branches.len(), jobs);
+        let notes = asked.iter().flat_map(|of| &of.links).map(|(note, _)| note.clone());
+        let keys: Vec<Bytes> = jobs.iter().map(|job| job.request().key()).chain(notes).collect();
         let paths =
             asked.iter().enumerate().flat_map(|(on, of)| of.all.iter().map(move |path| (on, path.clone())));
         let ahead = Ahead { requests: keys.clone(), paths: paths.collect() };
@@ -84,13 +85,12 @@ impl Context {
             Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
         };
         let (path_states, rows) =
-            read_path_states(self, &staging.txn, &staging.branches, &asked, keys.clone()).await?;
-        let results = keys.into_iter().zip(rows).filter_map(|(key, row)| Some((key, row?))).collect();
+            read_path_states(self, &staging.txn, &staging.branches, &asked, keys).await?;
         let mut committed = Vec::with_capacity(jobs.len());
         for job in jobs {
             committed.push(read_committed(self, &staging, job).await);
         }
-        let mut running = Running { context: self, staging, path_states, results, writes: false };
+        let mut running = Running { context: self, staging, path_states, rows, writes: false };
         let ended: Vec<JobResult> =
             jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
         if !running.writes {
@@ -105,12 +105,12 @@ impl Running<'_> {
     fn job(&mut self, job: &Job, committed: &Committed) -> JobResult {
         let request = job.request();
         let key = request.key();
-        if let Some(answer) = request.replayed(self.context, self.results.get(&key))? {
+        if let Some(answer) = request.replayed(self.context, self.rows.get(&key))? {
             return job.replayed(&answer);
         }
         self.check_pins(job)?;
         self.check_protection(job)?;
-        let decision = decide(&self.path_states, committed, job)?;
+        let decision = decide(&self.path_states, committed, &self.rows, job)?;
         for step in decision.steps {
             self.path_states[step.on].set(step.path.clone(), step.new.clone());
             self.staging.step(self.context, step, job.by());
@@ -122,8 +122,10 @@ impl Running<'_> {
             self.staging.txn.lock(key.clone());
         }
         let result = request.answered(self.context, Job::answer(&decision.applied));
-        self.staging.txn.put(key.clone(), result.clone());
-        self.results.insert(key, result);
+        for (key, row) in decision.notes.into_iter().chain([(key, result)]) {
+            self.staging.txn.put(key.clone(), row.clone());
+            self.rows.insert(key, row);
+        }
         self.writes = true;
         Ok(decision.applied)
     }

@@ -102,7 +102,7 @@ fn named(job: &Job) -> BTreeMap<(usize, String), Vec<usize>> {
 
 fn reference(operation: &StagedOperation) -> Option<(&RefExpression, &ObjectPath)> {
     match operation {
-        StagedOperation::Copy { source, .. } => {
+        StagedOperation::Copy { source, .. } | StagedOperation::CopyData { source, .. } => {
             source.reference.as_ref().map(|reference| (reference, &source.path))
         }
         _ => None,

@@ -103,7 +103,7 @@ impl Context {
 /// The keys to prefetch for an operation, besides the branches.
 #[derive(Debug, Default)]
 pub(crate) struct Ahead {
-    /// The keys of the requests' stored results.
+    /// The keys of the requests' stored results and of the notes on their uploads.
     pub(crate) requests: Vec<Bytes>,
     /// Paths that are looked up, each on the branch with this index.
     pub(crate) paths: Vec<(usize, Bytes)>,
