@@ -3,6 +3,7 @@
 mod answers;
 mod diffs;
 mod extensions;
+mod uploads;
 
 use std::path::Path;
 

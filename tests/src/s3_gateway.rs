@@ -2,8 +2,11 @@
 
 mod answers;
 mod asking;
+mod checksums;
+mod continuing;
 mod copying;
 mod deleting;
+mod fields;
 mod hosts;
 mod imported;
 mod inline;

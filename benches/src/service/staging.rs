@@ -74,6 +74,7 @@ async fn delete_each(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
 
 /// Measures the median latency of a link on an idle server.
 async fn link_alone(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Duration> {
+    fleet.first().reset_branch(&pool.repository, &pool.branch, ResetScope::All).await?;
     let mut times = Vec::with_capacity(ALONE);
     for link in pool.links.iter().take(ALONE) {
         let started = Instant::now();

@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::Body;
+use axum::body::{Body, HttpBody};
 use braid_objects::protocol::{Encryption, Front};
 use braid_objects::{InternalKey, LocalStore, ObjectError, OpenError, S3Config, S3Credentials};
 use braid_types::{Clock, Random, SeededRandom};
-use http::{Request, Response};
+use http::header::{CONNECTION, EXPECT};
+use http::{HeaderValue, Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -242,8 +243,15 @@ async fn answer(
     middleware: Arc<Middleware>,
     mut request: Request<Body>,
 ) -> Result<Response<Body>, LostReply> {
-    match control::answer(&middleware, &mut request).await {
-        Some(response) => Ok(response),
-        None => middleware.answer(request).await,
+    // The HTTP library sends no `100 Continue` for an empty body, after which botocore misreads the connection's next response.
+    let misses_continue =
+        request.headers().contains_key(EXPECT) && request.body().size_hint().exact() == Some(0);
+    let mut response = match control::answer(&middleware, &mut request).await {
+        Some(response) => response,
+        None => middleware.answer(request).await?,
+    };
+    if misses_continue {
+        response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     }
+    Ok(response)
 }

@@ -1,5 +1,7 @@
 //! The HTTP port: its listener, and health and readiness checks.
 
+mod continuing;
+
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 use crate::dispatch::{Dispatch, ServedStore};
 use crate::readiness::Readiness;
 use crate::storage::LOCAL_BUCKET;
+use continuing::{Connections, Continuing, Interim};
 
 pub(crate) const HEALTH_PATH: &str = "/healthz";
 pub(crate) const READY_PATH: &str = "/readyz";
@@ -67,5 +70,6 @@ pub(crate) async fn serve(
 ) -> std::io::Result<()> {
     // The connection still works if the option cannot be set.
     let listener = listener.tap_io(|connection| drop(connection.set_nodelay(true)));
-    axum::serve(listener, dispatch.into_make_service()).with_graceful_shutdown(stop.cancelled_owned()).await
+    let service = Continuing(dispatch).into_make_service_with_connect_info::<Interim>();
+    axum::serve(Connections(listener), service).with_graceful_shutdown(stop.cancelled_owned()).await
 }

@@ -3,6 +3,7 @@
 use braid_client::{Client, DirectUpload, Link, Object, Upload, UploadTarget};
 use braid_objects::{Source, Stores};
 use braid_types::{BranchName, Code, Error, RepositoryName, inline, limits};
+use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
@@ -72,15 +73,16 @@ impl Fresh {
         }
     }
 
-    /// Links the upload. Deletes the data if the link was definitely rejected.
+    /// Links the upload, with the checksums that the S3 API keeps of it. Deletes the data if the link was definitely rejected.
     pub(crate) async fn link(
         &self,
         client: &Client,
         repository: &RepositoryName,
         branch: &BranchName,
         link: Link,
+        checksums: Bytes,
     ) -> Result<Object, Error> {
-        let linked = client.link_upload(repository, branch, link).await;
+        let linked = client.link_with_checksums(repository, branch, link, checksums).await;
         if let (Err(error), Some(place)) = (&linked, &self.place)
             && !error.may_have_happened()
         {

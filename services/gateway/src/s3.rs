@@ -7,8 +7,10 @@
 //! Reads accept any ref and see a branch's uncommitted changes. Writes require a branch.
 
 mod address;
+mod attributes;
 mod auth;
 mod buckets;
+mod checksums;
 mod copy;
 mod counting;
 mod delete;
@@ -45,6 +47,7 @@ struct LakeS3 {
 }
 
 braid_objects::s3_operations! { LakeS3:
+    get_object_attributes => attributes(GetObjectAttributesInput) -> GetObjectAttributesOutput;
     put_object_tagging => put_tags(PutObjectTaggingInput) -> PutObjectTaggingOutput;
     delete_object_tagging => delete_tags(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
 }

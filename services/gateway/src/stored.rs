@@ -84,8 +84,8 @@ impl Stored {
     /// [`Code::PreconditionFailed`] if the object was imported, and its source has other data now; [`ObjectError::Damaged`] if the
     /// object store holds more or less than was uploaded.
     pub(crate) async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
-        // An empty object has no valid range and may not exist in the store, so no request is made.
-        if self.size() == 0 {
+        // The store has no empty range, and may not have an empty object, so no request is made.
+        if self.size() == 0 || range.as_ref().is_some_and(Range::is_empty) {
             return Ok(ByteStream::from(Bytes::new()));
         }
         let place = match (&self.data, &range) {
@@ -143,7 +143,7 @@ impl Stored {
         if let Data::At(place) = &self.data
             && place.is_beside(to)
         {
-            self.check_source(place).await?;
+            self.check_source().await?;
             return Ok(to.store.copy(&place.key, &to.key).await?);
         }
         Ok(to.store.write(&to.key, self.source(None).await?, content_type).await?)
@@ -161,14 +161,15 @@ impl Stored {
             && place.is_beside(to)
             && self.size() > 0
         {
-            self.check_source(place).await?;
+            self.check_source().await?;
             return Ok(to.store.copy_part(part, &place.key, range.map(ByteRange::from)).await?);
         }
         Ok(to.store.put_part(part, self.source(range).await?).await?)
     }
 
-    /// Checks the source of a server-side copy, unless it cannot have been replaced.
-    async fn check_source(&self, place: &Place) -> Result<(), DataError> {
+    /// Checks the source of a copy that does not read it, unless it cannot have been replaced.
+    pub(crate) async fn check_source(&self) -> Result<(), DataError> {
+        let Data::At(place) = &self.data else { return Ok(()) };
         if self.is_own().await? {
             return Ok(());
         }

@@ -202,7 +202,14 @@ impl Core {
         }
         let entry = found.entry(asked, &completed);
         let path = found.place.path.clone();
-        let operation = StagedOperation::Link { path, entry, checksums, expires: Some(expires), condition };
+        let operation = StagedOperation::Link {
+            path,
+            entry,
+            checksums,
+            expires: Some(expires),
+            restores: false,
+            condition,
+        };
         let operations = [operation.clone()];
         self.catalog.stage_in(&found.repository, &found.place.branch, &operations, by).await?;
         Ok(staged(operation, &found.repository.storage_namespace).expect("what was put is an object"))

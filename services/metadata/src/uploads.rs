@@ -320,7 +320,7 @@ impl Checked {
     fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
         let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
         let Self { link, checksums, expires, .. } = self;
-        Ok(StagedOperation::Link { path: link.path, entry, checksums, expires, condition })
+        Ok(StagedOperation::Link { path: link.path, entry, checksums, expires, restores: true, condition })
     }
 
     fn entry(&self, mtime: Time) -> Entry {

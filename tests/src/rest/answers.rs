@@ -113,3 +113,22 @@ async fn nothing_is_at_the_empty_path_to_be_deleted() {
     assert_eq!(json(delete).await, (StatusCode::OK, json!({ "errors": [] })));
     served.server.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn the_first_commit_has_no_author_and_an_uncommitted_deletion_no_bytes() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    served.upload("main", "a", "abc").await;
+    served.commit("main").await;
+    let (_, log) = json(served.get("/repositories/lake/refs/main/commits")).await;
+    assert_eq!([&log["results"][0]["committer"], &log["results"][1]["committer"]], ["admin", ""]);
+    served.request(Method::DELETE, "/repositories/lake/branches/main/objects?path=a").send().await.unwrap();
+    for (below, size) in [("branches/main/diff", 0), ("refs/main/diff/main~1?type=two_dot", 3)] {
+        let (_, diff) = json(served.get(&format!("/repositories/lake/{below}"))).await;
+        assert_eq!(
+            (&diff["results"][0]["type"], &diff["results"][0]["size_bytes"]),
+            (&"removed".into(), &size.into())
+        );
+    }
+    served.server.stop().await.unwrap();
+}

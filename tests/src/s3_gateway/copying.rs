@@ -1,9 +1,9 @@
 use aws_sdk_s3::types::MetadataDirective;
 use braid_client::CreateRepository;
-use braid_types::RepositoryName;
+use braid_types::{Clock, RepositoryName, SystemClock};
 
 use super::{Lake, refusal, refused};
-use crate::lake::{commit, write};
+use crate::lake::{commit, create_branch, listing, write};
 
 #[tokio::test]
 async fn objects_are_copied_between_refs_and_repositories() {
@@ -49,5 +49,28 @@ async fn a_copy_keeps_what_is_said_of_an_object_or_replaces_it() {
     let replaced = lake.s3.head_object().bucket("lake").key("main/a b").send().await.unwrap();
     assert_eq!(replaced.content_type(), Some("text/csv"));
     assert_eq!(replaced.metadata().unwrap().keys().collect::<Vec<_>>(), ["shape"]);
+    lake.server.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_copy_within_a_repository_shares_the_data_and_has_a_time_of_its_own() {
+    let lake = Lake::start().await;
+    lake.put("main/a", "body").await;
+    commit(&lake.grpc, "main").await.unwrap();
+    create_branch(&lake.grpc, "dev", "main").await;
+    let source = listing(&lake.grpc, "main").await.remove("a").unwrap();
+    while SystemClock.now().seconds <= source.mtime.seconds {
+        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+    }
+    for from in ["main", "main@", "dev"] {
+        let copy = lake.s3.copy_object().copy_source(format!("lake/{from}/a")).bucket("lake").key("dev/b");
+        copy.metadata_directive(MetadataDirective::Replace).content_type("text/csv").send().await.unwrap();
+        let copied = listing(&lake.grpc, "dev").await.remove("b").unwrap();
+        assert_eq!((&copied.address, &*copied.content_type), (&source.address, "text/csv"), "{from}");
+        assert!(copied.mtime > source.mtime);
+    }
+    let again =
+        lake.s3.copy_object().copy_source("lake/main/a").bucket("lake").key("dev/b").if_none_match("*");
+    assert_eq!(refusal(again.send().await), refused(412, "PreconditionFailed"));
     lake.server.stop().await.unwrap();
 }

@@ -26,6 +26,7 @@ pub(super) struct Signed {
     pub(super) secret: String,
     /// Seconds by which the client's clock is ahead.
     pub(super) skew: i64,
+    pub(super) time_header: &'static str,
     pub(super) region: String,
     pub(super) service: String,
     pub(super) host: String,
@@ -44,6 +45,7 @@ impl Signed {
             key_id: key.id.clone(),
             secret: key.secret.expose().to_owned(),
             skew: 0,
+            time_header: "x-amz-date",
             region: "us-east-1".to_owned(),
             service: "s3".to_owned(),
             host: server.http_address().to_string(),
@@ -62,7 +64,7 @@ impl Signed {
         let date = timestamp(SystemClock.now().seconds + self.skew);
         let mut headers = self.headers.clone();
         headers.push(("host".to_owned(), self.host.clone()));
-        headers.push(("x-amz-date".to_owned(), date.clone()));
+        headers.push((self.time_header.to_owned(), date.clone()));
         headers.sort();
         let names: Vec<&str> = headers.iter().map(|(name, _)| name.as_str()).collect();
         let names = names.join(";");

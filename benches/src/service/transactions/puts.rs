@@ -21,8 +21,8 @@ const BATCH: usize = 64;
 const SOME: usize = 64;
 /// Puts in flight per client, 1,024 in total, sent as separate calls or as one call.
 const DEEP: usize = 16;
-/// Key and value sizes of a put's rows, in bytes: the entry, the change log row and the request's result.
-const ROWS: [(usize, usize); 3] = [(64, 200), (32, 420), (48, 90)];
+/// Key and value sizes of a put's rows, in bytes: the entry, the change log row, the request's result and the upload's note.
+const ROWS: [(usize, usize); 4] = [(64, 200), (32, 420), (48, 90), (72, 35)];
 
 type Put<T> = (RepositoryName, BranchName, T);
 

@@ -113,7 +113,7 @@ impl LocalS3 {
         request: S3Request<ListMultipartUploadsInput>,
     ) -> S3Result<S3Response<ListMultipartUploadsOutput>> {
         let input = request.input;
-        if input.delimiter.is_some() {
+        if input.delimiter.as_ref().is_some_and(|delimiter| !delimiter.is_empty()) {
             return Err(refuse!(NotImplemented, "listing uploads with a delimiter is not supported"));
         }
         let names = Names::asked(input.encoding_type.as_ref())?;

@@ -10,7 +10,7 @@ use super::LocalS3;
 use super::attributes::{kept_headers, metadata};
 use super::error::s3_error;
 use crate::local::StoredObject;
-use crate::protocol::{ReadConditions, asked_range, content_range, etag, timestamp};
+use crate::protocol::{ReadConditions, asked_range, content_range, etag, overridden, timestamp};
 use crate::{ByteRange, ObjectError};
 
 impl LocalS3 {
@@ -61,7 +61,10 @@ impl LocalS3 {
             metadata: metadata(&object.attributes),
             ..HeadObjectOutput::default()
         };
-        Ok(S3Response::with_headers(output, kept_headers(&object.attributes, request.uri.query())))
+        Ok(S3Response::with_headers(
+            overridden(output, input)?,
+            kept_headers(&object.attributes, request.uri.query()),
+        ))
     }
 }
 

@@ -50,8 +50,9 @@ impl LocalS3 {
     ) -> S3Result<S3Response<CopyObjectOutput>> {
         let S3Request { input, headers, .. } = request;
         let source = self.source(&input.copy_source, &ReadConditions::from(&input)).await?;
-        let replaces =
-            input.metadata_directive.is_some_and(|said| said.as_str() == MetadataDirective::REPLACE);
+        let replaces = input
+            .metadata_directive
+            .is_some_and(|said| said.as_str().eq_ignore_ascii_case(MetadataDirective::REPLACE));
         let attributes = if replaces {
             let described = attributes(&headers, input.content_type, input.metadata);
             with_checksums_of(described, &source.object().attributes)

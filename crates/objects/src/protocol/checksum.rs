@@ -4,54 +4,51 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::HeaderMap;
 use s3s::checksum::ChecksumHasher;
-use s3s::crypto::{Checksum as _, Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
 use s3s::dto::Checksum;
 use s3s::{S3Result, TrailingHeaders, s3_error};
 
-/// The checksum headers. They precede the content, or are announced by `x-amz-trailer`.
-const CRC32: &str = "x-amz-checksum-crc32";
-const CRC32C: &str = "x-amz-checksum-crc32c";
-const CRC64: &str = "x-amz-checksum-crc64nvme";
-const SHA1: &str = "x-amz-checksum-sha1";
-const SHA256: &str = "x-amz-checksum-sha256";
+use super::Algorithm;
 
 /// The checksums that content must match.
 pub struct Expected {
     headers: HeaderMap,
     trailers: Option<TrailingHeaders>,
+    /// Those whose headers precede the content, or are announced by `x-amz-trailer`.
+    declared: Vec<Algorithm>,
+    /// Those that are computed although there is nothing to compare them with.
+    further: Vec<Algorithm>,
     hasher: ChecksumHasher,
-    /// Whether a checksum is computed although none was declared.
-    is_our_own: bool,
 }
 
 impl Expected {
-    /// Parses the checksums that a request declares.
+    /// Parses the checksums that a request declares. One that it only names is computed.
     pub fn of(headers: &HeaderMap, trailers: Option<TrailingHeaders>) -> Self {
-        let announced =
-            headers.get("x-amz-trailer").and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let announced: Vec<String> =
-            announced.split(',').map(|name| name.trim().to_ascii_lowercase()).collect();
-        let declares = |name: &str| headers.contains_key(name) || announced.iter().any(|other| other == name);
-        let hasher = ChecksumHasher {
-            crc32: declares(CRC32).then(Crc32::new),
-            crc32c: declares(CRC32C).then(Crc32c::new),
-            crc64nvme: declares(CRC64).then(Crc64Nvme::new),
-            sha1: declares(SHA1).then(Sha1::new),
-            sha256: declares(SHA256).then(Sha256::new),
+        let text = |name| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let is_announced = |header: &str| {
+            text("x-amz-trailer").split(',').any(|name| name.trim().eq_ignore_ascii_case(header))
         };
-        Self { headers: headers.clone(), trailers, hasher, is_our_own: false }
+        let is_declared = |algorithm: &Algorithm| {
+            headers.contains_key(algorithm.header()) || is_announced(algorithm.header())
+        };
+        let declared = Algorithm::ALL.into_iter().filter(is_declared).collect();
+        let hasher = ChecksumHasher::default();
+        let expected = Self { headers: headers.clone(), trailers, declared, further: Vec::new(), hasher };
+        expected.also(Algorithm::named(text("x-amz-sdk-checksum-algorithm")))
     }
 
-    /// Computes a CRC64NVME if no checksum is declared, as S3 does.
+    /// Computes a further checksum. Call it before the first [`update`](Self::update).
     #[must_use]
-    pub fn or_crc64(mut self) -> Self {
-        let ChecksumHasher { crc32, crc32c, sha1, sha256, crc64nvme } = &self.hasher;
-        let declared = crc32.is_some() || crc32c.is_some() || sha1.is_some() || sha256.is_some();
-        if !declared && crc64nvme.is_none() {
-            self.hasher.crc64nvme = Some(Crc64Nvme::new());
-            self.is_our_own = true;
-        }
+    pub fn also(mut self, algorithm: Option<Algorithm>) -> Self {
+        self.further.extend(algorithm);
+        self.hasher = Algorithm::hasher(self.declared.iter().chain(&self.further).copied());
         self
+    }
+
+    /// Computes a CRC64NVME if no other checksum is, as S3 does.
+    #[must_use]
+    pub fn or_crc64(self) -> Self {
+        let has_none = self.declared.is_empty() && self.further.is_empty();
+        self.also(has_none.then_some(Algorithm::Crc64Nvme))
     }
 
     /// Hashes the next bytes of content.
@@ -74,10 +71,8 @@ impl Expected {
         }
         let trailers = self.trailers.and_then(|trailers| trailers.take()).unwrap_or_default();
         let found = self.hasher.finalize();
-        if self.is_our_own {
-            return Ok(found);
-        }
-        for (name, value) in checksum_headers(&found) {
+        for algorithm in self.declared {
+            let (name, value) = (algorithm.header(), algorithm.value(&found).expect("it was computed"));
             let declared = self.headers.get(name).or_else(|| trailers.get(name));
             let declared =
                 declared.ok_or_else(|| s3_error!(InvalidRequest, "{name} was announced but not sent"))?;
@@ -91,14 +86,7 @@ impl Expected {
 
 /// Returns the headers for these checksums.
 pub fn checksum_headers(found: &Checksum) -> impl Iterator<Item = (&'static str, &str)> {
-    let values = [
-        (CRC32, &found.checksum_crc32),
-        (CRC32C, &found.checksum_crc32c),
-        (CRC64, &found.checksum_crc64nvme),
-        (SHA1, &found.checksum_sha1),
-        (SHA256, &found.checksum_sha256),
-    ];
-    values.into_iter().filter_map(|(name, value)| Some((name, value.as_deref()?)))
+    Algorithm::ALL.into_iter().filter_map(|algorithm| Some((algorithm.header(), algorithm.value(found)?)))
 }
 
 #[cfg(test)]
@@ -107,6 +95,11 @@ mod tests {
     use md5::{Digest, Md5};
 
     use super::*;
+
+    const CRC32: &str = Algorithm::Crc32.header();
+    const CRC32C: &str = Algorithm::Crc32c.header();
+    const SHA1: &str = Algorithm::Sha1.header();
+    const SHA256: &str = Algorithm::Sha256.header();
 
     fn check(headers: &[(&'static str, &'static str)], content: &[u8]) -> Option<String> {
         let parse = |(name, value): &(&'static str, &'static str)| {

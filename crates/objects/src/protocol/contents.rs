@@ -18,6 +18,13 @@ const PLACEHOLDER: &str = "<Contents></Contents>";
 /// Usual size of an object's XML without its key and entity tag, in bytes.
 const OBJECT_BYTES: usize = 180;
 
+/// The owner of all objects: they belong to the installation, not to accounts.
+const OWNER: &str = "<Owner><DisplayName>braid</DisplayName><ID>braid</ID></Owner>";
+
+/// Marks a response whose objects are to name their owner.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct WithOwners;
+
 /// An object in a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListEntry {
@@ -47,8 +54,8 @@ impl Default for Contents {
 }
 
 impl Contents {
-    /// Returns a page with these objects in place of its placeholder.
-    fn put_into(&self, page: &str) -> String {
+    /// Returns a page with these objects in place of its placeholder. `owner` is an element, or empty.
+    fn put_into(&self, page: &str, owner: &str) -> String {
         let (before, after) = page.split_once(PLACEHOLDER).expect("a page has its placeholder");
         let sizes = self.objects.iter().map(|object| OBJECT_BYTES + object.key.len() + object.etag.len());
         let mut xml = String::with_capacity(page.len() + sizes.sum::<usize>());
@@ -62,7 +69,7 @@ impl Contents {
                 "</Key><LastModified>",
             ]);
             push_xml_date(&mut xml, *modified);
-            write!(xml, "</LastModified><Size>{size}").expect("a string takes all that is written");
+            write!(xml, "</LastModified>{owner}<Size>{size}").expect("a string takes all that is written");
             xml.extend(["</Size><StorageClass>", self.storage_class, "</StorageClass></Contents>"]);
         }
         xml + after
@@ -78,8 +85,9 @@ pub(super) fn placeholder() -> Vec<Object> {
 pub(super) async fn with_contents(mut response: Response<Body>) -> Response<Body> {
     let Some(contents) = response.extensions_mut().remove::<Contents>() else { return response };
     let (parts, body) = response.into_parts();
+    let owner = if parts.extensions.get::<WithOwners>().is_some() { OWNER } else { "" };
     let page = body.collect().await.expect("the library does not stream listings").to_bytes();
-    Response::from_parts(parts, contents.put_into(&String::from_utf8_lossy(&page)).into())
+    Response::from_parts(parts, contents.put_into(&String::from_utf8_lossy(&page), owner).into())
 }
 
 #[cfg(test)]
@@ -122,7 +130,7 @@ mod tests {
                 ..Object::default()
             };
             let expected = page(objects.iter().map(object).collect());
-            prop_assert_eq!(Contents { objects, ..Contents::default() }.put_into(&page(placeholder())), expected);
+            prop_assert_eq!(Contents { objects, ..Contents::default() }.put_into(&page(placeholder()), ""), expected);
         }
     }
 }

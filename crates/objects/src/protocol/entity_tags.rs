@@ -12,6 +12,12 @@ pub fn etag(tag: &str) -> ETag {
     ETag::Strong(printable(tag).into_owned())
 }
 
+/// As [`etag`], for any tag in an XML response.
+#[must_use]
+pub fn xml_etag(tag: &str) -> ETag {
+    ETag::Strong(xml_tag(tag).into_owned())
+}
+
 /// Returns an entity tag as XML text, without quotes.
 pub(super) fn xml_tag(tag: &str) -> Cow<'_, str> {
     partial_escape(printable(tag))

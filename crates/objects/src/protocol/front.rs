@@ -11,11 +11,11 @@ use s3s::service::S3Service;
 use tower::Service;
 
 use super::contents::with_contents;
-use super::headers::Encryption;
+use super::headers::{ENCRYPTION, Encryption};
 use super::parameters::Addressing;
 use super::refusal::{refusal, refused};
 use super::request_id::RequestId;
-use super::version_2;
+use super::{documents, forbid_scripts, signed, version_2};
 
 /// An endpoint: the protocol library's service, plus the checks that the library lacks. It also writes the
 /// [objects of listings](super::Contents).
@@ -50,11 +50,16 @@ impl Front {
     pub async fn answer(&self, bucket: Option<&str>, request: Request<Body>) -> Response<Body> {
         let (id, path) = (RequestId::new(&*self.random), request.uri().path().to_owned());
         id.record();
-        id.put_into(&path, self.carry_out(bucket, request).await).await
+        let mut response = id.put_into(&path, self.carry_out(bucket, request).await).await;
+        forbid_scripts(response.headers_mut());
+        response
     }
 
     async fn carry_out(&self, bucket: Option<&str>, request: Request<Body>) -> Response<Body> {
-        let (parts, body) = request.into_parts();
+        let (mut parts, body) = request.into_parts();
+        if let Err(error) = signed::take_headers_from_query(&mut parts) {
+            return refused(error);
+        }
         let addressing = if bucket.is_some() { Addressing::Host } else { Addressing::Path };
         if let Some(refusal) = refusal(&parts, addressing, self.encryption, self.has_tags) {
             return refused(refusal.into());
@@ -64,7 +69,24 @@ impl Front {
         {
             return refused(error);
         }
-        match Service::call(&mut self.service.clone(), Request::from_parts(parts, body)).await {
+        signed::take_time_from_date(&mut parts);
+        let encryption = parts.headers.get(ENCRYPTION).cloned();
+        let (body, damage) = documents::checked(&parts, body);
+        let mut response = self.call(Request::from_parts(parts, body)).await;
+        if let Some(error) = damage.and_then(|damage| damage.take()) {
+            return refused(error);
+        }
+        // Encryption that was not refused is confirmed.
+        if let Some(encryption) =
+            encryption.filter(|asked| !asked.is_empty() && response.status().is_success())
+        {
+            response.headers_mut().insert(ENCRYPTION, encryption);
+        }
+        response
+    }
+
+    async fn call(&self, request: Request<Body>) -> Response<Body> {
+        match Service::call(&mut self.service.clone(), request).await {
             Ok(response) => with_contents(response.map(Body::new)).await,
             Err(error) => {
                 tracing::error!(?error, "request not answered");

@@ -6,6 +6,7 @@
 
 use http::HeaderMap;
 
+use super::Algorithm;
 use super::refusal::Refusal;
 
 /// Whether the store encrypts all data with keys of its own, as S3 does (`AES256`).
@@ -16,6 +17,8 @@ pub enum Encryption {
     /// It does not, or this is unknown.
     None,
 }
+
+pub(super) const ENCRYPTION: &str = "x-amz-server-side-encryption";
 
 /// A header and its accepted values.
 pub(super) struct Rule {
@@ -37,7 +40,23 @@ const fn acl(header: &'static str, accepted: &'static [&'static str]) -> Rule {
     Rule { header, accepted, code: "AccessControlListNotSupported", reason }
 }
 
-const RULES: [Rule; 21] = [
+/// A header that has one of a few words.
+const fn word(header: &'static str, accepted: &'static [&'static str], reason: &'static str) -> Rule {
+    Rule { header, accepted, code: "InvalidArgument", reason }
+}
+
+const fn directive(header: &'static str) -> Rule {
+    word(header, &["COPY", "REPLACE"], "must be COPY or REPLACE")
+}
+
+const OTHER_ALGORITHM: &str = "is not implemented here: use CRC32, CRC32C, CRC64NVME, SHA1 or SHA256";
+
+const fn algorithm(header: &'static str) -> Rule {
+    let accepted = &["CRC32", "CRC32C", "CRC64NVME", "SHA1", "SHA256"];
+    Rule { header, accepted, code: "NotImplemented", reason: OTHER_ALGORITHM }
+}
+
+const RULES: [Rule; 35] = [
     acl("x-amz-acl", &["private", "bucket-owner-full-control", "bucket-owner-read"]),
     acl("x-amz-grant-full-control", &[]),
     acl("x-amz-grant-read", &[]),
@@ -58,17 +77,43 @@ const RULES: [Rule; 21] = [
     never("x-amz-server-side-encryption-customer-key-md5"),
     never("x-amz-copy-source-server-side-encryption-customer-algorithm"),
     never("x-amz-copy-source-server-side-encryption-customer-key"),
+    never("x-amz-copy-source-server-side-encryption-customer-key-md5"),
     never("x-amz-object-lock-mode"),
+    Rule { accepted: &["OFF"], ..never("x-amz-object-lock-event-hold") },
+    never("x-amz-object-lock-event-hold-duration-days"),
+    never("x-amz-object-lock-event-hold-duration-years"),
     never("x-amz-object-lock-retain-until-date"),
     Rule { accepted: &["OFF"], ..never("x-amz-object-lock-legal-hold") },
     never("x-amz-website-redirect-location"),
     never("x-amz-write-offset-bytes"),
     never("x-amz-rename-source"),
+    never("x-amz-mfa"),
+    never("x-amz-if-match-initiated-time"),
+    algorithm("x-amz-checksum-algorithm"),
+    algorithm("x-amz-sdk-checksum-algorithm"),
+    word("x-amz-checksum-mode", &["ENABLED"], "must be ENABLED"),
+    word("x-amz-checksum-type", &["COMPOSITE", "FULL_OBJECT"], "must be COMPOSITE or FULL_OBJECT"),
+    directive("x-amz-metadata-directive"),
+    directive("x-amz-tagging-directive"),
+    // No object has annotations, and none is archived.
+    word("x-amz-object-annotation-directive", &["COPY", "EXCLUDE"], "must be COPY or EXCLUDE"),
+    word("x-amz-optional-object-attributes", &["RestoreStatus"], "must be RestoreStatus"),
 ];
 
 /// Returns the reason to reject a request for one of its headers, if any.
 pub(super) fn refused_header(headers: &HeaderMap, encryption: Encryption) -> Option<Refusal> {
-    RULES.iter().find_map(|rule| rule.refuse(headers)).or_else(|| refused_encryption(headers, encryption))
+    let refusal = RULES.iter().find_map(|rule| rule.refuse(headers));
+    refusal.or_else(|| refused_checksum(headers)).or_else(|| refused_encryption(headers, encryption))
+}
+
+/// Rejects a checksum that would not be compared, in a header or in a trailer.
+fn refused_checksum(headers: &HeaderMap) -> Option<Refusal> {
+    let trailers = headers.get("x-amz-trailer").map(text).unwrap_or_default().to_ascii_lowercase();
+    let mut names = headers.keys().map(http::HeaderName::as_str).chain(trailers.split(',').map(str::trim));
+    let is_unknown =
+        |kind: &str| !["algorithm", "mode", "type"].contains(&kind) && Algorithm::named(kind).is_none();
+    let name = names.find(|name| name.strip_prefix("x-amz-checksum-").is_some_and(is_unknown))?;
+    Some(Refusal { code: "NotImplemented", message: format!("header \"{name}\" {OTHER_ALGORITHM}") })
 }
 
 impl Rule {
@@ -88,15 +133,14 @@ impl Rule {
 
 /// Rejects every encryption request, except `AES256` if the store encrypts everything.
 fn refused_encryption(headers: &HeaderMap, encryption: Encryption) -> Option<Refusal> {
-    const HEADER: &str = "x-amz-server-side-encryption";
-    let asked = text(headers.get(HEADER)?);
+    let asked = text(headers.get(ENCRYPTION)?);
     let reason = match (asked.as_str(), encryption) {
         ("" | "AES256", Encryption::Always) => return None,
         ("", Encryption::None) => return None,
         ("AES256", Encryption::None) => "is not supported: this store does not encrypt data",
         _ => "is not implemented here: set the encryption of the bucket that the data is stored in",
     };
-    Some(Refusal { code: "NotImplemented", message: format!("header \"{HEADER}: {asked}\" {reason}") })
+    Some(Refusal { code: "NotImplemented", message: format!("header \"{ENCRYPTION}: {asked}\" {reason}") })
 }
 
 fn text(value: &http::HeaderValue) -> String {
@@ -126,6 +170,7 @@ mod tests {
             ("x-amz-acl", "public-read", "AccessControlListNotSupported"),
             ("x-amz-storage-class", "GLACIER", "InvalidStorageClass"),
             ("x-amz-server-side-encryption", "aws:kms", "NotImplemented"),
+            ("x-amz-checksum-sha512", "AAAA", "NotImplemented"),
         ] {
             assert_eq!(refused(name, value, Encryption::Always), Some(code), "{name}: {value}");
         }

@@ -3,7 +3,7 @@
 use s3s::S3Response;
 use s3s::dto::{CommonPrefix, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output};
 
-use super::contents::placeholder;
+use super::contents::{WithOwners, placeholder};
 use super::{Contents, Names, max_keys, token};
 
 /// A page of a listing, split into objects and common prefixes, with names encoded for the response.
@@ -35,7 +35,7 @@ impl Lines {
             next_marker: self.next.map(|next| names.write(next)),
             contents: Some(placeholder()),
             common_prefixes: Some(self.prefixes),
-            delimiter: input.delimiter.map(|delimiter| names.write(delimiter)),
+            delimiter: delimiter(input.delimiter, names),
             encoding_type: input.encoding_type,
             request_charged: None,
         };
@@ -56,13 +56,22 @@ impl Lines {
             next_continuation_token: self.next.map(|next| token(&next)),
             contents: Some(placeholder()),
             common_prefixes: Some(self.prefixes),
-            delimiter: input.delimiter.map(|delimiter| names.write(delimiter)),
+            delimiter: delimiter(input.delimiter, names),
             encoding_type: input.encoding_type,
             start_after: input.start_after.map(|after| names.write(after)),
             request_charged: None,
         };
-        response(page, self.contents)
+        let mut response = response(page, self.contents);
+        if input.fetch_owner == Some(true) {
+            response.extensions.insert(WithOwners);
+        }
+        response
     }
+}
+
+/// An empty delimiter is none.
+fn delimiter(asked: Option<String>, names: Names) -> Option<String> {
+    asked.filter(|delimiter| !delimiter.is_empty()).map(|delimiter| names.write(delimiter))
 }
 
 fn response<T>(page: T, contents: Contents) -> S3Response<T> {

@@ -1,5 +1,6 @@
-//! Names of objects in listings.
+//! Names and other text in XML responses.
 
+use percent_encoding::percent_encode_byte;
 use s3s::dto::EncodingType;
 use s3s::{S3Result, s3_error as refuse};
 
@@ -35,4 +36,17 @@ impl Names {
             Self::Encoded => encode_name(&name),
         }
     }
+}
+
+/// Percent-encodes the characters that XML cannot hold, which would make a whole response unreadable.
+#[must_use]
+pub fn xml_text(text: &str) -> String {
+    let mut written = String::with_capacity(text.len());
+    for character in text.chars() {
+        match character {
+            '\t' | '\n' | '\r' | ' '..='\u{fffd}' | '\u{10000}'.. => written.push(character),
+            _ => written.extend(character.encode_utf8(&mut [0; 4]).bytes().map(percent_encode_byte)),
+        }
+    }
+    written
 }

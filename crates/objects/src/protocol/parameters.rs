@@ -38,7 +38,7 @@ pub(super) fn parameters(uri: &Uri) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// Subresources of an object. A request for one would be mistaken for a read of the object.
-const OF_OBJECTS: [&str; 6] = ["acl", "attributes", "legal-hold", "restore", "retention", "torrent"];
+const OF_OBJECTS: [&str; 5] = ["acl", "legal-hold", "restore", "retention", "torrent"];
 
 /// Subresources of a bucket. A request for one would be mistaken for a listing.
 const OF_BUCKETS: [&str; 25] = [

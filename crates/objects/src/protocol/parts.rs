@@ -3,11 +3,11 @@
 use s3s::dto::{
     Checksum, CompletedMultipartUpload, CopyObjectOutput, CopyObjectResult, CopyPartResult,
     ListMultipartUploadsInput, ListMultipartUploadsOutput, ListPartsInput, ListPartsOutput, MultipartUpload,
-    Part, PutObjectOutput, UploadPartCopyOutput, UploadPartOutput,
+    Part, PutObjectOutput, StorageClass, UploadPartCopyOutput, UploadPartOutput,
 };
 use s3s::{S3Result, s3_error as refuse};
 
-use super::{Names, etag, page_limit, part_number, timestamp};
+use super::{Names, etag, page_limit, part_number, timestamp, xml_etag, xml_text};
 
 /// Returns the parts (number and entity tag) listed in a completion request. There must be at least one.
 ///
@@ -59,7 +59,7 @@ pub fn part_output(tag: &str, checksum: Checksum) -> UploadPartOutput {
 #[must_use]
 pub fn copied_output(tag: &str, now: i64) -> CopyObjectOutput {
     let result = CopyObjectResult {
-        e_tag: Some(etag(tag)),
+        e_tag: Some(xml_etag(tag)),
         last_modified: Some(timestamp(now)),
         ..CopyObjectResult::default()
     };
@@ -96,6 +96,7 @@ pub fn listed_upload(key: String, upload: String, started: i64) -> MultipartUplo
         key: Some(key),
         upload_id: Some(upload),
         initiated: Some(timestamp(started)),
+        storage_class: Some(StorageClass::from_static(StorageClass::STANDARD)),
         ..MultipartUpload::default()
     }
 }
@@ -121,8 +122,9 @@ pub fn parts_output(input: ListPartsInput, parts: Vec<Part>, more: bool) -> S3Re
         next_part_number_marker: parts.last().and_then(|last| last.part_number),
         parts: Some(parts),
         bucket: Some(input.bucket),
-        key: Some(input.key),
+        key: Some(xml_text(&input.key)),
         upload_id: Some(input.upload_id),
+        storage_class: Some(StorageClass::from_static(StorageClass::STANDARD)),
         ..ListPartsOutput::default()
     })
 }

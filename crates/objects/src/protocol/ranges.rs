@@ -7,8 +7,8 @@ use s3s::{S3Error, S3ErrorCode, S3Result, s3_error as refuse};
 use super::part_number;
 use crate::ByteRange;
 
-/// Returns the range that a read requests, by header or part number, of an object of `size` bytes. Part
-/// boundaries are not stored: part 1 is the whole object, which S3 returns as a range.
+/// Returns the range that a read requests, by header or part number, of an object of `size` bytes whose
+/// parts are not known: part 1 is the whole object, which S3 returns as a range.
 ///
 /// # Errors
 /// `InvalidRequest` if both are given, `InvalidArgument` for an invalid part number, `InvalidPartNumber` for
@@ -17,14 +17,18 @@ pub fn asked_range(range: Option<Asked>, part: Option<i32>, size: u64) -> S3Resu
     match (range, part.map(part_number).transpose()?) {
         (range, None) => Ok(range.map(byte_range)),
         (None, Some(1)) => Ok((size > 0).then_some(ByteRange::From(0))),
-        (None, Some(number)) => {
-            let message = format!("the object has one part, and no part {number}");
-            let mut error = S3Error::with_message(S3ErrorCode::Custom("InvalidPartNumber".into()), message);
-            error.set_status_code(StatusCode::RANGE_NOT_SATISFIABLE);
-            Err(error)
-        }
+        (None, Some(number)) => Err(no_such_part(number, 1)),
         (Some(_), Some(_)) => Err(refuse!(InvalidRequest, "a range and a part number cannot be combined")),
     }
+}
+
+/// Returns the error for a read of a part beyond the `last` of an object.
+#[must_use]
+pub fn no_such_part(number: u16, last: usize) -> S3Error {
+    let message = format!("the object has no part {number}: its last is {last}");
+    let mut error = S3Error::with_message(S3ErrorCode::Custom("InvalidPartNumber".into()), message);
+    error.set_status_code(StatusCode::RANGE_NOT_SATISFIABLE);
+    error
 }
 
 /// Converts the range of a read to the port's type.

@@ -8,7 +8,7 @@ use s3s::{S3Error, S3ErrorCode};
 
 use super::headers::{Encryption, TAGGING, refused_header};
 use super::parameters::{Addressing, Target, is_known, names_a_post, parameters, target};
-use super::version_2;
+use super::{signed, version_2};
 use crate::MAX_PRESIGN_TTL;
 
 /// The reason for rejecting a request: an S3 code and a message.
@@ -51,6 +51,10 @@ pub(super) fn refusal(
     let target = target(uri.path(), addressing);
     if let Some(refusal) = refused_version_2(method, uri, headers, target) {
         return Some(refusal);
+    }
+    if method == Method::PUT && signed::has_unsigned_source(request) {
+        let message = "the header \"x-amz-copy-source\" must be signed".to_owned();
+        return Some(Refusal { code: "AccessDenied", message });
     }
     if lives_too_long(uri) {
         let message = format!("X-Amz-Expires must be at most {} seconds", MAX_PRESIGN_TTL.as_secs());

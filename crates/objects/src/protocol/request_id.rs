@@ -50,7 +50,7 @@ impl RequestId {
         let (mut parts, body) = response.into_parts();
         // The library does not stream error bodies.
         let Ok(body) = body.collect().await else { return Response::from_parts(parts, Body::empty()) };
-        let text = String::from_utf8_lossy(&body.to_bytes()).into_owned();
+        let text = super::xml_text(&String::from_utf8_lossy(&body.to_bytes()));
         let path = path.replace('&', "&amp;").replace('<', "&lt;");
         let (id, host) = (&self.id, &self.host);
         let facts =

@@ -35,7 +35,9 @@ async fn staged(
     // An unknown name must be reported as a missing branch.
     caller.client.get_branch(&repository, &branch).await?;
     let (left, right) = (of(&branch, '@')?, of(&branch, '$')?);
-    page(&caller, Sides { repository, left, right, mode: DiffMode::TwoDot }, query.paths()?, false).await
+    let sides = Sides { repository, left, right, mode: DiffMode::TwoDot };
+    let (changes, more) = page(&caller, sides, query.paths()?, false).await?;
+    Ok(list(changes.into_iter().map(DiffView::into_staged).collect(), more))
 }
 
 fn of(branch: &BranchName, view: char) -> Result<RefExpression, ApiError> {
@@ -69,7 +71,13 @@ async fn between(
         Some(DiffType::TwoDot) => DiffMode::TwoDot,
     };
     let right_stats = query.flag("include_right_stats")?;
-    page(&caller, Sides { repository, left, right, mode }, query.paths()?, right_stats).await
+    let (differences, more) =
+        page(&caller, Sides { repository, left, right, mode }, query.paths()?, right_stats).await?;
+    Ok(list(differences, more))
+}
+
+fn list(shown: Vec<DiffView>, more: bool) -> DiffList {
+    Listed::new(shown, more, |item: &DiffView| item.path.clone())
 }
 
 /// The two sides of a diff.
@@ -80,12 +88,13 @@ struct Sides {
     mode: DiffMode,
 }
 
+/// Returns a page of differences, and whether more follow.
 async fn page(
     caller: &Caller,
     sides: Sides,
     paths: PathsQuery,
     right_stats: bool,
-) -> Result<DiffList, ApiError> {
+) -> Result<(Vec<DiffView>, bool), ApiError> {
     let Sides { repository, left, right, mode } = sides;
     let PathsQuery { prefix, after, amount, delimiter } = paths;
     let request = ListDiff {
@@ -101,13 +110,12 @@ async fn page(
     };
     let client = &caller.client.without_generations().paging_by_name();
     let page = |size, page_token| ListDiff { page_size: Some(size), page_token, ..request.clone() };
-    let (shown, more) = if right_stats {
+    Ok(if right_stats {
         let (found, more) = gather_pages(amount, |size, token| client.list_diff(page(size, token))).await?;
         (found.into_iter().map(DiffView::with_right).collect(), more)
     } else {
         let (found, more) =
             gather_pages(amount, |size, token| client.list_diff_summaries(page(size, token))).await?;
         (found.into_iter().map(DiffView::of).collect(), more)
-    };
-    Ok(Listed::new(shown, more, |item: &DiffView| item.path.clone()))
+    })
 }

@@ -23,11 +23,13 @@ impl LakeS3 {
         request: S3Request<ListBucketsInput>,
     ) -> S3Result<S3Response<ListBucketsOutput>> {
         let client = self.client(&request);
-        let ListBucketsInput { prefix, max_buckets, continuation_token, .. } = request.input;
+        let ListBucketsInput { prefix, max_buckets, continuation_token, bucket_region } = request.input;
         let limit = page_limit(max_buckets)?;
         let after = continuation_token.as_deref().map(from_token).transpose()?.unwrap_or_default();
         let later = client.repositories(prefix.as_deref().unwrap_or_default());
-        let later = later.try_filter(|found| std::future::ready(found.name.as_str() > after.as_str()));
+        let is_here = bucket_region.is_none_or(|region| region == REGION);
+        let later =
+            later.try_filter(|found| std::future::ready(is_here && found.name.as_str() > after.as_str()));
         // Only callers that ask for pagination fetch further pages.
         let most = if max_buckets.is_some() { limit + 1 } else { usize::MAX };
         let found = later.take(most).try_collect::<Vec<_>>().await;
@@ -40,7 +42,7 @@ impl LakeS3 {
         let bucket = |found: braid_client::Repository| Bucket {
             name: Some(found.name.to_string()),
             creation_date: Some(timestamp(found.created_at.seconds)),
-            ..Bucket::default()
+            bucket_region: Some(REGION.to_owned()),
         };
         Ok(S3Response::new(ListBucketsOutput {
             buckets: Some(found.into_iter().map(bucket).collect()),

@@ -1,15 +1,21 @@
-//! Copying objects, within and between repositories.
+//! Copying objects. Within a repository a copy shares the data of its source; between two, the data is copied.
 
-use braid_client::Client;
+use braid_client::{Client, CopyObject, ObjectMetadata};
 use braid_objects::protocol::{ReadConditions, copied_output};
+use braid_types::{Code, Entry, Error};
+use http::HeaderMap;
 use s3s::dto::{CopyObjectInput, CopyObjectOutput, CopySource, MetadataDirective, TaggingDirective};
 use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error as refuse};
 
-use super::address::write_address;
-use super::error::data_error;
+use super::address::{WriteAddress, write_address};
+use super::checksums::{self, Kept, Method, set_checksums};
+use super::error::{data_error, write_error};
 use super::read::{Found, find};
-use super::write::{Described, check_condition, condition_in, stage};
+use super::write::{Described, check_condition, condition_in, condition_of, stage};
 use super::{LakeS3, metadata, tags};
+
+/// Maximum number of attempts to copy a source that is being replaced.
+const ATTEMPTS: usize = 8;
 
 impl LakeS3 {
     pub(super) async fn copy(
@@ -19,30 +25,113 @@ impl LakeS3 {
         let client = self.client(&request);
         let S3Request { input, headers, .. } = request;
         let at = write_address(&input.bucket, &input.key)?;
-        let source = source(&client, &input.copy_source, &ReadConditions::from(&input)).await?;
-        let replaces =
-            input.metadata_directive.is_some_and(|said| said.as_str() == MetadataDirective::REPLACE);
-        let condition = condition_in(&headers)?;
-        let entry = &source.object.entry;
-        let mut described = if replaces {
-            let content_type = input.content_type.unwrap_or_default();
-            Described { content_type, metadata: metadata::kept(input.metadata, &headers)?, condition }
-        } else {
-            let (content_type, metadata) = (entry.content_type.clone(), entry.metadata.clone());
-            Described { content_type, metadata, condition }
-        };
-        match input.tagging_directive.is_some_and(|said| said.as_str() == TaggingDirective::REPLACE) {
-            true => tags::copy(&tags::in_headers(&headers)?, &mut described.metadata),
-            false => tags::copy(&entry.metadata, &mut described.metadata),
+        for _ in 0..ATTEMPTS {
+            let source = source(&client, &input.copy_source, &ReadConditions::from(&input)).await?;
+            let described = described(&input, &headers, &source.object.entry)?;
+            check_condition(&client, &at, &described.condition).await?;
+            let kept = self.checksums_of_copy(&input, &source).await?;
+            if source.repository != at.repository {
+                let tag = self.copy_data(client, at, &source, described, &kept).await?;
+                return Ok(response(&tag, self.shared.parts.clock.now().seconds, &kept));
+            }
+            self.stored(&source)?.check_source().await.map_err(|error| data_error(&error, &source.key))?;
+            match share_data(&client, &at, &source, described, &kept).await {
+                Ok(entry) => return Ok(response(&entry.checksum, entry.mtime.seconds, &kept)),
+                // The source or the destination was replaced. The next attempt checks the conditions of both.
+                Err(error) if error.code() == Code::PreconditionFailed => {}
+                Err(error) => return Err(write_error(&error)),
+            }
         }
-        check_condition(&client, &at, &described.condition).await?;
-        let mut fresh = self.fresh(&client, &at, &described.content_type, Some(entry.size)).await?;
-        let typed = Some(described.content_type.clone()).filter(|content_type| !content_type.is_empty());
-        let copied = fresh.copy(&self.stored(&source)?, typed).await;
-        let copied = copied.map_err(|error| data_error(&error, &source.key))?;
-        stage(client, at, fresh, described, entry.size, copied.clone()).await?;
-        Ok(S3Response::new(copied_output(&copied, self.shared.parts.clock.now().seconds)))
+        Err(refuse!(SlowDown, "the source or the destination of the copy keeps being replaced: try again"))
     }
+
+    /// Returns the checksums of the source, unless the request asks for another: then its data is read.
+    async fn checksums_of_copy(&self, input: &CopyObjectInput, source: &Found) -> S3Result<Kept> {
+        let kept = source.kept()?;
+        match checksums::algorithm(input.checksum_algorithm.as_ref()) {
+            Some(algorithm) if kept.method != Some(Method { algorithm, is_composite: false }) => Ok(kept
+                .with_checksum(
+                    &checksums::compute(&self.stored(source)?, None, algorithm, &source.key).await?,
+                )),
+            _ => Ok(kept),
+        }
+    }
+
+    /// Stages a copy of the source's data, and returns its entity tag.
+    async fn copy_data(
+        &self,
+        client: Client,
+        at: WriteAddress,
+        source: &Found,
+        described: Described,
+        kept: &Kept,
+    ) -> S3Result<String> {
+        let size = source.object.entry.size;
+        let mut fresh = self.fresh(&client, &at, &described.content_type, Some(size)).await?;
+        let typed = Some(described.content_type.clone()).filter(|content_type| !content_type.is_empty());
+        let copied = fresh.copy(&self.stored(source)?, typed).await;
+        let copied = copied.map_err(|error| data_error(&error, &source.key))?;
+        stage(client, at, fresh, described, size, copied.clone(), kept).await?;
+        Ok(copied)
+    }
+}
+
+/// Stages an object with the data of exactly this version of the source.
+async fn share_data(
+    client: &Client,
+    at: &WriteAddress,
+    source: &Found,
+    described: Described,
+    kept: &Kept,
+) -> Result<Entry, Error> {
+    let (if_absent, if_etag) = condition_of(client, at, described.condition).await?;
+    let request = CopyObject {
+        repository: at.repository.clone(),
+        reference: source.reference.clone(),
+        source: source.object.path.clone(),
+        branch: at.branch.clone(),
+        path: at.path.clone(),
+        metadata: Some(ObjectMetadata { entries: described.metadata }),
+        if_absent,
+        if_etag,
+        if_generation: None,
+    };
+    Ok(client
+        .copy_data(request, source.object.generation, described.content_type, kept.encode())
+        .await?
+        .entry)
+}
+
+/// Returns the properties of a copy: those of the source, or those of the request where its directives say so.
+fn described(input: &CopyObjectInput, headers: &HeaderMap, source: &Entry) -> S3Result<Described> {
+    let condition = condition_in(headers)?;
+    let replaces = input
+        .metadata_directive
+        .as_ref()
+        .is_some_and(|said| said.as_str().eq_ignore_ascii_case(MetadataDirective::REPLACE));
+    let (content_type, mut metadata) = match replaces {
+        true => {
+            (input.content_type.clone().unwrap_or_default(), metadata::kept(input.metadata.clone(), headers)?)
+        }
+        false => (source.content_type.clone(), source.metadata.clone()),
+    };
+    match input
+        .tagging_directive
+        .as_ref()
+        .is_some_and(|said| said.as_str().eq_ignore_ascii_case(TaggingDirective::REPLACE))
+    {
+        true => tags::copy(&tags::in_headers(headers)?, &mut metadata),
+        false => tags::copy(&source.metadata, &mut metadata),
+    }
+    Ok(Described { content_type, metadata, condition })
+}
+
+fn response(tag: &str, modified: i64, kept: &Kept) -> S3Response<CopyObjectOutput> {
+    let mut output = copied_output(tag, modified);
+    let result = output.copy_object_result.get_or_insert_default();
+    result.checksum_type = kept.method.map(Method::kind);
+    set_checksums!(result, kept.checksum());
+    S3Response::new(output)
 }
 
 /// Finds the source object and checks its conditions.
@@ -51,11 +140,18 @@ pub(super) async fn source(
     source: &CopySource,
     conditions: &ReadConditions,
 ) -> S3Result<Found> {
-    let CopySource::Bucket { bucket, key, version_id: None } = source else {
-        return Err(refuse!(
-            NotImplemented,
-            "the copy source must be an object in a repository, without a version id"
-        ));
+    let (bucket, key) = match source {
+        CopySource::Bucket { bucket, key, version_id }
+            if version_id.as_deref().is_none_or(|id| id == "null") =>
+        {
+            (bucket, key)
+        }
+        _ => {
+            return Err(refuse!(
+                NotImplemented,
+                "the copy source must be an object in a repository, without a version id"
+            ));
+        }
     };
     let found = find(client, bucket, key).await?;
     let other = |_: S3Error| refuse!(PreconditionFailed, "the copy source does not match the precondition");

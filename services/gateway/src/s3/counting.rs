@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use braid_meters::Operations;
 
 /// The supported operations, by their protocol names.
-const NAMES: [&str; 23] = [
+const NAMES: [&str; 24] = [
     "AbortMultipartUpload",
     "CompleteMultipartUpload",
     "CopyObject",
@@ -17,6 +17,7 @@ const NAMES: [&str; 23] = [
     "GetBucketLocation",
     "GetBucketVersioning",
     "GetObject",
+    "GetObjectAttributes",
     "GetObjectTagging",
     "HeadBucket",
     "HeadObject",

@@ -97,7 +97,10 @@ impl LakeS3 {
         object: ObjectIdentifier,
         plain: &mut OfBranch,
     ) -> S3Result<bool> {
-        if object.version_id.is_some() || object.size.is_some() || object.last_modified_time.is_some() {
+        if object.version_id.is_some_and(|id| id != "null")
+            || object.size.is_some()
+            || object.last_modified_time.is_some()
+        {
             return Err(refuse!(NotImplemented, "a delete supports only an etag as its condition"));
         }
         let condition = object.e_tag.map(|tag| WriteCondition::Matches(tag.into_value()));

@@ -11,6 +11,7 @@ use http::header::HOST;
 use http::{HeaderMap, Request, Response};
 use tower::Service;
 
+use super::attributes::with_bare_etag;
 use super::counting::{self, Found};
 use super::host;
 
@@ -56,7 +57,10 @@ impl Service<Request<Body>> for S3Gateway {
         request.extensions_mut().insert(found.clone());
         Box::pin(async move {
             let waiting = operations.begin(found.name());
-            let response = inner.answer(bucket.as_deref(), request).await;
+            let mut response = inner.answer(bucket.as_deref(), request).await;
+            if found.name() == "GetObjectAttributes" && response.status().is_success() {
+                response = with_bare_etag(response).await;
+            }
             waiting.named(&operations, found.name()).answered().ended(response.status().as_u16());
             Ok(response)
         })

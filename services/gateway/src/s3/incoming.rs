@@ -7,7 +7,7 @@ use std::io;
 use std::sync::Arc;
 
 use braid_objects::Source;
-use braid_objects::protocol::Expected;
+use braid_objects::protocol::{Algorithm, Expected};
 use bytes::Bytes;
 use futures::StreamExt;
 use http::{HeaderMap, StatusCode};
@@ -33,7 +33,7 @@ pub(super) struct Outcome(Arc<Mutex<Option<S3Result<Received>>>>);
 pub(super) struct Received {
     /// Length in bytes.
     pub(super) size: u64,
-    /// The checksums that were declared.
+    /// The checksums that were computed.
     pub(super) checksum: Checksum,
 }
 
@@ -95,14 +95,15 @@ impl Incoming {
         self.length.is_some()
     }
 
-    /// Returns the content as a source for the object store, and a handle to its outcome.
-    pub(super) fn into_source(self) -> S3Result<(Source, Outcome)> {
+    /// Returns the content as a source for the object store, and a handle to its outcome. Besides the declared
+    /// checksums, that of `algorithm` is computed.
+    pub(super) fn into_source(self, algorithm: Option<Algorithm>) -> S3Result<(Source, Outcome)> {
         let negative = |_| refuse!(InvalidArgument, "the length must not be negative");
         let declared = self.length.map(u64::try_from).transpose().map_err(negative)?;
         let outcome = Outcome::default();
         let checks = Checks {
             needs_md5: self.headers.contains_key("content-md5"),
-            expected: Expected::of(&self.headers, self.trailers),
+            expected: Expected::of(&self.headers, self.trailers).also(algorithm),
             md5: Md5::new(),
             declared,
             size: 0,
@@ -204,7 +205,7 @@ mod tests {
         };
         let headers = headers.iter().map(parse).collect();
         let incoming = Incoming::new(body, length, headers, None);
-        let (source, outcome) = incoming.into_source().unwrap();
+        let (source, outcome) = incoming.into_source(None).unwrap();
         match objects.write("key", source, None).await {
             Ok(_) => {
                 let size = outcome.received().unwrap().size;

@@ -39,13 +39,28 @@ pub(super) fn header(metadata: &BTreeMap<String, String>, name: &str) -> Option<
 /// Returns the user metadata for a read. Metadata that was not set through S3 is omitted.
 pub(super) fn answered(metadata: &BTreeMap<String, String>) -> Option<HashMap<String, String>> {
     let found = metadata.iter().filter_map(|(name, value)| {
-        let (prefix, rest) = name.split_at_checked(PREFIX.len())?;
-        let is_ours = prefix.eq_ignore_ascii_case(PREFIX) && HeaderName::from_bytes(rest.as_bytes()).is_ok();
-        let is_text = !value.chars().any(char::is_control);
-        (is_ours && is_text).then(|| (rest.to_ascii_lowercase(), value.clone()))
+        let name = user_name(name).filter(|name| fits_header(name, value))?;
+        Some((name.to_ascii_lowercase(), value.clone()))
     });
     let found: HashMap<String, String> = found.collect();
     (!found.is_empty()).then_some(found)
+}
+
+/// Returns the number of values of user metadata that no header can hold, if there are any.
+pub(super) fn missing(metadata: &BTreeMap<String, String>) -> Option<i32> {
+    let is_missing =
+        |(name, value): &(&String, &String)| user_name(name).is_some_and(|name| !fits_header(name, value));
+    i32::try_from(metadata.iter().filter(is_missing).count()).ok().filter(|count| *count > 0)
+}
+
+/// Returns the name that a key of user metadata has in S3.
+fn user_name(key: &str) -> Option<&str> {
+    let (prefix, name) = key.split_at_checked(PREFIX.len())?;
+    prefix.eq_ignore_ascii_case(PREFIX).then_some(name)
+}
+
+fn fits_header(name: &str, value: &str) -> bool {
+    HeaderName::from_bytes(name.as_bytes()).is_ok() && !value.chars().any(char::is_control)
 }
 
 #[cfg(test)]
@@ -74,7 +89,7 @@ mod tests {
             ("Expires", "one\ntwo"),
         ];
         let metadata = metadata.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
-        assert_eq!(answered(&metadata), None);
+        assert_eq!((answered(&metadata), missing(&metadata)), (None, Some(3)));
         assert_eq!(header(&metadata, "Content-Encoding").as_deref(), Some("gzip"));
         assert_eq!(header(&metadata, "Expires"), None);
     }

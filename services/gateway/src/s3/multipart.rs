@@ -1,16 +1,17 @@
 //! Multipart uploads: creating, completing and aborting.
 
-use braid_client::{CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress};
-use braid_objects::protocol::{asked_parts, etag, write_condition};
+use braid_client::{Client, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress};
+use braid_objects::protocol::{asked_parts, etag, write_condition, xml_text};
 use braid_types::{IdentityHasher, RequestId};
 use s3s::dto::{
-    AbortMultipartUploadInput, AbortMultipartUploadOutput, CompleteMultipartUploadInput,
+    AbortMultipartUploadInput, AbortMultipartUploadOutput, Checksum, CompleteMultipartUploadInput,
     CompleteMultipartUploadOutput, CreateMultipartUploadInput, CreateMultipartUploadOutput,
 };
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::LakeS3;
 use super::address::write_address;
+use super::checksums::{self, Kept, Method, SentPart, Stated, set_checksums, stated_checksums};
 use super::error::write_error;
 use super::metadata;
 use super::write::condition_of;
@@ -23,6 +24,10 @@ impl LakeS3 {
         let client = self.client(&request);
         let S3Request { input, headers, .. } = request;
         let at = write_address(&input.bucket, &input.key)?;
+        let method = Method::asked(
+            checksums::algorithm(input.checksum_algorithm.as_ref()),
+            input.checksum_type.as_ref(),
+        )?;
         let create = CreateMultipartUpload {
             repository: at.repository,
             branch: at.branch,
@@ -30,11 +35,14 @@ impl LakeS3 {
             content_type: input.content_type.unwrap_or_default(),
             metadata: metadata::kept(input.metadata, &headers)?,
         };
-        let upload = client.create_multipart_upload(create).await.map_err(|error| write_error(&error))?;
+        let upload = client.start_with_checksums(create, Kept::of_upload(method).encode()).await;
+        let upload = upload.map_err(|error| write_error(&error))?;
         Ok(S3Response::new(CreateMultipartUploadOutput {
             bucket: Some(input.bucket),
-            key: Some(input.key),
+            key: Some(xml_text(&input.key)),
             upload_id: Some(upload.upload_id),
+            checksum_algorithm: method.map(Method::name),
+            checksum_type: method.map(Method::kind),
             ..CreateMultipartUploadOutput::default()
         }))
     }
@@ -46,15 +54,16 @@ impl LakeS3 {
         let client = self.client(&request);
         let input = request.input;
         let at = write_address(&input.bucket, &input.key)?;
+        let upload = upload_address(&input.bucket, &input.key, &input.upload_id)?;
+        let parts = ascending_parts(&input)?;
+        let kept = checksums_of(&client, &upload, &parts, &input).await?;
         let condition = write_condition(input.if_match, input.if_none_match)?;
-        let asked = asked_parts(input.multipart_upload)?;
-        let parts = asked.into_iter().map(|(number, etag)| CompletedPart { number: number.into(), etag });
         let (if_absent, if_etag) =
             condition_of(&client, &at, condition).await.map_err(|error| write_error(&error))?;
-        let id = completion_id(&input.upload_id);
+        let (id, checksums) = (completion_id(&input.upload_id), kept.encode());
         let complete = CompleteMultipartUpload {
-            upload: upload_address(&input.bucket, &input.key, &input.upload_id)?,
-            parts: parts.collect(),
+            upload,
+            parts,
             content_type: None,
             metadata: std::collections::BTreeMap::new(),
             if_absent,
@@ -63,15 +72,19 @@ impl LakeS3 {
         };
         // A fully received request runs to completion, even if the caller disconnects.
         let completing =
-            tokio::spawn(async move { client.complete_multipart_upload_as(&id, complete).await });
+            tokio::spawn(async move { client.complete_with_checksums(&id, complete, checksums).await });
         let ended = completing.await.map_err(|_| refuse!(InternalError, "the upload was not completed"))?;
         let object = ended.map_err(|error| write_error(&error))?;
-        Ok(S3Response::new(CompleteMultipartUploadOutput {
+        let mut output = CompleteMultipartUploadOutput {
+            location: Some(request.uri.path().to_owned()),
             bucket: Some(input.bucket),
-            key: Some(input.key),
+            key: Some(xml_text(&input.key)),
             e_tag: Some(etag(&object.entry.checksum)),
+            checksum_type: kept.method.map(Method::kind),
             ..CompleteMultipartUploadOutput::default()
-        }))
+        };
+        set_checksums!(output, kept.checksum());
+        Ok(S3Response::new(output))
     }
 
     pub(super) async fn abort_upload(
@@ -84,6 +97,37 @@ impl LakeS3 {
         client.abort_multipart_upload(upload).await.map_err(|error| write_error(&error))?;
         Ok(S3Response::new(AbortMultipartUploadOutput::default()))
     }
+}
+
+fn ascending_parts(input: &CompleteMultipartUploadInput) -> S3Result<Vec<CompletedPart>> {
+    let parts = asked_parts(input.multipart_upload.clone())?;
+    if !parts.is_sorted_by(|one, next| one.0 < next.0) {
+        return Err(refuse!(InvalidPartOrder, "the parts must be listed by ascending number, each once"));
+    }
+    Ok(parts.into_iter().map(|(number, etag)| CompletedPart { number: number.into(), etag }).collect())
+}
+
+/// Returns the checksums of the object that these parts make, if the request says nothing else of them.
+async fn checksums_of(
+    client: &Client,
+    upload: &UploadAddress,
+    parts: &[CompletedPart],
+    input: &CompleteMultipartUploadInput,
+) -> S3Result<Kept> {
+    let found = client.part_checksums(upload.clone(), parts).await;
+    let (started, sent) = found.map_err(|error| write_error(&error))?;
+    let sent = sent.iter().map(|part| SentPart::decode(part)).collect::<S3Result<_>>()?;
+    let listed = input.multipart_upload.iter().flat_map(|upload| upload.parts.iter().flatten());
+    let stated = Stated {
+        checksum: Checksum { checksum_type: input.checksum_type.clone(), ..stated_checksums!(input) },
+        size: input.mpu_object_size,
+        parts: parts
+            .iter()
+            .zip(listed)
+            .map(|(part, listed)| (part.number, stated_checksums!(listed)))
+            .collect(),
+    };
+    checksums::of_completion(Kept::decode(&started)?.method, sent, &stated)
 }
 
 /// Returns the upload that a key and an id name.

@@ -1,24 +1,34 @@
 //! Parts of uploads: writing, copying, listing.
 
-use braid_client::{Client, ListParts, MultipartUpload, Part as Found};
+use braid_client::{Client, CompletedPart, ListParts, Part as Found, UploadAddress};
 use braid_objects::PartPlace;
 use braid_objects::protocol::{
-    ReadConditions, copied_part_output, copied_range, listed_part, page_limit, part_marker, part_number,
-    part_output, parts_output,
+    Algorithm, ReadConditions, copied_part_output, copied_range, listed_part, page_limit, part_marker,
+    part_number, part_output, parts_output,
 };
 use s3s::dto::{
-    ListPartsInput, ListPartsOutput, Part, UploadPartCopyInput, UploadPartCopyOutput, UploadPartInput,
-    UploadPartOutput,
+    Checksum, ListPartsInput, ListPartsOutput, Part, UploadPartCopyInput, UploadPartCopyOutput,
+    UploadPartInput, UploadPartOutput,
 };
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::LakeS3;
+use super::checksums::{self, Kept, Method, SentPart, set_checksums};
 use super::copy::source;
 use super::error::{data_error, s3_error, store_error, write_error};
 use super::incoming::{Incoming, Received};
 use super::multipart::upload_address;
 use super::read::signed;
 use crate::data::Place;
+
+/// An upload in progress.
+struct Upload {
+    address: UploadAddress,
+    /// The location of its data.
+    place: Place,
+    /// The algorithm of the checksum that it is to have.
+    algorithm: Option<Algorithm>,
+}
 
 impl LakeS3 {
     pub(super) async fn put_part(
@@ -32,12 +42,12 @@ impl LakeS3 {
         if !incoming.has_length() {
             return Err(refuse!(MissingContentLength, "the length of a part must be declared"));
         }
-        let place = self.upload_place(&client, &input.bucket, &input.key, &input.upload_id).await?;
-        let (content, outcome) = incoming.into_source()?;
-        let part = PartPlace { key: &place.key, upload: &input.upload_id, number };
-        let put = place.store.put_part(part, content).await;
+        let upload = self.upload(&client, &input.bucket, &input.key, &input.upload_id).await?;
+        let (content, outcome) = incoming.into_source(upload.algorithm)?;
+        let put = upload.place.store.put_part(upload.part(number), content).await;
         let put = put.map_err(|error| outcome.or(store_error(&error, &input.key)))?;
-        let Received { checksum, .. } = outcome.received()?;
+        let Received { size, checksum } = outcome.received()?;
+        upload.keep(&client, number, &put.etag, &SentPart { size, checksums: checksum.clone() }).await?;
         Ok(S3Response::new(part_output(&put.etag, checksum)))
     }
 
@@ -50,11 +60,21 @@ impl LakeS3 {
         let number = part_number(input.part_number)?;
         let source = source(&client, &input.copy_source, &ReadConditions::from(&input)).await?;
         let range = copied_range(input.copy_source_range.as_deref(), source.object.entry.size)?;
-        let to = self.upload_place(&client, &input.bucket, &input.key, &input.upload_id).await?;
-        let part = PartPlace { key: &to.key, upload: &input.upload_id, number };
-        let put = self.stored(&source)?.copy_to_part(range, &to, part).await;
+        let upload = self.upload(&client, &input.bucket, &input.key, &input.upload_id).await?;
+        let data = self.stored(&source)?;
+        let size = range.as_ref().map_or(source.object.entry.size, |range| range.end - range.start);
+        let checksums = match upload.algorithm {
+            Some(algorithm) => checksums::compute(&data, range.clone(), algorithm, &source.key).await?,
+            None => Checksum::default(),
+        };
+        let put = data.copy_to_part(range, &upload.place, upload.part(number)).await;
         let put = put.map_err(|error| data_error(&error, &input.key))?;
-        Ok(S3Response::new(copied_part_output(&put.etag, self.shared.parts.clock.now().seconds)))
+        let sent = SentPart { size, checksums };
+        upload.keep(&client, number, &put.etag, &sent).await?;
+        let mut output = copied_part_output(&put.etag, self.shared.parts.clock.now().seconds);
+        let result = output.copy_part_result.get_or_insert_default();
+        set_checksums!(result, sent.checksums);
+        Ok(S3Response::new(output))
     }
 
     pub(super) async fn list_parts_of(
@@ -65,21 +85,56 @@ impl LakeS3 {
         let input = request.input;
         let (limit, after) = (page_limit(input.max_parts)?, part_marker(&input)?);
         let upload = upload_address(&input.bucket, &input.key, &input.upload_id)?;
-        let list = ListParts { upload, after: after.into(), page_size: u32::try_from(limit).ok() };
+        let list =
+            ListParts { upload: upload.clone(), after: after.into(), page_size: u32::try_from(limit).ok() };
         let found = client.list_parts(list).await.map_err(|error| s3_error(&error))?;
-        let parts = found.parts.iter().map(listed).collect::<S3Result<_>>()?;
-        Ok(S3Response::new(parts_output(input, parts, found.more)?))
+        let tagged: Vec<_> = found
+            .parts
+            .iter()
+            .map(|part| CompletedPart { number: part.number, etag: part.etag.clone() })
+            .collect();
+        let (started, sent) =
+            client.part_checksums(upload, &tagged).await.map_err(|error| s3_error(&error))?;
+        let method = Kept::decode(&started)?.method;
+        let parts =
+            found.parts.iter().zip(&sent).map(|(part, sent)| listed(part, sent)).collect::<S3Result<_>>()?;
+        Ok(S3Response::new(ListPartsOutput {
+            checksum_algorithm: method.map(Method::name),
+            checksum_type: method.map(Method::kind),
+            ..parts_output(input, parts, found.more)?
+        }))
     }
 
-    /// Returns the location of an upload's data.
-    async fn upload_place(&self, client: &Client, bucket: &str, key: &str, id: &str) -> S3Result<Place> {
-        let upload = client.get_multipart_upload(upload_address(bucket, key, id)?).await;
-        let MultipartUpload { physical_address, .. } = upload.map_err(|error| write_error(&error))?;
-        Place::at(&*self.shared.parts.stores, &physical_address).map_err(|error| s3_error(&error))
+    async fn upload(&self, client: &Client, bucket: &str, key: &str, id: &str) -> S3Result<Upload> {
+        let address = upload_address(bucket, key, id)?;
+        let found = client.upload_with_checksums(address.clone()).await;
+        let (upload, started) = found.map_err(|error| write_error(&error))?;
+        let place = Place::at(&*self.shared.parts.stores, &upload.physical_address)
+            .map_err(|error| s3_error(&error))?;
+        Ok(Upload {
+            address,
+            place,
+            algorithm: Kept::decode(&started)?.method.map(|method| method.algorithm),
+        })
     }
 }
 
-fn listed(part: &Found) -> S3Result<Part> {
+impl Upload {
+    fn part(&self, number: u16) -> PartPlace<'_> {
+        PartPlace { key: &self.place.key, upload: &self.address.upload_id, number }
+    }
+
+    /// Keeps the size and the checksums of a part for the completion.
+    async fn keep(&self, client: &Client, number: u16, etag: &str, sent: &SentPart) -> S3Result<()> {
+        let part = CompletedPart { number: number.into(), etag: etag.to_owned() };
+        let kept = client.put_part_checksums(self.address.clone(), part, sent.encode()).await;
+        kept.map_err(|error| write_error(&error))
+    }
+}
+
+fn listed(part: &Found, sent: &[u8]) -> S3Result<Part> {
     let number = i32::try_from(part.number).unwrap_or_default();
-    Ok(listed_part(number, signed(part.size)?, &part.etag, part.uploaded_at.seconds))
+    let mut listed = listed_part(number, signed(part.size)?, &part.etag, part.uploaded_at.seconds);
+    set_checksums!(listed, SentPart::decode(sent)?.map(|sent| sent.checksums).unwrap_or_default());
+    Ok(listed)
 }

@@ -1,18 +1,22 @@
 //! Reading objects.
 
 use braid_client::{Client, Object};
-use braid_objects::protocol::{ReadConditions, asked_range, content_range, etag, timestamp};
+use braid_objects::protocol::{
+    ReadConditions, asked_range, content_range, etag, no_such_part, overridden, part_number, timestamp,
+};
 use braid_objects::{ByteStream, ObjectError};
-use braid_types::RepositoryName;
+use braid_types::{RefExpression, RepositoryName};
+use bytes::Bytes;
 use http::HeaderValue;
 use s3s::dto::{
-    GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput, Range, StreamingBlob, Timestamp,
-    TimestampFormat,
+    Checksum, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput, Range, StreamingBlob,
+    Timestamp, TimestampFormat,
 };
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::LakeS3;
 use super::address::read_address;
+use super::checksums::{Kept, set_checksums};
 use super::error::{data_error, s3_error, store_error};
 use super::metadata;
 use crate::stored::Stored;
@@ -24,33 +28,52 @@ const UNKNOWN_TYPE: &str = "binary/octet-stream";
 pub(super) struct Found {
     pub(super) object: Object,
     pub(super) key: String,
-    repository: RepositoryName,
+    pub(super) repository: RepositoryName,
+    pub(super) reference: RefExpression,
+    checksums: Bytes,
     client: Client,
+}
+
+/// What a read asks for of an object.
+struct Selected {
+    /// `None` for all of it.
+    range: Option<std::ops::Range<u64>>,
+    /// The checksum of exactly these bytes, if it is asked for and known.
+    checksum: Checksum,
+    /// The number of the object's parts, if one of them is asked for.
+    parts: Option<i32>,
 }
 
 /// Builds a response that describes an object. A macro, because the GET and HEAD responses share these fields
 /// but no trait.
 macro_rules! described {
-    ($output:ident, $found:expr, $range:expr) => {{
-        let (found, range): (&Found, Option<std::ops::Range<u64>>) = ($found, $range);
+    ($output:ident, $found:expr, $selected:expr) => {{
+        let (found, Selected { range, checksum, parts }): (&Found, Selected) = ($found, $selected);
         let entry = &found.object.entry;
         let header = |name| metadata::header(&entry.metadata, name);
-        $output {
+        let mut output = $output {
             accept_ranges: Some("bytes".to_owned()),
             cache_control: header("Cache-Control"),
             content_disposition: header("Content-Disposition"),
             content_encoding: header("Content-Encoding"),
             content_language: header("Content-Language"),
             content_length: Some(length(range.as_ref(), entry.size)?),
-            content_range: range.map(|range| content_range(&range, entry.size)),
+            content_range: range
+                .filter(|range| !range.is_empty())
+                .map(|range| content_range(&range, entry.size)),
             content_type: Some(found.content_type()),
             e_tag: Some(etag(&entry.checksum)),
             expires: header("Expires")
                 .and_then(|date| Timestamp::parse(TimestampFormat::HttpDate, &date).ok()),
             last_modified: Some(timestamp(entry.mtime.seconds)),
             metadata: metadata::answered(&entry.metadata),
+            missing_meta: metadata::missing(&entry.metadata),
+            parts_count: parts,
+            checksum_type: checksum.checksum_type.clone(),
             ..$output::default()
-        }
+        };
+        set_checksums!(output, checksum);
+        output
     }};
 }
 
@@ -63,9 +86,9 @@ impl LakeS3 {
         let input = request.input;
         let found = find(&client, &input.bucket, &input.key).await?;
         found.check(&ReadConditions::from(&input))?;
-        let range = found.range(input.range, input.part_number)?;
-        let body = self.body(&found, range.clone()).await?;
-        let described = described!(GetObjectOutput, &found, range);
+        let selected = found.select(input.range, input.part_number, input.checksum_mode.is_some())?;
+        let body = self.body(&found, selected.range.clone()).await?;
+        let described = described!(GetObjectOutput, &found, selected);
         Ok(S3Response::new(GetObjectOutput {
             body: Some(StreamingBlob::wrap(body)),
             tag_count: super::tags::count(&found.object.entry.metadata),
@@ -81,8 +104,13 @@ impl LakeS3 {
         let input = request.input;
         let found = find(&client, &input.bucket, &input.key).await?;
         found.check(&ReadConditions::from(&input))?;
-        let range = found.range(input.range, input.part_number)?;
-        Ok(S3Response::new(described!(HeadObjectOutput, &found, range)))
+        let selected = found.select(input.range, input.part_number, input.checksum_mode.is_some())?;
+        let mut response =
+            S3Response::new(overridden(described!(HeadObjectOutput, &found, selected), input)?);
+        if let Some(count) = super::tags::count(&found.object.entry.metadata) {
+            response.headers.insert("x-amz-tagging-count", count.into());
+        }
+        Ok(response)
     }
 
     /// Streams an object's data, or a range of it, from the object store.
@@ -105,14 +133,42 @@ impl LakeS3 {
 /// Finds the object that a key names.
 pub(super) async fn find(client: &Client, bucket: &str, key: &str) -> S3Result<Found> {
     let at = read_address(bucket, key)?;
-    let object = client.stat_object(&at.repository, &at.reference, &at.path).await;
-    let object = object.map_err(|error| s3_error(&error))?;
-    Ok(Found { object, key: key.to_owned(), repository: at.repository, client: client.clone() })
+    let found = client.stat_with_checksums(&at.repository, &at.reference, &at.path).await;
+    let (object, checksums) = found.map_err(|error| s3_error(&error))?;
+    let (repository, reference) = (at.repository, at.reference);
+    Ok(Found { object, key: key.to_owned(), repository, reference, checksums, client: client.clone() })
 }
 
 impl Found {
     pub(super) fn check(&self, conditions: &ReadConditions) -> S3Result<()> {
         conditions.check(&self.object.entry.checksum, self.object.entry.mtime.seconds)
+    }
+
+    /// Returns the object's checksums and parts.
+    pub(super) fn kept(&self) -> S3Result<Kept> {
+        Kept::decode(&self.checksums)
+    }
+
+    fn select(&self, range: Option<Range>, part: Option<i32>, with_checksum: bool) -> S3Result<Selected> {
+        let kept = if with_checksum || part.is_some() { self.kept()? } else { Kept::default() };
+        let mut selected = match part {
+            Some(number) if range.is_none() && !kept.parts.is_empty() => {
+                select_part(&kept, part_number(number)?)?
+            }
+            _ => {
+                let range = self.range(range, part)?;
+                let is_all = range.as_ref().is_none_or(|range| *range == (0..self.object.entry.size));
+                Selected {
+                    range,
+                    checksum: if is_all { kept.checksum() } else { Checksum::default() },
+                    parts: None,
+                }
+            }
+        };
+        if !with_checksum {
+            selected.checksum = Checksum::default();
+        }
+        Ok(selected)
     }
 
     fn range(&self, range: Option<Range>, part: Option<i32>) -> S3Result<Option<std::ops::Range<u64>>> {
@@ -128,6 +184,15 @@ impl Found {
         let is_header = !known.is_empty() && HeaderValue::from_str(known).is_ok();
         if is_header { known.clone() } else { UNKNOWN_TYPE.to_owned() }
     }
+}
+
+/// Selects a part of an object. Its parts are numbered from 1, whatever numbers they were uploaded with.
+fn select_part(kept: &Kept, number: u16) -> S3Result<Selected> {
+    let index = usize::from(number) - 1;
+    let part = kept.parts.get(index).ok_or_else(|| no_such_part(number, kept.parts.len()))?;
+    let start: u64 = kept.parts[..index].iter().map(|part| part.size).sum();
+    let parts = i32::try_from(kept.parts.len()).ok();
+    Ok(Selected { range: Some(start..start + part.size), checksum: kept.checksum_of(part), parts })
 }
 
 fn length(range: Option<&std::ops::Range<u64>>, size: u64) -> S3Result<i64> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_client::{Client, EditAttributes};
+use braid_objects::protocol::xml_text;
 use braid_types::AttributeEdit;
 use http::{HeaderMap, HeaderValue};
 use s3s::dto::{
@@ -30,8 +31,9 @@ impl LakeS3 {
         request: S3Request<GetObjectTaggingInput>,
     ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
         let found = find(&self.client(&request), &request.input.bucket, &request.input.key).await?;
+        // Other protocols can set any text.
         let tag = |(key, value): (String, String)| {
-            Some(Tag { key: Some(key.strip_prefix(PREFIX)?.to_owned()), value: Some(value) })
+            Some(Tag { key: Some(xml_text(key.strip_prefix(PREFIX)?)), value: Some(xml_text(&value)) })
         };
         Ok(S3Response::new(GetObjectTaggingOutput {
             tag_set: found.object.entry.metadata.into_iter().filter_map(tag).collect(),
@@ -104,6 +106,9 @@ fn checked(tags: impl Iterator<Item = (String, String)>) -> S3Result<Metadata> {
                 InvalidTag,
                 "a tag needs a key of 1 to {KEY_CHARS} characters and a value of up to {VALUE_CHARS}"
             ));
+        }
+        if [&key, &value].into_iter().any(|text| xml_text(text) != *text) {
+            return Err(refuse!(InvalidTag, "the tag {key:?} has a control character"));
         }
         if kept.insert(format!("{PREFIX}{key}"), value).is_some() || kept.len() > MOST {
             return Err(refuse!(InvalidTag, "an object can have at most {MOST} tags, with unique keys"));

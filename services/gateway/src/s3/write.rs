@@ -10,6 +10,7 @@ use s3s::dto::{PutObjectInput, PutObjectOutput};
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::address::{WriteAddress, repository, write_address};
+use super::checksums::Kept;
 use super::error::{data_error, write_error};
 use super::incoming::{Incoming, Received};
 use super::{LakeS3, metadata};
@@ -46,14 +47,17 @@ impl LakeS3 {
         check_condition(&client, &at, &described.condition).await?;
 
         let incoming = Incoming::new(input.body, input.content_length, headers, trailers);
-        let (source, outcome) = incoming.into_source()?;
+        let (source, outcome) = incoming.into_source(None)?;
         let mut fresh = self.fresh(&client, &at, &described.content_type, source.length()).await?;
         let typed = Some(described.content_type.clone()).filter(|content_type| !content_type.is_empty());
         let written = fresh.write(source, typed).await;
         let written = written.map_err(|error| outcome.or(data_error(&error, &input.key)))?;
         let Received { size, checksum } = outcome.received()?;
-        stage(client.with_extension(DirectUpload), at, fresh, described, size, written.clone()).await?;
-        Ok(S3Response::new(put_output(&written, checksum)))
+        let kept = Kept::default().with_checksum(&checksum);
+        stage(client.with_extension(DirectUpload), at, fresh, described, size, written.clone(), &kept)
+            .await?;
+        let checksum_type = kept.checksum().checksum_type;
+        Ok(S3Response::new(PutObjectOutput { checksum_type, ..put_output(&written, checksum) }))
     }
 
     /// Allocates an address for the data of an object to be staged at `at`.
@@ -96,7 +100,9 @@ pub(super) async fn stage(
     described: Described,
     size: u64,
     checksum: String,
+    kept: &Kept,
 ) -> S3Result<()> {
+    let checksums = kept.encode();
     let staging = tokio::spawn(async move {
         let (if_absent, if_etag) = condition_of(&client, &at, described.condition).await?;
         let link = Link {
@@ -110,7 +116,7 @@ pub(super) async fn stage(
             if_etag,
             if_generation: None,
         };
-        fresh.link(&client, &at.repository, &at.branch, link).await.map(drop)
+        fresh.link(&client, &at.repository, &at.branch, link, checksums).await.map(drop)
     });
     match staging.await {
         Ok(staged) => staged.map_err(|error| write_error(&error)),

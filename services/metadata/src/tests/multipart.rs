@@ -128,6 +128,8 @@ async fn a_repeated_completion_never_overwrites_what_came_later() {
     let first = client.complete_multipart_upload_as(&id, request.clone()).await.unwrap();
     assert_eq!(client.complete_multipart_upload(request.clone()).await.unwrap(), first);
     assert_eq!(code(client.complete_multipart_upload(other).await), Code::UploadNotFound);
+    client.delete_object(&lake(), &main_branch(), &path("a")).await.unwrap();
+    assert_eq!(code(client.complete_multipart_upload(request.clone()).await), Code::UploadNotFound);
     node.write(&client, &main_branch(), "a", "newer").await;
     assert_eq!(code(client.complete_multipart_upload(request.clone()).await), Code::UploadNotFound);
     node.installation.clock.advance(Duration::from_secs(25 * 3600));

@@ -178,7 +178,7 @@ async fn a_repeated_link_never_overwrites_what_came_later() {
         .unwrap();
     again().await.unwrap();
     assert_eq!(entry(&client, "main", "a").await.metadata["k"], "later");
-    let meant = braid_client::Link { metadata: [("k".into(), "meant".into())].into(), ..link.clone() };
+    let meant = Link { metadata: [("k".into(), "meant".into())].into(), ..link.clone() };
     client.link_upload(&lake, &main, meant).await.unwrap();
     assert_eq!(entry(&client, "main", "a").await.metadata["k"], "meant");
 
@@ -193,8 +193,8 @@ async fn a_repeated_link_never_overwrites_what_came_later() {
     assert_eq!(code(client.apply(apply).await), Code::UploadNotFound);
     assert_eq!(entry(&client, "main", "a").await.size, 5);
     client.delete_object(&lake, &main, &path("a")).await.unwrap();
-    assert_eq!(code(again().await), Code::UploadNotFound);
-    assert!(paths(&client, "main").await.is_empty());
+    again().await.unwrap();
+    assert_eq!(entry(&client, "main", "a").await, first.entry, "where nothing is, it can be put back");
 }
 
 #[tokio::test]

@@ -43,7 +43,7 @@ pub enum StagedOperation {
         condition: Condition,
     },
     /// Maps a path to the entry of an upload, which takes effect once. While the path has this upload, linking it again changes
-    /// nothing, unless the entry differs from that of the last link. Once the path has another object or none, it is refused.
+    /// nothing, unless the entry differs from that of the last link. Once the path has another object, it is refused.
     Link {
         /// The path.
         path: ObjectPath,
@@ -53,6 +53,8 @@ pub enum StagedOperation {
         checksums: Bytes,
         /// The time until which the upload can be linked; the same in each link of it. `None` if no caller can link it again.
         expires: Option<Time>,
+        /// Whether it may be linked again once the path has no object.
+        restores: bool,
         /// The condition on the path.
         condition: Condition,
     },

@@ -8,7 +8,7 @@ use http::{HeaderName, StatusCode};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::parts::{address, part_number};
+use super::parts::{Believed, address, part_number};
 use super::range;
 use crate::data::Place;
 use crate::rest::App;
@@ -24,6 +24,8 @@ use crate::stored::Stored;
 #[derive(Deserialize, ToSchema)]
 pub(crate) struct UploadPartCopyFrom {
     copy_source: Source,
+    #[serde(flatten)]
+    believed: Believed,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -54,7 +56,9 @@ pub(crate) async fn copy(
 ) -> Result<(StatusCode, [(HeaderName, String); 1]), ApiError> {
     let (on, number) = (ObjectOn::new((repository, branch), &query)?, part_number(&part)?);
     let path = on.path.clone();
-    let under_way = caller.client.get_multipart_upload(address(on, upload)).await?;
+    let upload = address(on, upload);
+    asked.believed.check(&caller, &upload).await?;
+    let under_way = caller.client.get_multipart_upload(upload).await?;
     let to = Place::at(&*app.parts.stores, &under_way.physical_address)?;
 
     let Source { repository, reference, path: from, range } = asked.copy_source;

@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 
 use axum::Json;
+use axum::body::Bytes;
 use axum::extract::Extension;
 use braid_client::{
     CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, PartTarget, UploadAddress,
 };
+use braid_types::Code;
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::upload::if_absent;
-use crate::rest::body::JsonBody;
+use crate::rest::body::{self, JsonBody};
 use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
@@ -74,6 +76,34 @@ pub(super) fn address(on: ObjectOn, upload_id: String) -> UploadAddress {
     UploadAddress { repository: on.repository, branch: on.branch, path: on.path, upload_id }
 }
 
+/// The address that a caller believes an upload to have.
+#[derive(Default, Deserialize, ToSchema)]
+#[schema(as = UploadPartFrom)]
+pub(crate) struct Believed {
+    #[serde(default)]
+    physical_address: Option<String>,
+}
+
+impl Believed {
+    /// Rejects a request that names one upload by its id and another by its address. An upload that is over is left for the
+    /// request itself to report.
+    pub(super) async fn check(&self, caller: &Caller, upload: &UploadAddress) -> Result<(), ApiError> {
+        let Some(believed) = self.physical_address.as_deref().filter(|address| !address.is_empty()) else {
+            return Ok(());
+        };
+        match caller.client.get_multipart_upload(upload.clone()).await {
+            Ok(found) if found.physical_address != believed => {
+                let (id, address) = (found.upload_id, found.physical_address);
+                Err(ApiError::bad_request(format!(
+                    "the upload '{id}' has the physical address '{address}', not '{believed}'"
+                )))
+            }
+            Err(error) if error.code() != Code::UploadNotFound => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+}
+
 async fn urls(
     caller: &Caller,
     upload: &UploadAddress,
@@ -97,16 +127,18 @@ pub(crate) struct PartUrl {
 #[utoipa::path(
     put, path = "/repositories/{repository}/branches/{branch}/staging/pmpu/{upload}/parts/{part}",
     operation_id = "uploadPart",
-    params(PathQuery), responses((status = 200, body = PartUrl), Writing),
+    params(PathQuery), request_body = Option<Believed>, responses((status = 200, body = PartUrl), Writing),
 )]
 pub(crate) async fn presign(
     Extension(caller): Extension<Caller>,
     Segments((repository, branch, upload, part)): Segments<(String, String, String, String)>,
     query: Query,
+    body: Bytes,
 ) -> Result<Json<PartUrl>, ApiError> {
     let on = ObjectOn::new((repository, branch), &query)?;
-    let number = part_number(&part)?;
-    let mut urls = urls(&caller, &address(on, upload), [number.into()]).await?;
+    let (upload, number) = (address(on, upload), part_number(&part)?);
+    body::optional::<Believed>(&body)?.check(&caller, &upload).await?;
+    let mut urls = urls(&caller, &upload, [number.into()]).await?;
     Ok(Json(PartUrl { presigned_url: urls.remove(0) }))
 }
 
@@ -126,6 +158,8 @@ pub(crate) struct Completion {
     user_metadata: Option<BTreeMap<String, String>>,
     #[serde(default)]
     content_type: Option<String>,
+    #[serde(flatten)]
+    believed: Believed,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -164,6 +198,7 @@ pub(crate) async fn complete(
         if_etag: None,
         if_generation: None,
     };
+    asked.believed.check(&caller, &request.upload).await?;
     let object = caller.client.complete_multipart_upload(request).await?;
     Ok(Json(ObjectStats::of(object, Shown { metadata: true })))
 }
@@ -172,15 +207,17 @@ pub(crate) async fn complete(
 #[utoipa::path(
     delete, path = "/repositories/{repository}/branches/{branch}/staging/pmpu/{upload}",
     operation_id = "abortPresignMultipartUpload",
-    params(PathQuery), responses((status = 204), Writing),
+    params(PathQuery), request_body = Option<Believed>, responses((status = 204), Writing),
 )]
 pub(crate) async fn abort(
     Extension(caller): Extension<Caller>,
     Segments((repository, branch, upload)): Segments<(String, String, String)>,
     query: Query,
+    body: Bytes,
 ) -> Result<StatusCode, ApiError> {
-    let on = ObjectOn::new((repository, branch), &query)?;
-    caller.client.abort_multipart_upload(address(on, upload)).await?;
+    let upload = address(ObjectOn::new((repository, branch), &query)?, upload);
+    body::optional::<Believed>(&body)?.check(&caller, &upload).await?;
+    caller.client.abort_multipart_upload(upload).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

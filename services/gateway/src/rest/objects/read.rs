@@ -4,7 +4,7 @@ use axum::body::Body;
 use axum::extract::{Extension, State};
 use axum::response::{IntoResponse, Response};
 use braid_client::{Client, Object};
-use braid_objects::protocol::{http_date, printable};
+use braid_objects::protocol::{forbid_scripts, http_date, printable};
 use braid_types::{ObjectPath, RepositoryName};
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG,
@@ -148,6 +148,7 @@ impl Answer {
             }
             None => {}
         }
+        forbid_scripts(&mut headers);
         headers
     }
 }

@@ -9,6 +9,7 @@ use axum::extract::{Extension, Request, State};
 use braid_client::{DirectUpload, Link, Upload, UploadTarget};
 use braid_objects::Source;
 use braid_types::ObjectPath;
+use bytes::Bytes;
 use futures::TryStreamExt;
 use http::header::{IF_MATCH, IF_NONE_MATCH};
 use http::{HeaderMap, StatusCode};
@@ -71,7 +72,7 @@ pub(crate) async fn upload(
         if_absent,
         ..unconditional(fresh.upload.clone())
     };
-    let object = fresh.link(&client, &on.repository, &on.branch, link).await?;
+    let object = fresh.link(&client, &on.repository, &on.branch, link, Bytes::new()).await?;
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 

@@ -30,10 +30,12 @@ pub(crate) type CommitList = Listed<CommitView>;
 impl From<CommitInfo> for CommitView {
     fn from(info: CommitInfo) -> Self {
         let commit = info.commit;
+        // In lakeFS, nobody is the author of the commit that a repository is created with.
+        let is_first = commit.parents.is_empty() && commit.message == "Repository created";
         Self {
             id: info.id.to_hex(),
             parents: commit.parents.iter().map(CommitId::to_hex).collect(),
-            committer: commit.committer,
+            committer: if is_first { String::new() } else { commit.committer },
             message: commit.message,
             creation_date: commit.time.seconds,
             meta_range_id: commit.metarange.map(|id| id.to_hex()).unwrap_or_default(),

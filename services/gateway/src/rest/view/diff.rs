@@ -57,6 +57,11 @@ impl DiffView {
         Self { kind, path, path_type, size_bytes, right: None }
     }
 
+    /// Shows an uncommitted change as lakeFS does: a deletion has no bytes.
+    pub(crate) fn into_staged(self) -> Self {
+        if self.kind == DiffKindView::Removed { Self { size_bytes: Some(0), ..self } } else { self }
+    }
+
     /// Converts a difference with the full details of its right side.
     pub(crate) fn with_right(item: DiffItem) -> Self {
         let view = Self::of(DiffSummary::from(&item));

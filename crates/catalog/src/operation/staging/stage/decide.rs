@@ -88,9 +88,16 @@ impl<'a> Deciding<'a> {
                 self.change(on, path, PathState::Put(Value::of(entry)));
                 Ok(Applied::Put)
             }
-            StagedOperation::Link { path, entry, checksums, condition, .. } => {
+            StagedOperation::Link { path, entry, checksums, restores, condition, .. } => {
                 self.demand(on, path, condition, what)?;
-                self.link(on, path, entry, checksums, self.job.note_key(what.1))?;
+                let (value, note_key) = (Value::with_checksums(entry, checksums), self.job.note_key(what.1));
+                match note_key.as_ref().and_then(|key| self.notes.get(key)) {
+                    Some(note) if self.is_repeated(on, path, entry, note, *restores)? => self.rely(on, path),
+                    _ => {
+                        self.decision.notes.extend(note_key.map(|key| (key, note::encode(value.identity()))));
+                        self.change(on, path, PathState::Put(value));
+                    }
+                }
                 Ok(Applied::Put)
             }
             StagedOperation::Delete { path, condition } => {
@@ -153,36 +160,30 @@ impl<'a> Deciding<'a> {
         }
     }
 
-    /// Stages an upload, unless its note shows that this was done before.
-    fn link(
-        &mut self,
+    /// Returns whether a link of an upload that has this note asks for nothing new.
+    ///
+    /// # Errors
+    /// [`Code::UploadNotFound`] if it would undo a later write.
+    fn is_repeated(
+        &self,
         on: usize,
-        path: &'a ObjectPath,
+        path: &ObjectPath,
         entry: &Entry,
-        checksums: &[u8],
-        note_key: Option<Bytes>,
-    ) -> Result<()> {
-        let value = Value::with_checksums(entry, checksums);
-        if let Some(linked) = note_key.as_ref().and_then(|key| self.notes.get(key)) {
-            let place = self.job.place(on, path);
-            let found = self.value(on, path).map(Value::entry_view).transpose();
-            if found
-                .map_err(|error| unreadable(&place, &error))?
-                .is_none_or(|found| found.address != entry.address)
-            {
-                let message = format!(
-                    "this upload was staged at {place} before, and has been replaced or removed: upload again"
-                );
-                return Err(Error::new(Code::UploadNotFound, path.as_str(), message));
+        note: &[u8],
+        restores: bool,
+    ) -> Result<bool> {
+        let place = self.job.place(on, path);
+        let found = self.value(on, path).map(Value::entry_view).transpose();
+        let fate = match found.map_err(|error| unreadable(&place, &error))? {
+            Some(found) if found.address == entry.address => {
+                return Ok(note::decode(note)? == entry.identity()[..]);
             }
-            if note::decode(linked)? == value.identity() {
-                self.rely(on, path);
-                return Ok(());
-            }
-        }
-        self.decision.notes.extend(note_key.map(|key| (key, note::encode(value.identity()))));
-        self.change(on, path, PathState::Put(value));
-        Ok(())
+            None if restores => return Ok(false),
+            Some(_) => "replaced",
+            None => "removed",
+        };
+        let message = format!("this upload was staged at {place} before, and has been {fate}: upload again");
+        Err(Error::new(Code::UploadNotFound, path.as_str(), message))
     }
 
     fn edit(

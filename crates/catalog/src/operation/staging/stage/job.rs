@@ -189,7 +189,7 @@ fn check<'a>(
     for operation in each {
         match operation {
             StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
-                entry.check(path.as_str())?
+                entry.check(path.as_str())?;
             }
             StagedOperation::Edit { edit, .. } => edit.check()?,
             StagedOperation::Copy { path, metadata: Some(metadata), .. }

@@ -1,0 +1,194 @@
+//! `100 Continue` for requests without a body.
+//!
+//! The HTTP library sends it when a body is read, so never for an empty one. botocore then takes the status of that response for
+//! the next one's on the connection too: it waits for its timeout, or reports a write that failed as done.
+
+use std::convert::Infallible;
+use std::io::{self, IoSlice};
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use axum::body::{Body, HttpBody};
+use axum::extract::ConnectInfo;
+use axum::extract::connect_info::Connected;
+use axum::http::header::{CONNECTION, EXPECT};
+use axum::http::{HeaderValue, Request, Response, Version};
+use axum::serve::{IncomingStream, Listener};
+use futures::future::BoxFuture;
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tower::Service;
+
+use crate::dispatch::Dispatch;
+
+const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
+
+/// A listener whose connections can send an interim response.
+pub(super) struct Connections<L>(pub(super) L);
+
+/// A connection that sends its interim response before anything else.
+pub(super) struct Connection<S> {
+    stream: S,
+    interim: Interim,
+}
+
+/// The interim response of a connection, which its requests can ask for.
+#[derive(Clone, Default)]
+pub(super) struct Interim(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    unsent: &'static [u8],
+    /// Whether an earlier response may be partly written.
+    is_writing: bool,
+}
+
+/// The HTTP port's service. After a request that expects `100 Continue` and may not have got it, the connection is closed.
+#[derive(Clone)]
+pub(super) struct Continuing(pub(super) Dispatch);
+
+impl Interim {
+    /// Sends `100 Continue`, unless it would come within another response. Returns whether it does.
+    fn send(&self) -> bool {
+        let mut state = self.0.lock();
+        if !state.is_writing {
+            state.unsent = CONTINUE;
+        }
+        !state.is_writing
+    }
+}
+
+impl Service<Request<Body>> for Continuing {
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.0.poll_ready(context)
+    }
+
+    fn call(&mut self, request: Request<Body>) -> Self::Future {
+        let expects = request
+            .headers()
+            .get(EXPECT)
+            .is_some_and(|value| value.as_bytes().eq_ignore_ascii_case(b"100-continue"));
+        if !expects || request.version() != Version::HTTP_11 {
+            return self.0.call(request);
+        }
+        let is_empty = request.body().size_hint().exact() == Some(0);
+        let is_sent = is_empty
+            && request.extensions().get::<ConnectInfo<Interim>>().is_some_and(|interim| interim.0.send());
+        let answer = self.0.call(request);
+        Box::pin(async move {
+            let Ok(mut response) = answer.await;
+            // A request may be refused before its body is read.
+            let has_continued = if is_empty { is_sent } else { response.status().is_success() };
+            if !has_continued {
+                response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+            }
+            Ok(response)
+        })
+    }
+}
+
+impl<L: Listener<Addr = SocketAddr>> Listener for Connections<L> {
+    type Io = Connection<L::Io>;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (Self::Io, SocketAddr) {
+        let (stream, address) = self.0.accept().await;
+        (Connection { stream, interim: Interim::default() }, address)
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
+}
+
+impl<L: Listener<Addr = SocketAddr>> Connected<IncomingStream<'_, Connections<L>>> for Interim {
+    fn connect_info(stream: IncomingStream<'_, Connections<L>>) -> Self {
+        stream.io().interim.clone()
+    }
+}
+
+impl<S: AsyncWrite + Unpin> Connection<S> {
+    /// Writes what is left of the interim response. Other bytes may follow.
+    fn poll_interim(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let mut state = self.interim.0.lock();
+        state.is_writing = true;
+        while !state.unsent.is_empty() {
+            match ready!(Pin::new(&mut self.stream).poll_write(context, state.unsent))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                written => state.unsent = &state.unsent[written..],
+            }
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<S: AsyncRead + Unpin> AsyncRead for Connection<S> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_read(context, buffer)
+    }
+}
+
+impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        ready!(self.poll_interim(context))?;
+        Pin::new(&mut self.stream).poll_write(context, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        slices: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        ready!(self.poll_interim(context))?;
+        Pin::new(&mut self.stream).poll_write_vectored(context, slices)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.stream.is_write_vectored()
+    }
+
+    /// The HTTP library flushes once it has written all that it holds.
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.poll_interim(context))?;
+        self.interim.0.lock().is_writing = false;
+        Pin::new(&mut self.stream).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.stream).poll_shutdown(context)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncWriteExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_interim_response_never_comes_within_another() {
+        let interim = Interim::default();
+        let mut connection = Connection { stream: Vec::new(), interim: interim.clone() };
+        connection.write_all(b"fir").await.unwrap();
+        assert!(!interim.send());
+        connection.write_all(b"st").await.unwrap();
+        connection.flush().await.unwrap();
+        assert!(interim.send());
+        connection.write_all(b"second").await.unwrap();
+        assert_eq!(connection.stream, [b"first", CONTINUE, b"second"].concat());
+    }
+}

@@ -1,0 +1,52 @@
+//! Uploads that bypass the gateway.
+
+use super::*;
+
+#[tokio::test]
+async fn a_repeated_link_or_completion_leaves_a_newer_object_alone() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let staging = "/repositories/lake/branches/main/staging";
+    let put = async |url: &Value| {
+        let answer = served.http.put(url.as_str().unwrap()).body("old").send().await.unwrap();
+        answer.headers()["etag"].to_str().unwrap().to_owned()
+    };
+    let (_, place) = json(served.get(&format!("{staging}/backing?path=a&presign=true"))).await;
+    let link = json!({ "staging": place, "checksum": put(&place["presigned_url"]).await, "size_bytes": 3 });
+    let (_, begun) = json(served.request(Method::POST, &format!("{staging}/pmpu?path=a&parts=1"))).await;
+    let parts = json!([{ "part_number": 1, "etag": put(&begun["presigned_urls"][0]).await }]);
+    let completion = json!({ "physical_address": begun["physical_address"], "parts": parts });
+    let upload = format!("pmpu/{}", begun["upload_id"].as_str().unwrap());
+    for (below, body) in [("backing", link), (upload.as_str(), completion)] {
+        let send = || json(served.send(Method::PUT, &format!("{staging}/{below}?path=a"), &body));
+        let first = send().await;
+        assert_eq!((first.0, &send().await), (StatusCode::OK, &first));
+        served.upload("main", "a", "newer").await;
+        assert_eq!(send().await.0, StatusCode::NOT_FOUND, "{below}");
+        assert_eq!(crate::lake::read(&served.client, "main", "a").await, "newer");
+    }
+    served.server.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_request_with_the_address_of_another_upload_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let uploads = "/repositories/lake/branches/main/staging/pmpu";
+    let (_, begun) = json(served.request(Method::POST, &format!("{uploads}?path=a"))).await;
+    let upload = format!("{uploads}/{}", begun["upload_id"].as_str().unwrap());
+    let source = json!({ "repository": "lake", "ref": "main", "path": "b" });
+    let other = json!({ "physical_address": "s3://other/a", "parts": [], "copy_source": source });
+    for (method, below) in
+        [(Method::PUT, "/parts/1"), (Method::PUT, "/parts/1/copy"), (Method::PUT, ""), (Method::DELETE, "")]
+    {
+        let (status, said) = json(served.send(method, &format!("{upload}{below}?path=a"), &other)).await;
+        assert!(
+            status == StatusCode::BAD_REQUEST && said.to_string().contains("not 's3://other/a'"),
+            "{below}: {said}"
+        );
+    }
+    let abort = served.send(Method::DELETE, &format!("{upload}?path=a"), &begun);
+    assert_eq!(abort.send().await.unwrap().status(), StatusCode::NO_CONTENT);
+    served.server.stop().await.unwrap();
+}
