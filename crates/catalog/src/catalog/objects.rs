@@ -102,6 +102,8 @@ fn note_writes(repository: &RepositoryName, operations: &[StagedOperation]) {
 fn writes_hook_file(operation: &StagedOperation) -> bool {
     match operation {
         StagedOperation::Put { path, .. }
+        | StagedOperation::Link { path, .. }
+        | StagedOperation::CopyData { path, .. }
         | StagedOperation::Copy { path, .. }
         | StagedOperation::Move { destination: path, .. } => is_hook_path(path.as_str()),
         StagedOperation::Delete { .. } | StagedOperation::Edit { .. } => false,

@@ -6,6 +6,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(super) enum Table {
+    UploadNote = b'M',
     Branch = b'b',
     Commit = b'c',
     PendingCopy = b'd',
@@ -26,7 +27,6 @@ pub(super) enum Table {
     Staging = b's',
     Tag = b't',
     Pull = b'u',
-    UploadNote = b'v',
     RefChange = b'w',
     GcRun = b'x',
     PendingChanges = b'y',

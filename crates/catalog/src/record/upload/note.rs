@@ -1,10 +1,11 @@
-//! Notes on uploads, kept for as long as the upload can be linked: `v | hour | repository id | address | …`.
+//! Notes on uploads, kept for as long as the upload can be linked: `M | hour | repository id | address | …`.
 //!
 //! * `… | 00` → the identity of the entry that the upload was linked as. It is written in the transaction that stages the entry.
 //! * `… | 01 | part number | entity tag` → the checksums of a part. With the tag in the key, it does not matter which of two
 //!   writes of a part the object store has kept.
 //!
-//! The hour is that in which the upload expires, so the notes that are due are one range.
+//! The hour is that in which the upload expires, so the notes that are due are one range. The table sorts before the
+//! results of requests, away from the staged entries, which have twice as many rows in a transaction.
 
 use braid_kv::KeyRange;
 use braid_types::{RepositoryId, Result, Time};
