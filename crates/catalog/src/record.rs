@@ -5,6 +5,7 @@
 //!
 //! | tag | record | file |
 //! |---|---|---|
+//! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
 //! | `c` | commit | [`commit`] |
 //! | `d` | committed files that are not durable yet | [`pending_copy`] |
