@@ -43,6 +43,8 @@ pub(super) struct Compactor {
     retired: Option<(Database, Readers)>,
     /// The value of [`Tally::changed`] from which the file's length is looked at again.
     next_look: u64,
+    /// The bytes of all rows when the last copy was begun.
+    live_at_start: u64,
     /// Number of consecutive attempts that failed.
     failures: u32,
 }
@@ -61,7 +63,16 @@ impl Compactor {
     /// Also removes a copy that a crash has left, so the store's file must be locked.
     pub(super) fn new(folder: Box<dyn Folder>, settings: EmbeddedSettings, store_id: [u8; 16]) -> Self {
         folder.remove_copy();
-        Self { folder, settings, store_id, copy: None, retired: None, next_look: 0, failures: 0 }
+        Self {
+            folder,
+            settings,
+            store_id,
+            copy: None,
+            retired: None,
+            next_look: 0,
+            live_at_start: 0,
+            failures: 0,
+        }
     }
 
     pub(super) fn is_copying(&self) -> bool {
@@ -89,7 +100,10 @@ impl Compactor {
         self.retired.take_if(|(_, readers)| readers.are_gone());
         let mut copy = match self.copy.take() {
             Some(copy) => copy,
-            None if self.is_due(tally) => self.begin()?,
+            None if self.is_due(tally) => {
+                self.live_at_start = tally.live;
+                self.begin()?
+            }
             None => return Ok(None),
         };
         if copy.add_slice(original, self.settings.spare_bytes / 32)? {
@@ -102,7 +116,11 @@ impl Compactor {
     /// Keeps the file that the copy has replaced until its readers are gone.
     pub(super) fn retire(&mut self, database: Database, readers: Readers, tally: Tally) {
         (self.retired, self.failures) = (Some((database, readers)), 0);
-        self.pause(tally);
+        // Rows that were deleted during the copy may have left it mostly empty too.
+        match tally.live < self.live_at_start - self.live_at_start / 4 {
+            true => self.next_look = 0,
+            false => self.pause(tally),
+        }
     }
 
     /// Removes a copy that has failed. Returns whether it still had its own name.
