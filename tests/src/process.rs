@@ -16,6 +16,7 @@ mod feed;
 mod gc;
 mod ground;
 mod history;
+mod hook_files;
 mod kills;
 mod lifecycle;
 mod load;

@@ -7,6 +7,7 @@ mod continuing;
 mod copying;
 mod deleting;
 mod fields;
+mod hook_files;
 mod hosts;
 mod imported;
 mod inline;

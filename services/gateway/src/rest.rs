@@ -45,6 +45,7 @@ use axum::handler::Handler;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use braid_client::Warnings;
 use braid_meters::Operations;
 use http::StatusCode;
 use utoipa_axum::router::OpenApiRouter;
@@ -104,15 +105,17 @@ async fn around(
     let waiting = front.operations.begin(&counting::key_of(&request));
     let id = headers::request_id(&front.request_ids, &request);
     DefaultBodyLimit::max(BODY_BYTES).apply(&mut request);
+    let warnings = Warnings::default();
     let admitted = match access {
         Access::Open => Ok(request),
-        Access::Authenticated => caller::authenticate(&front.app, request).await,
+        Access::Authenticated => caller::authenticate(&front.app, request, &warnings).await,
     };
     let mut response = match admitted {
         Ok(request) => next.run(request).await,
         Err(error) => error.into_response(),
     };
     headers::add_common(response.headers_mut(), id);
+    warnings.pass_on(response.headers_mut());
     waiting.answered().ended(response.status().as_u16());
     response
 }

@@ -33,7 +33,7 @@ use s3s::S3Request;
 use s3s::service::S3ServiceBuilder;
 
 use braid_auth::Principal;
-use braid_client::Client;
+use braid_client::{Client, Warnings};
 use braid_objects::protocol::{Encryption, Front};
 
 pub use front::S3Gateway;
@@ -72,6 +72,7 @@ impl LakeS3 {
     fn client<T>(&self, request: &S3Request<T>) -> Client {
         let principal =
             request.extensions.get::<Principal>().expect("requests that nobody signed are refused");
-        self.shared.client_for(principal)
+        let warnings = request.extensions.get::<Warnings>().expect("every request passes the front");
+        self.shared.client_for(principal).collecting_warnings(warnings)
     }
 }

@@ -1,5 +1,7 @@
 //! Common handling of gRPC calls: request, deadline, request id, span, response.
 
+mod warning;
+
 use std::future::Future;
 use std::sync::Arc;
 
@@ -12,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 use tracing::{Instrument, Span};
 
+pub(crate) use self::warning::{warning, with_trailing_warning};
 use crate::deadline::Deadline;
 use crate::stream::{Answers, answers, batches};
 use crate::weight::Weigh;
@@ -98,8 +101,10 @@ impl CallHandler {
         B: From<A>,
     {
         let deadline = Deadline::of(request.metadata());
-        let answer = self.handle_named(deadline, span, request, handle).await?;
-        Ok(Response::new(answer.into()))
+        warning(
+            self.handle_named(deadline, span, request, handle).map_ok(|answer| Response::new(answer.into())),
+        )
+        .await
     }
 
     /// Handles a batch of writes, each under its own request id. `handle` receives all of them, including
@@ -109,7 +114,7 @@ impl CallHandler {
         span: Span,
         request: Request<Vec<W>>,
         handle: impl FnOnce(Vec<Result<(T, RequestContext), Error>>) -> F,
-    ) -> Result<Vec<Result<A, Error>>, Status>
+    ) -> Answer<Vec<Result<A, Error>>>
     where
         W: braid_wire::Mutation,
         T: TryFrom<W, Error = Error>,
@@ -130,7 +135,9 @@ impl CallHandler {
                 .for_each(|error| note(&Span::current(), error));
             Ok(ended)
         };
-        self.finish(Call::Write, deadline, Box::pin(work)).instrument(span).await
+        warning(self.finish(Call::Write, deadline, Box::pin(work)).map_ok(Response::new))
+            .instrument(span)
+            .await
     }
 
     /// Handles a write that has no request id.

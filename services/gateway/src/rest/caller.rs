@@ -2,7 +2,7 @@
 
 use axum::extract::Request;
 use braid_auth::{Principal, basic_credentials};
-use braid_client::Client;
+use braid_client::{Client, Warnings};
 use braid_types::{Code, Error};
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, COOKIE};
@@ -23,9 +23,13 @@ pub(crate) struct Caller {
 }
 
 /// Returns an authenticated request, with a [`Caller`] in its extensions.
-pub(crate) async fn authenticate(app: &App, mut request: Request) -> Result<Request, ApiError> {
+pub(crate) async fn authenticate(
+    app: &App,
+    mut request: Request,
+    warnings: &Warnings,
+) -> Result<Request, ApiError> {
     let principal = principal(app, request.headers()).await?;
-    let client = app.client_for(&principal);
+    let client = app.client_for(&principal).collecting_warnings(warnings);
     request.extensions_mut().insert(Caller { principal, client });
     Ok(request)
 }

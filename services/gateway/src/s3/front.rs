@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::task::{Context, Poll};
 
 use axum::body::Body;
+use braid_client::Warnings;
 use braid_meters::Operations;
 use braid_objects::protocol::Front;
 use futures::future::BoxFuture;
@@ -55,12 +56,15 @@ impl Service<Request<Body>> for S3Gateway {
         let (inner, bucket) = (self.inner.clone(), self.bucket(request.headers()));
         let (operations, found) = (self.operations.clone(), Found::default());
         request.extensions_mut().insert(found.clone());
+        let warnings = Warnings::default();
+        request.extensions_mut().insert(warnings.clone());
         Box::pin(async move {
             let waiting = operations.begin(found.name());
             let mut response = inner.answer(bucket.as_deref(), request).await;
             if found.name() == "GetObjectAttributes" && response.status().is_success() {
                 response = with_bare_etag(response).await;
             }
+            warnings.pass_on(response.headers_mut());
             waiting.named(&operations, found.name()).answered().ended(response.status().as_u16());
             Ok(response)
         })

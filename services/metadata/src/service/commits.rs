@@ -246,10 +246,15 @@ impl Core {
         size_limited_page(options.caller, request, read).await
     }
 
-    /// Reads a commit that was just created.
-    async fn made(&self, repository: &RepositoryName, id: CommitId) -> Result<wire::CommitInfo, Error> {
+    /// Reads a commit that was just created, and notes its hook files.
+    pub(super) async fn made(
+        &self,
+        repository: &RepositoryName,
+        id: CommitId,
+    ) -> Result<wire::CommitInfo, Error> {
         let commit =
             self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened)?;
+        self.catalog.note_hook_files_in(repository, commit.metarange).await;
         Ok(convert::commit(id, &commit))
     }
 }

@@ -1,13 +1,13 @@
 //! Imports of objects that are already in a bucket.
 
 use braid_catalog::{ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
-use braid_types::{Error, ObjectPath, PathPrefix};
+use braid_types::{Error, ImportId, ObjectPath, PathPrefix, RepositoryName};
 use braid_wire::proto::import_service_server::ImportService;
 use braid_wire::{self as wire, ImportStatus, proto};
 use tonic::{Request, async_trait};
 
 use super::Core;
-use crate::call_handler::{Answer, span};
+use crate::call_handler::{Answer, span, warning};
 use crate::caller::Caller;
 use crate::convert;
 use crate::stream::size_limited_page;
@@ -28,17 +28,15 @@ impl ImportService for Core {
             let id = self.catalog.start_import(&asked.repository, &import, store, &by).await?;
             let stop = self.calls.shutdown().draining.clone();
             self.imports.spawn(asked.repository.clone(), id, stop);
-            Ok(shown(self.catalog.import(&asked.repository, id).await?))
+            self.import(&asked.repository, id).await
         };
         self.calls.write(span, request, answer).await
     }
 
     async fn get_import(&self, request: Request<proto::GetImportRequest>) -> Answer<proto::Import> {
         let span = span!("grpc.import.get_import", request.get_ref().repository);
-        let answer = |asked: wire::GetImport| async move {
-            Ok(shown(self.catalog.import(&asked.repository, asked.id).await?))
-        };
-        self.calls.read(span, request, answer).await
+        let answer = |asked: wire::GetImport| async move { self.import(&asked.repository, asked.id).await };
+        warning(self.calls.read(span, request, answer)).await
     }
 
     async fn list_imports(
@@ -61,9 +59,22 @@ impl ImportService for Core {
         let span = span!("grpc.import.cancel_import", request.get_ref().repository);
         let answer = |asked: wire::CancelImport, _: RequestContext| async move {
             self.catalog.cancel_import(&asked.repository, asked.id).await?;
-            Ok(shown(self.catalog.import(&asked.repository, asked.id).await?))
+            self.import(&asked.repository, asked.id).await
         };
         self.calls.write(span, request, answer).await
+    }
+}
+
+impl Core {
+    /// Reads an import. If it has finished, notes the hook files that it wrote or committed.
+    async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<wire::Import, Error> {
+        let record = self.catalog.import(repository, id).await?;
+        match record.state {
+            ImportState::Finished { commit: Some(commit), .. } => drop(self.made(repository, commit).await),
+            ImportState::Finished { tree, .. } => self.catalog.note_hook_files_in(repository, tree).await,
+            _ => {}
+        }
+        Ok(shown(record))
     }
 }
 

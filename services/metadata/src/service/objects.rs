@@ -163,7 +163,7 @@ impl ObjectService for Core {
         let caller = Caller::of(&request);
         let calls = request.map(|each| each.calls);
         let ended = self.calls.write_each(span, calls, |asked| self.link_each(asked)).await?;
-        Ok(caller.fit(Response::new(ended.into_iter().map(wire::LinkAnswer).collect::<Vec<_>>().into())))
+        Ok(caller.fit(ended.map(|ended| ended.into_iter().map(wire::LinkAnswer).collect::<Vec<_>>().into())))
     }
 
     async fn link_object(&self, request: Request<proto::LinkObjectRequest>) -> Answer<proto::Object> {

@@ -96,7 +96,8 @@ impl PullRequestService for Core {
                 ),
                 squash: asked.squash,
             };
-            self.catalog.merge_pull(&asked.repository, &merge, &by).await?;
+            let made = self.catalog.merge_pull(&asked.repository, &merge, &by).await?;
+            self.made(&asked.repository, made).await?;
             Ok(shown(self.catalog.pull(&asked.repository, asked.id).await?))
         };
         self.calls.write(span, request, answer).await

@@ -1,6 +1,9 @@
 //! Repositories.
 
-use braid_catalog::{CreateRepository, FsckRequest, RequestContext};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use braid_catalog::{CreateRepository, FsckRequest, RequestContext, RestoreEvent, noting_hook_files};
 use braid_types::{BranchName, Error, IdentityHasher, RepositoryName};
 use braid_wire::proto::repository_service_server::RepositoryService;
 use braid_wire::{self as wire, proto};
@@ -8,7 +11,7 @@ use futures::TryStreamExt;
 use tonic::{Request, Response, Status, async_trait};
 
 use super::Core;
-use crate::call_handler::{Answer, span};
+use crate::call_handler::{Answer, span, with_trailing_warning};
 use crate::convert;
 use crate::namespaces::{canonical, parse};
 use crate::refs_dump;
@@ -134,14 +137,21 @@ impl RepositoryService for Core {
         request: Request<proto::RestoreRefsRequest>,
     ) -> Result<Response<Self::RestoreRefsStream>, Status> {
         let span = span!("grpc.repository.restore_refs", request.get_ref().repository);
+        let has_hooks = Arc::new(AtomicBool::new(false));
+        let state = (self.catalog.clone(), Arc::clone(&has_hooks));
         let open = |asked: wire::RestoreRefs, by: RequestContext| async move {
             let restore = self.catalog.restore(refs_dump::restore_request(asked)?, &by).await?;
-            Ok(items_of(restore, async |mut restore| {
+            Ok(items_of((restore, state), async |(mut restore, (catalog, has_hooks))| {
                 let event = restore.next().await?;
-                Ok(event.map(|event| (refs_dump::restore_event(event), restore)))
+                if let Some(RestoreEvent::Done(done)) = &event {
+                    let ((), is_noted) =
+                        noting_hook_files(catalog.note_restored_hook_files(&done.repository)).await;
+                    has_hooks.store(is_noted, Ordering::Relaxed);
+                }
+                Ok(event.map(|event| (refs_dump::restore_event(event), (restore, (catalog, has_hooks)))))
             }))
         };
-        self.calls.write_with_progress(span, request, open).await
+        Ok(with_trailing_warning(self.calls.write_with_progress(span, request, open).await?, has_hooks))
     }
 }
 
