@@ -125,6 +125,6 @@ impl Client {
         call: impl Fn(Request<M>) -> Reply<'a, A>,
     ) -> Result<A, Error> {
         let attempt = || within(timeout, kind, call(self.request(message.clone())));
-        Ok(self.retries().run(attempt).await?.into_inner())
+        Ok(self.received(self.retries().run(attempt).await?))
     }
 }
