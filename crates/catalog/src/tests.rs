@@ -35,6 +35,7 @@ mod pulls;
 mod queue;
 mod references;
 mod refs_dump;
+mod relocations;
 mod requests;
 mod rolled;
 mod search;

@@ -10,8 +10,9 @@ use crate::intervals::{ChangedIntervals, Interval};
 use crate::record::same_content;
 use crate::run::{Bounds, Recorder, Run};
 use crate::scan::{Look, Scan};
-use crate::{Pool, RangeStore, Record, TreeError, TreeId, key_after, prefix_end};
-pub(crate) use compare::compare;
+use crate::value::data;
+use crate::{EntryView, Pool, RangeStore, Record, TreeError, TreeId, key_after, prefix_end};
+pub(crate) use compare::{compare, content_differs};
 
 /// The kind of a difference, seen from left to right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -20,7 +21,7 @@ pub enum DifferenceKind {
     Added,
     /// Only the left side has it.
     Removed,
-    /// Both have it, with different content.
+    /// Both have it, with different content, or at another address if the diff includes relocations.
     Changed,
 }
 
@@ -60,6 +61,11 @@ impl Difference {
         let key = left.as_ref().or(right.as_ref())?.key.clone();
         Some(Self { key, kind, conflict: false, left, right })
     }
+
+    /// Returns whether this is a relocation: equal content at another address.
+    pub fn is_relocation(&self) -> bool {
+        same_content(self.left.as_ref(), self.right.as_ref())
+    }
 }
 
 /// Iterates over the differences of two trees in key order. Ranges that both share are skipped by id.
@@ -77,8 +83,25 @@ pub struct Diff {
 impl Diff {
     /// Creates a diff from `left` to `right`. Nothing is read yet.
     pub fn new(store: Arc<dyn RangeStore>, pool: &Pool, left: TreeId, right: TreeId) -> Self {
-        let scan = Scan::new(store, pool, [left, right], Differences);
-        Self { scan, start: Bytes::new(), is_empty: left == right }
+        Self::of(store, pool, [left, right], Differences::Content)
+    }
+
+    /// Creates a diff that also has the paths whose content is equal, but at another address.
+    pub fn with_relocations(store: Arc<dyn RangeStore>, pool: &Pool, left: TreeId, right: TreeId) -> Self {
+        Self::of(store, pool, [left, right], Differences::ContentOrAddress)
+    }
+
+    /// Creates a diff of only those paths. Ranges that one tree has where the other has none are not read.
+    pub fn of_relocations(store: Arc<dyn RangeStore>, pool: &Pool, left: TreeId, right: TreeId) -> Self {
+        Self::of(store, pool, [left, right], Differences::AddressOnly)
+    }
+
+    fn of(store: Arc<dyn RangeStore>, pool: &Pool, trees: [TreeId; 2], wanted: Differences) -> Self {
+        Self {
+            scan: Scan::new(store, pool, trees, wanted),
+            start: Bytes::new(),
+            is_empty: trees[0] == trees[1],
+        }
     }
 
     #[cfg(test)]
@@ -140,21 +163,44 @@ impl Diff {
     }
 }
 
-/// Finds all differences.
-#[derive(Debug, Clone, Copy)]
-struct Differences;
+/// The differences to find.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Differences {
+    Content,
+    ContentOrAddress,
+    AddressOnly,
+}
+
+impl Differences {
+    fn differ(self, left: &Run, right: &Run) -> bool {
+        match content_differs(left, right) {
+            true => self != Self::AddressOnly,
+            false => {
+                self != Self::Content && left.stored() != right.stored() && address(left) != address(right)
+            }
+        }
+    }
+}
+
+fn address(run: &Run) -> Option<&str> {
+    Some(EntryView::parse(data(run.stored()?).ok()?).ok()?.address)
+}
 
 impl Look<2> for Differences {
     type Found = Difference;
 
-    fn unread(&self, _: &ChangedIntervals<2>, _: &Interval<2>) -> Option<Vec<Difference>> {
-        None
+    fn unread(&self, intervals: &ChangedIntervals<2>, interval: &Interval<2>) -> Option<Vec<Difference>> {
+        let is_one_sided = (0..2).any(|tree| intervals.ranges(interval, tree).is_empty());
+        (*self == Self::AddressOnly && is_one_sided).then(Vec::new)
     }
 
     fn look(&self, [left, right]: [Run; 2]) -> Result<Vec<Difference>, TreeError> {
         let (mut recorder, mut found) = (Recorder::default(), Vec::new());
-        compare(left, right, |kind, left, right| {
-            found.push(recorder.difference(kind, left, right)?);
+        let differ = |left: &Run, right: &Run| self.differ(left, right);
+        compare(left, right, differ, |kind, left, right| {
+            if kind == DifferenceKind::Changed || *self != Self::AddressOnly {
+                found.push(recorder.difference(kind, left, right)?);
+            }
             Ok(())
         })?;
         Ok(found)

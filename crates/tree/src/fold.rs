@@ -61,7 +61,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Returns whether the new tree equals the base.
+    /// Returns whether the new tree has the content of the base. Its addresses may differ.
     pub fn is_unchanged(&self) -> bool {
         self.added + self.changed + self.removed == 0
     }
@@ -69,9 +69,9 @@ impl Summary {
 
 /// Applies changes, in strictly ascending key order, to a tree.
 ///
-/// A put of content that the base already has keeps the base's record. If no change has an effect, the base's
-/// id is returned and nothing is written. A tree built in this format comes out as [`build`] would write it.
-/// A tree with other range boundaries keeps them.
+/// A put replaces the base's record also if the content is equal: the old address may be dead. If no change
+/// has an effect, the base's id is returned and nothing is written. A tree built in this format comes out as
+/// [`build`] would write it. A tree with other range boundaries keeps them.
 ///
 /// Apart from the trees' descriptors, memory use does not grow with the tree or the changes. At any time it
 /// holds one unit per pool thread plus two, the ranges that they produce, and up to 8 ranges being uploaded.

@@ -21,6 +21,7 @@ mod limits;
 mod list;
 mod lookup;
 mod merge;
+mod merge_address;
 mod merge_entries;
 mod merge_lookup;
 mod metarange;

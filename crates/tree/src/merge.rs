@@ -116,8 +116,8 @@ impl From<Result<Folded, Vec<Conflict>>> for MergeResult {
 }
 
 /// Merges the changes from `base` to `source` into `dest`. If one side is unchanged, returns the id of the
-/// other side's tree with an empty summary, and reads nothing. Where both sides have the same content, the
-/// destination's record is kept, except in source ranges that are taken whole.
+/// other side's tree with an empty summary, and reads nothing. Where both sides have the same data, the
+/// address of the side that changed it is kept.
 ///
 /// All conflicts are listed; [`Conflicts`](crate::Conflicts) returns them as a stream. Memory use is bounded
 /// as in [`fold()`](crate::fold()) for each of the three trees, but the list of conflicts is unbounded.

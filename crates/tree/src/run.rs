@@ -126,6 +126,12 @@ impl Run {
         self.open.as_ref().and_then(|open| open.cursor.value()).expect("the run stands at a record")
     }
 
+    /// Returns the current record's value without taking a share of its block.
+    #[inline]
+    pub(crate) fn stored(&self) -> Option<&[u8]> {
+        Some(self.open.as_ref()?.cursor.record()?.1)
+    }
+
     /// Returns the current record's identity, by which contents are compared.
     ///
     /// # Panics

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use crate::intervals::{ChangedIntervals, Interval};
+use crate::merge_address::with_merged_address;
 use crate::merge_entries::merge_entries;
 use crate::run::{Run, skip_equal};
 use crate::{DifferenceKind, TreeError, Value};
@@ -19,7 +20,7 @@ pub(crate) fn in_order<T>(base: T, dest: T, source: T) -> [T; 3] {
     [dest, base, source]
 }
 
-/// The outcome for a path whose content in the source differs from both the base and the destination.
+/// The outcome for a path whose record in the source differs from both the base and the destination.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Outcome {
     /// The destination did not change the path, so it gets the source's content.
@@ -28,6 +29,8 @@ pub(crate) enum Outcome {
     Combine,
     /// The destination changed it to something else.
     Conflict,
+    /// The destination's content stays, but it may get the source's address.
+    Relocate,
 }
 
 /// Three runs positioned at one path.
@@ -55,8 +58,30 @@ impl Sides<'_> {
 
     /// Returns the entry with the attributes of both sides, if they can be combined.
     pub(crate) fn merged(&self) -> Option<Value> {
-        let value = |side| Value::from_bytes(self.get(side)?.value()).ok();
-        merge_entries(value(BASE).as_ref(), &value(DEST)?, &value(SOURCE)?)
+        merge_entries(self.value(BASE).as_ref(), &self.value(DEST)?, &self.value(SOURCE)?)
+    }
+
+    /// Returns the value for a path that gets the content of `winner`, with the address that the merge keeps.
+    pub(crate) fn addressed(&self, winner: Value) -> Value {
+        match (self.value(DEST), self.value(SOURCE)) {
+            (Some(dest), Some(source)) => {
+                with_merged_address(winner, self.value(BASE).as_ref(), dest, source)
+            }
+            _ => winner,
+        }
+    }
+
+    /// Returns whether the destination has the base's record, address included.
+    pub(crate) fn is_dest_untouched(&self) -> bool {
+        self.same_record(DEST, BASE)
+    }
+
+    fn value(&self, side: usize) -> Option<Value> {
+        Value::from_bytes(self.get(side)?.value()).ok()
+    }
+
+    fn same_record(&self, one: usize, other: usize) -> bool {
+        self.get(one).and_then(Run::stored) == self.get(other).and_then(Run::stored)
     }
 
     fn same(&self, one: usize, other: usize) -> bool {
@@ -65,7 +90,8 @@ impl Sides<'_> {
 
     fn outcome(&self) -> Option<Outcome> {
         if self.same(SOURCE, BASE) || self.same(SOURCE, DEST) {
-            return None;
+            let is_new = !self.same_record(SOURCE, BASE) && !self.same_record(SOURCE, DEST);
+            return (is_new && self.has[DEST]).then_some(Outcome::Relocate);
         }
         match self.same(DEST, BASE) {
             true => Some(Outcome::TakeSource),

@@ -12,6 +12,7 @@ pub(crate) mod pick;
 pub(crate) mod plan;
 pub(crate) mod publish;
 pub(crate) mod queue;
+mod relocations;
 mod tables;
 pub(crate) mod tags;
 mod take_paths;

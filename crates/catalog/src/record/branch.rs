@@ -22,7 +22,8 @@ pub struct BranchRecord {
     pub incarnation: Incarnation,
     /// The newest commit.
     pub head: CommitId,
-    /// The tree that the layers lie on; `None` is the empty one.
+    /// The tree that the layers lie on; `None` is the empty one. It has the content of the head's tree, but may have
+    /// newer addresses.
     pub base: Option<MetarangeId>,
     /// Immutable layers, oldest first.
     pub sealed: Vec<SealedLayer>,

@@ -86,7 +86,7 @@ impl Compared {
             let base = if order.is_le() { self.take_base().await? } else { None };
             let seen = if order.is_ge() { self.take_seen().await? } else { None };
             match (base, seen) {
-                (Some(base), Some(seen)) if base.identity() == seen.identity() => {}
+                (Some(base), Some(seen)) if base.value == seen.value => {}
                 (_, Some(seen)) => return Ok(Some(seen.into())),
                 (Some(base), None) => return Ok(Some(Change::delete(base.key))),
                 (None, None) => unreachable!("one of them was there"),

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 
 use super::parts::{DiffParts, ask};
-use crate::diff::compare;
+use crate::diff::{compare, content_differs};
 use crate::intervals::{ChangedIntervals, Interval};
 use crate::run::{Bounds, Recorder, Run};
 use crate::scan::Look;
@@ -73,7 +73,7 @@ impl Look<2> for LookForItems {
 
     fn look(&self, [left, right]: [Run; 2]) -> Result<Vec<Changed>, TreeError> {
         let (mut recorder, mut found) = (Recorder::default(), Vec::new());
-        compare(left, right, |kind, left, right| {
+        compare(left, right, content_differs, |kind, left, right| {
             let key = if kind == DifferenceKind::Added { right } else { left }.key();
             let key = key.expect("the run stands at the difference");
             match found.last_mut() {
@@ -116,6 +116,7 @@ impl Look<3> for LookForItems {
         three_way(runs, |outcome, sides| {
             let key = sides.any().key().expect("the run stands at the path");
             match found.last_mut() {
+                _ if outcome == Outcome::Relocate => {}
                 Some(Changed::CommonPrefix(last)) if key.starts_with(&last.prefix) => {
                     last.count_path(sides.kind(), outcome == Outcome::Conflict);
                 }

@@ -257,10 +257,7 @@ impl Fold {
             self.effect.removed += 1;
             return Ok(());
         };
-        if identity_in(range, old)? == new.identity() {
-            return self.pieces.add(key, old);
-        }
-        self.effect.changed += 1;
+        self.effect.changed += u64::from(identity_in(range, old)? != new.identity());
         self.pieces.add(key, new.as_bytes())
     }
 }
@@ -323,9 +320,7 @@ struct Finder<'a> {
 impl Finder<'_> {
     /// Returns whether a change has an effect on the range. Its key must not precede the last one looked up.
     fn is_changed_by(&mut self, change: &Change) -> Result<bool, TreeError> {
-        let old = self.find(&change.key)?;
-        let old = old.as_deref().map(|value| identity_in(self.range, value)).transpose()?;
-        Ok(old != change.value.as_ref().map(Value::identity))
+        Ok(self.find(&change.key)?.as_ref() != change.value.as_ref().map(Value::as_bytes))
     }
 
     fn find(&mut self, key: &[u8]) -> Result<Option<Bytes>, TreeError> {

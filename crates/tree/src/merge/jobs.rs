@@ -139,13 +139,21 @@ impl Task {
     fn resolve(&self, runs: [Run; 3]) -> Result<(Vec<Change>, Vec<Conflict>), TreeError> {
         let (mut recorder, mut changes, mut conflicts) = (Recorder::default(), Vec::new(), Vec::new());
         three_way(runs, |outcome, sides| {
-            match self.winner(outcome, sides) {
-                _ if outcome == Outcome::Combine => {
-                    changes.push(Change { key: recorder.key(sides.any()), value: sides.merged() });
-                }
-                Some(Side::Dest) => {}
-                Some(Side::Source) => changes.push(recorder.change(sides)?),
-                None => conflicts.push(recorder.conflict(sides)?),
+            let Some(winner) = self.winner(outcome, sides) else {
+                conflicts.push(recorder.conflict(sides)?);
+                return Ok(());
+            };
+            let mut change = recorder.change(sides, winner)?;
+            if outcome == Outcome::Combine {
+                change.value = sides.merged();
+            }
+            if !sides.is_dest_untouched() {
+                change.value = change.value.map(|value| sides.addressed(value));
+            }
+            if change.value.as_ref().map(|value| &value.as_bytes()[..])
+                != sides.get(DEST).and_then(Run::stored)
+            {
+                changes.push(change);
             }
             Ok(())
         })?;
@@ -154,8 +162,11 @@ impl Task {
 
     /// Returns the side whose content the path gets; `None` if the conflict is unresolved.
     fn winner(&self, outcome: Outcome, sides: &Sides<'_>) -> Option<Side> {
-        if outcome == Outcome::TakeSource {
-            return Some(Side::Source);
+        match outcome {
+            Outcome::TakeSource => return Some(Side::Source),
+            Outcome::Relocate if sides.is_dest_untouched() => return Some(Side::Source),
+            Outcome::Relocate | Outcome::Combine => return Some(Side::Dest),
+            Outcome::Conflict => {}
         }
         let choice = sides.any().key().and_then(|key| self.merge.choices.side(key));
         choice.or(match self.merge.strategy {
@@ -167,10 +178,11 @@ impl Task {
 }
 
 impl Recorder {
-    /// Returns the change that sets a path to its state in the source.
-    fn change(&mut self, sides: &Sides<'_>) -> Result<Change, TreeError> {
+    /// Returns the change that sets a path to its state on one side.
+    fn change(&mut self, sides: &Sides<'_>, side: Side) -> Result<Change, TreeError> {
         let key = self.key(sides.any());
-        let record = sides.get(SOURCE).map(|run| self.record(&key, run)).transpose()?;
+        let side = if side == Side::Source { SOURCE } else { DEST };
+        let record = sides.get(side).map(|run| self.record(&key, run)).transpose()?;
         Ok(Change { key, value: record.map(|record| record.value) })
     }
 }

@@ -26,6 +26,17 @@ fn expected(left: &Model, right: &Model) -> Vec<Difference> {
 
 proptest! {
     #[test]
+    fn relocations_are_found_with_changes_or_alone(format in formats(), left in models(), edits in edits(), limits in limits()) {
+        let (stored, pool, right) = (Stored::new(), Pool::inline(), applied(&left, &edits));
+        let (store, old, new) = (&stored.store, stored.build(&format, &left), stored.build(&format, &right));
+        let keys = |diff: Diff| drain!(diff.within(limits)).into_iter().map(|found| found.key).collect::<Vec<_>>();
+        let mut wanted: Vec<_> = edits.into_keys().filter(|key| left.get(key) != right.get(key)).collect();
+        prop_assert_eq!(&keys(Diff::with_relocations(Arc::clone(store), &pool, old, new)), &wanted);
+        wanted.retain(|key| left.get(key).map(|item| item.content) == right.get(key).map(|item| item.content));
+        prop_assert_eq!(keys(Diff::of_relocations(Arc::clone(store), &pool, old, new)), wanted);
+    }
+
+    #[test]
     fn a_diff_is_that_of_the_maps(
         format in formats(),
         left in models(),

@@ -90,10 +90,7 @@ proptest! {
     ) {
         let stored = Stored::new();
         let tree = stored.build(&format, &base);
-        let without_effect = edits.into_iter().map(|(key, item)| {
-            let item = base.get(&key).map(|old| Item { content: old.content, ..item.unwrap_or(*old) });
-            (key, item)
-        });
+        let without_effect = edits.into_keys().map(|key| (key.clone(), base.get(&key).copied()));
         stored.counting.take();
         let edits = without_effect.collect();
         let folded = stored.fold_within(limits, &pool, &format, tree, &edits);

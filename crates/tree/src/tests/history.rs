@@ -11,8 +11,7 @@ use super::support::*;
 use crate::limits::Limits;
 use crate::merge::merge_within;
 use crate::{
-    Choices, Diff, Difference, Merge, MergeResult, Pool, Record, Strategy as MergeStrategy, TreeFormat,
-    TreeId,
+    Choices, Diff, Difference, Merge, MergeResult, Pool, Strategy as MergeStrategy, TreeFormat, TreeId,
 };
 
 /// One step. Numbers select among the existing trees.
@@ -82,20 +81,15 @@ fn merged(
         let [in_base, in_dest, in_source] = [base, dest, source].map(|side| content(side, key));
         let is_taken = in_base == in_dest || strategy == MergeStrategy::SourceWins;
         match source.1.get(key) {
+            Some(item) if base.1.get(key) == dest.1.get(key) => drop(wanted.insert(key.clone(), *item)),
             _ if in_source == in_base || in_source == in_dest || !is_taken => {}
             Some(item) => drop(wanted.insert(key.clone(), *item)),
             None => drop(wanted.remove(key)),
         }
     }
     let found = stored.scan(folded.tree);
-    assert_eq!(contents(&found), contents(&records(&wanted)));
-    (folded.tree, found.iter().map(|record| (record.key.clone(), item_of(record))).collect())
-}
-
-fn item_of(record: &Record) -> Item {
-    let entry = record.entry().unwrap();
-    let place = entry.address.strip_prefix("data/").unwrap().parse().unwrap();
-    Item { content: entry.checksum.parse().unwrap(), place }
+    assert_eq!(found, records(&wanted));
+    (folded.tree, wanted)
 }
 
 fn differences(left: &Model, right: &Model) -> Vec<Difference> {

@@ -56,8 +56,7 @@ proptest! {
         match (block_on(merged).unwrap(), wanted) {
             (MergeResult::Merged(folded), Ok(model)) => {
                 let merged = stored.scan(folded.tree);
-                let wanted = records(&model);
-                prop_assert_eq!(contents(&merged), contents(&wanted));
+                prop_assert_eq!(&merged, &records(&model));
                 prop_assert_eq!(folded.tree, stored.build_records(&format, merged));
             }
             (MergeResult::Conflicts(found), Err(wanted)) => prop_assert_eq!(found, wanted),

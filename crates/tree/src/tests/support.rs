@@ -58,13 +58,12 @@ pub(crate) fn changes(edits: &Edits) -> impl Iterator<Item = Change> {
         .map(|(key, item)| Change { key: key.clone(), value: item.map(|item| record(key, item).value) })
 }
 
-/// Returns the map after the edits. A put of unchanged content keeps the existing item.
+/// Returns the map after the edits.
 pub(crate) fn applied(base: &Model, edits: &Edits) -> Model {
     let mut result = base.clone();
     for (key, item) in edits {
         match item {
             None => drop(result.remove(key)),
-            Some(item) if base.get(key).is_some_and(|old| old.content == item.content) => {}
             Some(item) => drop(result.insert(key.clone(), *item)),
         }
     }
@@ -166,11 +165,6 @@ pub(crate) fn defined_tree(format: &TreeFormat, records: &[Record]) -> TreeId {
     ranges.extend(open);
     let ranges: Vec<_> = ranges.into_iter().map(|range| range.finish().unwrap().0).collect();
     (!ranges.is_empty()).then(|| metarange::encode(&ranges, format.table).0)
-}
-
-/// Returns keys and identities, which ignore the locations of objects.
-pub(crate) fn contents(records: &[Record]) -> Vec<(&Bytes, &[u8])> {
-    records.iter().map(|record| (&record.key, record.identity())).collect()
 }
 
 /// Generates pools of up to eight threads, and the inline pool.

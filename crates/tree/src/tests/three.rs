@@ -65,6 +65,11 @@ impl Three {
                 (Some(Side::Source), None) => drop(result.remove(&key)),
             }
         }
+        for (key, item) in &self.source {
+            if !self.is_step(key) && self.dest.get(key) == self.base.get(key) {
+                result.insert(key.clone(), *item);
+            }
+        }
         if conflicts.is_empty() { Ok(result) } else { Err(conflicts) }
     }
 

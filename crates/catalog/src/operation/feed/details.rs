@@ -49,7 +49,7 @@ impl Details {
         }
         // One is a prefix of the other.
         let prefix = prefix.max(&event.path);
-        let diff = Diff::new(context.ranges(repository).await?, context.pool(), old, new)
+        let diff = Diff::with_relocations(context.ranges(repository).await?, context.pool(), old, new)
             .under(prefix.as_bytes())
             .after(after.as_bytes());
         Ok(Self {

@@ -45,9 +45,9 @@ impl HeadUpdate for CommitRequest {
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let ranges = plan.ranges(repository).await?;
         let folded = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?;
-        if folded.tree == head.metarange && !self.allow_empty {
-            context.drop_idle_layers(repository, &self.branch, &branch).await?;
-            return Err(nothing_to_commit(&self.branch));
+        if !self.allow_empty && !plan.has_changes(repository, &branch, &folded).await? {
+            plan.settle_layers(repository, &self.branch, &branch, folded.tree).await?;
+            return Err(nothing_to_commit(&self.branch, folded.tree != head.metarange));
         }
         let parents = [(branch.head, head.generation)];
         let made = self.text.clone().commit(context.now(), &parents, folded.tree);
@@ -67,7 +67,10 @@ impl HeadUpdate for CommitRequest {
     }
 }
 
-fn nothing_to_commit(branch: &BranchName) -> Error {
-    let message = format!("branch '{branch}' has no changes to commit");
+fn nothing_to_commit(branch: &BranchName, has_new_addresses: bool) -> Error {
+    let mut message = format!("branch '{branch}' has no changes to commit");
+    if has_new_addresses {
+        message += "; equal content is read from its newest upload, which an empty commit would record";
+    }
     Error::new(Code::NothingToCommit, branch.as_str(), message)
 }

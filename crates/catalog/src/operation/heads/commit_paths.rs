@@ -66,9 +66,12 @@ impl HeadUpdate for CommitPaths {
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let ranges = plan.ranges(repository).await?;
         let seen = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?.tree;
-        self.refuse_unknown_paths(&ranges, [seen, head.metarange]).await?;
-        let tree = plan.take_paths(repository, head.metarange, seen, &PathSet::new(self.names())).await?;
-        if tree == head.metarange && !self.commit.allow_empty {
+        self.refuse_unknown_paths(&ranges, [seen, branch.base]).await?;
+        let tree = plan.take_paths(repository, branch.base, seen, &PathSet::new(self.names())).await?;
+        if !self.commit.allow_empty && !plan.differs(repository, branch.base, tree).await? {
+            if tree == seen {
+                plan.settle_layers(repository, name, &branch, tree).await?;
+            }
             let message = format!("branch '{name}' has no changes to commit at the named paths");
             return Err(Error::new(Code::NothingToCommit, name.as_str(), message));
         }

@@ -100,7 +100,7 @@ impl HeadUpdate for MergeRequest {
         let base = base.ok_or_else(|| no_base(branch.head, source))?;
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
-        let sides = Sides { base, destination: head.metarange, source: merged.metarange, is_pick: false };
+        let sides = Sides { base, destination: branch.base, source: merged.metarange, is_pick: false };
         let tree = plan.merge_trees(step, &self.destination, sides, self.strategy, &self.choices).await?;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {

@@ -113,9 +113,12 @@ impl HeadUpdate for Pick {
         let branch = plan.clean_branch(step.repository, &pick.branch).await?;
         let commits = plan.commits_of(step.repository);
         let (head, commit) = (commits.commit(&branch.head).await?, commits.commit(&picked).await?);
-        let destination = head.metarange;
-        let sides =
+        let destination = branch.base;
+        let mut sides =
             sides(plan.context, &plan.draft, step.repository, pick, picked, destination, direction).await?;
+        if direction == Direction::Revert {
+            sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
+        }
         let tree = plan.merge_trees(step, &pick.branch, sides, pick.strategy, &pick.choices).await?;
         if tree == destination && !pick.allow_empty {
             let message = format!("'{}' changes nothing on branch '{}'", pick.commit, pick.branch);

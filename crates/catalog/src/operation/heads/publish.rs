@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_kv::{LaneGuard, Transaction, prefetch_transaction};
-use braid_types::{BranchName, Code, Error, RepositoryId, Result};
+use braid_types::{Code, Error, RepositoryId, Result};
 use bytes::Bytes;
 
 use super::plan::{BranchUpdate, Plan, PlannedTag};
@@ -13,11 +13,11 @@ use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, is_clean, take_folded};
 use crate::context::Context;
 use crate::gc_guards::Admission;
-use crate::load::{load_branch, load_writable};
+use crate::load::load_writable;
 use crate::record::gc::GcKey;
 use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
+use crate::record::{self, BranchRecord, SealedLayer};
 use crate::request::{Request, log_ref};
 
 /// Outcome of a publish that did not fail.
@@ -264,27 +264,5 @@ impl PlannedTag {
         }
         tags::keep_from_branches(&mut **txn, &repository, &self.name);
         Ok(true)
-    }
-}
-
-impl Context {
-    /// Drops sealed layers that change nothing.
-    pub(crate) async fn drop_idle_layers(
-        &self,
-        repository: &RepositoryRecord,
-        branch: &BranchName,
-        folded_from: &BranchRecord,
-    ) -> Result<()> {
-        let mut txn = self.begin().await?;
-        let mut record = load_branch(&txn, repository, branch).await?;
-        let folded = take_folded(folded_from, folded_from.sealed.len(), &mut record).unwrap_or_default();
-        if folded.is_empty() {
-            return Ok(());
-        }
-        let key = record::branch::key(&repository.id, branch);
-        drop_layers(&mut *txn, &key, &folded, self.now());
-        txn.put(key, record.encode());
-        // Losing this race is harmless: a later commit drops the layers.
-        finish(txn, branch.as_str()).await.map(|_| ())
     }
 }

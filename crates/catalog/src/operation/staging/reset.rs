@@ -64,9 +64,7 @@ impl Context {
         held.seal(&mut *txn);
         let key = record::branch::key(&repository.id, branch);
         drop_tokens(&mut *txn, &key, current.tokens(), self.now());
-        let head = self.load_commit(&txn, &repository, &current.head).await?;
-        let record =
-            BranchRecord { base: head.metarange, sealed: Vec::new(), open: self.fresh_layer(), ..current };
+        let record = BranchRecord { sealed: Vec::new(), open: self.fresh_layer(), ..current };
         txn.put(key, record.encode());
         let head = Some(record.head);
         let what = RefMove::new(RefEvent::BranchReset, branch.as_str(), head, head);
@@ -96,14 +94,13 @@ impl Context {
         }
         let StagingBranch { repository, record, .. } = &staging.branches[0];
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
-        let head = self.load_commit(&staging.txn, repository, &record.head).await?.metarange;
-        let committed = PathState::Committed { tree: head, at: None };
+        let committed = PathState::Committed { tree: record.base, at: None };
         let old = staged_states(&staging.txn, record, std::slice::from_ref(&path)).await?.remove(0);
         if old != committed {
-            let new = match record.sealed.is_empty() && record.base == head {
+            let new = match record.sealed.is_empty() {
                 true => committed,
                 false => {
-                    let view = View::committed(head, self.ranges(repository).await?);
+                    let view = View::committed(record.base, self.ranges(repository).await?);
                     PathState::staged(view.get(&staging.txn, &path).await?.map(|record| record.value))
                 }
             };

@@ -20,7 +20,7 @@ use crate::view::View;
 /// Replaces a prefix with a tree's content under it.
 struct Graft<'a> {
     prefix: &'a PathPrefix,
-    /// `None` is the tree of the branch's head.
+    /// `None` is the branch's base.
     tree: Option<MetarangeId>,
 }
 
@@ -68,7 +68,7 @@ impl StructuralChange for Graft<'_> {
             Some(tree) => Some(tree),
             // A clean branch stays clean.
             None if is_clean(&scene.snapshot, &scene.branch).await? => return Ok(Decision::Nothing),
-            None => scene.head_tree().await?,
+            None => scene.branch.base,
         };
         let given = View::committed(tree, scene.view.ranges.clone());
         let seen = scene.contents(self.prefix.as_bytes()).await?;
@@ -96,12 +96,5 @@ pub(crate) fn layer(prefix: &PathPrefix, tree: TreeId) -> Layer {
     match tree {
         Some(tree) => Layer::Grafted { prefix: prefix.clone(), tree },
         None => Layer::Erased(prefix.clone()),
-    }
-}
-
-impl BranchSnapshot<'_> {
-    async fn head_tree(&self) -> Result<TreeId> {
-        let head = self.context.load_commit(&self.snapshot, &self.repository, &self.branch.head).await?;
-        Ok(head.metarange)
     }
 }
