@@ -22,6 +22,7 @@ mod lifecycle;
 mod load;
 mod metrics;
 mod refusals;
+mod releases;
 mod roles;
 mod rotation;
 mod secrets;
