@@ -10,19 +10,23 @@ use braid_kv::Transaction;
 use braid_tree::{FileId, TreeError, TreeId, open_tree};
 use braid_types::{Code, CommitId, Error, MetarangeId, Result, Time};
 use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::attempt::{finish, repeatable, retry};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::graph::Commits;
-use crate::load::{load_row, reload_repository};
+use crate::load::{load_any_repository, load_row, reload_repository};
 use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
 use crate::record::gc_run::{self, GcRun, Phase};
-use crate::record::{self, RepositoryRecord, Row};
-use crate::view::{Reads, scan_all};
+use crate::record::{self, RepositoryRecord, RepositoryState, Row};
+use crate::view::{Reads, scan_all, scan_rows};
 
 /// Maximum time between a link's check of the object and its transaction, in seconds.
 const LINK_SECONDS: i64 = 3600;
+
+/// Number of files that are looked for concurrently.
+const LOOKS_AT_ONCE: usize = 32;
 
 pub(crate) async fn load_expiry(
     reads: &dyn Reads,
@@ -44,6 +48,32 @@ pub(crate) async fn is_collected(
     Ok(load_expiry(reads, repository, id).await?.is_some_and(|expiry| expiry.is_final))
 }
 
+/// Returns whether any commit has expired permanently.
+pub(crate) async fn has_collected(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+    let mut rows = scan_rows(reads, GcKey::Expiry.range(&repository.id));
+    while repository.gc_epoch > 0
+        && let Some((_, row)) = rows.try_next().await?
+    {
+        if Expiry::from_row(&row)?.is_final {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Returns whether a repository is deleted, or so far into the deletion of its data that it cannot come back.
+pub(crate) async fn is_gone(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+    let current = match load_any_repository(reads, &repository.name).await {
+        Err(error) if error.code() == Code::RepositoryNotFound => return Ok(true),
+        current => current?,
+    };
+    if current.id != repository.id || current.state != RepositoryState::Deleting {
+        return Ok(current.id != repository.id);
+    }
+    let deletion = load_row::<GcRun>(reads, &gc_run::deletion_key(&current.id)).await?;
+    Ok(deletion.is_none_or(|deletion| deletion.is_irrevocable == Some(true)))
+}
+
 /// Rejects an expired commit with [`Code::DataNotFound`].
 pub(crate) async fn refuse_expired(
     reads: &dyn Reads,
@@ -52,6 +82,10 @@ pub(crate) async fn refuse_expired(
 ) -> Result<()> {
     let Some(expiry) = load_expiry(reads, repository, id).await? else { return Ok(()) };
     let state = match expiry.is_final {
+        true if expiry.is_presumed => format!(
+            "its tree was missing when the repository was restored; once it is back, `braid gc undo {}` restores the commit",
+            repository.name
+        ),
         true => "garbage collection has deleted its data".to_owned(),
         false => format!("`braid gc undo {}` restores it", repository.name),
     };
@@ -88,6 +122,20 @@ impl Context {
     ) -> Result<TreeId> {
         refuse_expired(reads, repository, id).await?;
         Ok(RepositoryCommits::new(self, reads, repository.id).commit(id).await?.metarange)
+    }
+
+    /// Returns those of the files that are not in a repository's storage.
+    pub(crate) async fn missing_files(
+        &self,
+        repository: &RepositoryRecord,
+        files: HashSet<FileId>,
+    ) -> Result<HashSet<FileId>> {
+        let look = |file| async move {
+            let is_stored = self.parts.storage.has_file(&repository.storage_namespace, file).await?;
+            Ok((!is_stored).then_some(file))
+        };
+        let found = stream::iter(files).map(look).buffer_unordered(LOOKS_AT_ONCE);
+        found.try_filter_map(future::ok).try_collect().await
     }
 
     /// Returns a commit's tree for a history search, or the empty tree if it was collected.
@@ -180,14 +228,17 @@ impl Context {
     /// Protects an object that is about to be linked from collection. Call it before checking the object.
     ///
     /// # Errors
-    /// [`Code::Busy`] while a collection is deleting in the object's location.
+    /// [`Code::Busy`] while data is being deleted in the object's location.
     pub async fn announce_link(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
         if Address::parse(address).is_none() {
             return Ok(());
         }
         let key = GcKey::Borrowed.key(&repository.id, address.as_bytes());
         self.extend_deadlines(&[key], self.now().seconds + LINK_SECONDS).await?;
-        refuse_deleted_places(&self.snapshot().await?, &[address]).await
+        match deletion_in(&self.snapshot().await?, &[address]).await? {
+            Some(run) => Err(refusal(&run, Code::Busy)),
+            None => Ok(()),
+        }
     }
 
     /// Records that a repository may refer to addresses with these prefixes.
@@ -213,18 +264,31 @@ impl Context {
     }
 }
 
-/// Rejects addresses in locations where a collection is deleting. A collection announces its deletion before
-/// it looks for links and imports, and those announce themselves before this check, so at least one side sees
-/// the other.
+/// Rejects addresses in locations where data is being deleted: with [`Code::Busy`] for a collection, which ends by
+/// itself, and with [`Code::PreconditionFailed`] for the deletion of a repository.
 pub(crate) async fn refuse_deleted_places(reads: &dyn Reads, prefixes: &[&str]) -> Result<()> {
-    for run in scan_all(reads, gc_run::range(), |_, row| GcRun::from_row(row)).await? {
-        if run.phase() == Phase::Deleting
-            && run.places.iter().any(|place| prefixes.iter().any(|prefix| overlap(place, prefix)))
-        {
-            return Err(deleting(&run.repository));
-        }
+    deletion_in(reads, prefixes).await?.map_or(Ok(()), |run| Err(refusal(&run, Code::PreconditionFailed)))
+}
+
+/// A deletion announces itself before it looks for links and imports, and those announce themselves before this
+/// check, so at least one side sees the other.
+async fn deletion_in(reads: &dyn Reads, prefixes: &[&str]) -> Result<Option<GcRun>> {
+    let runs = scan_all(reads, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
+    let is_met = |place: &String| prefixes.iter().any(|prefix| overlap(place, prefix));
+    Ok(runs.into_iter().find(|run| run.phase() == Phase::Deleting && run.places.iter().any(is_met)))
+}
+
+/// `code` is that for the deletion of a repository.
+fn refusal(run: &GcRun, code: Code) -> Error {
+    let name = &run.repository;
+    match run.is_irrevocable {
+        None => deleting(name),
+        Some(_) => Error::new(
+            code,
+            name,
+            format!("repository '{name}' is being deleted with its data, which cannot be used any more"),
+        ),
     }
-    Ok(())
 }
 
 /// Removes the condemnations of files. Returns the keys of those for which it is too late.

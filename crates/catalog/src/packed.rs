@@ -1,13 +1,15 @@
-//! Opening and publishing the packs of a repository. Packs are optional: a reader that cannot open them works
-//! without them.
+//! Opening and publishing the packs of a repository. Packs are optional until a commit is collected: from then on,
+//! they alone know what it changed.
 
 use braid_files::is_damage;
+use braid_kv::Transaction;
 use braid_packs::{Manifest, Packs, PathSpan};
-use braid_types::{CommitId, Result};
+use braid_types::{CommitId, Error, Result};
 
 use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
+use crate::gc_guards::has_collected;
 use crate::graph::{Ancestry, merge_base, merge_base_while};
 use crate::load::reload_repository;
 use crate::record::RepositoryRecord;
@@ -21,58 +23,65 @@ pub(crate) async fn load_packs(reads: &dyn Reads, repository: &RepositoryRecord)
 
 impl Context {
     /// Returns the packs of a repository, if it has any that can be read. The caller will ask for the changes of `spans`.
+    ///
+    /// # Errors
+    /// As [`Self::unless_damaged`].
     pub(crate) async fn open_packs(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
         spans: &[PathSpan],
-    ) -> Option<Packs> {
-        let manifest = load_packs(reads, repository).await.ok()?.manifest;
+    ) -> Result<Option<Packs>> {
+        let manifest = load_packs(reads, repository).await?.manifest;
         if manifest.commits() == 0 {
-            return None;
+            return Ok(None);
         }
-        let store = self.files(repository, Folder::Packs).ok()?;
+        let store = self.files(repository, Folder::Packs)?;
         let opened = Box::pin(self.packs.open_for(store, manifest.clone(), spans)).await;
         self.unless_damaged(repository, &manifest, opened).await
     }
 
-    /// Returns the result of a read from packs. Damaged packs are dropped, so that they are rebuilt.
+    /// Returns the result of a read from packs; `None` if it failed and trees have the same answer. Damaged packs are
+    /// then dropped, so that they are rebuilt.
+    ///
+    /// # Errors
+    /// That of the read, if the repository has collected commits.
     pub(crate) async fn unless_damaged<T>(
         &self,
         repository: &RepositoryRecord,
         manifest: &Manifest,
         read: Result<T>,
-    ) -> Option<T> {
-        let error = match read {
-            Ok(read) => return Some(read),
-            Err(error) => error,
-        };
-        tracing::warn!(repository = %repository.name, %error, "history is read without packs");
-        if is_damage(&error) {
-            // On failure, the next reader retries.
-            let _ = Box::pin(self.drop_packs(repository, manifest)).await;
+    ) -> Result<Option<T>> {
+        match read {
+            Ok(read) => Ok(Some(read)),
+            Err(error) => Box::pin(self.give_up_packs(repository, manifest, &error)).await.map(|()| None),
         }
-        None
     }
 
-    /// Drops the packs of `manifest`, unless others have replaced them.
-    pub(crate) async fn drop_packs(
+    /// Handles a failed read of the packs of `manifest`, as [`Self::unless_damaged`] describes.
+    pub(crate) async fn give_up_packs(
         &self,
         repository: &RepositoryRecord,
         manifest: &Manifest,
-    ) -> Result<Attempt<()>> {
-        self.publish_packs(
-            repository,
-            &PacksRecord { manifest: manifest.emptied(), ..PacksRecord::default() },
-        )
-        .await
+        error: &Error,
+    ) -> Result<()> {
+        let txn = self.begin().await?;
+        if has_collected(&txn, &reload_repository(&txn, repository).await?).await? {
+            return Err(irreplaceable(repository, error));
+        }
+        tracing::warn!(repository = %repository.name, %error, "packs cannot be read");
+        if is_damage(error) {
+            // On failure, the next reader retries.
+            let _ = swap(txn, repository, &emptied(manifest)).await;
+        }
+        Ok(())
     }
 
     /// Drops all packs of a repository.
     pub(crate) async fn drop_all_packs(&self, repository: &RepositoryRecord) -> Result<()> {
         retry(self, || async {
             let found = load_packs(&self.snapshot().await?, repository).await?;
-            repeatable(self.drop_packs(repository, &found.manifest).await)
+            repeatable(self.publish_packs(repository, &emptied(&found.manifest)).await)
         })
         .await
     }
@@ -83,13 +92,22 @@ impl Context {
         repository: &RepositoryRecord,
         record: &PacksRecord,
     ) -> Result<Attempt<()>> {
-        let mut txn = self.begin().await?;
+        self.save_manifest(repository, &record.manifest).await?;
+        let txn = self.begin().await?;
         reload_repository(&txn, repository).await?;
-        if load_packs(&txn, repository).await?.manifest.version + 1 != record.manifest.version {
-            return Ok(Attempt::LostRace(lost_race("packs")));
+        swap(txn, repository, record).await
+    }
+
+    /// Writes a manifest to the storage namespace, if a restored repository could not make its packs again.
+    pub(crate) async fn save_manifest(
+        &self,
+        repository: &RepositoryRecord,
+        manifest: &Manifest,
+    ) -> Result<()> {
+        match repository.gc_epoch > 0 && manifest.commits() > 0 {
+            true => manifest.save(&*self.files(repository, Folder::Packs)?).await,
+            false => Ok(()),
         }
-        txn.put(packs::key(&repository.id), packs::encode(record));
-        finish(txn, "packs").await
     }
 
     /// Returns the merge base of two commits. A nearby one is found without reading packs.
@@ -119,7 +137,7 @@ impl Context {
         left: CommitId,
         right: CommitId,
     ) -> Result<Option<CommitId>> {
-        let Some(packs) = self.open_packs(reads, repository, &[]).await else { return Ok(None) };
+        let Ok(Some(packs)) = self.open_packs(reads, repository, &[]).await else { return Ok(None) };
         let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
         // A base among the unpacked commits is found without reading all of them.
         if let Some(base) = merge_base_while(&commits, left, right, |id| graph.position(id).is_none()).await?
@@ -129,4 +147,32 @@ impl Context {
         let left = Ancestry::of(&commits, graph, left, false).await?;
         Ok(left.merge_base(&Ancestry::of(&commits, graph, right, false).await?, graph))
     }
+}
+
+async fn swap(
+    mut txn: Box<dyn Transaction>,
+    repository: &RepositoryRecord,
+    record: &PacksRecord,
+) -> Result<Attempt<()>> {
+    if load_packs(&txn, repository).await?.manifest.version + 1 != record.manifest.version {
+        return Ok(Attempt::LostRace(lost_race("packs")));
+    }
+    txn.put(packs::key(&repository.id), packs::encode(record));
+    finish(txn, "packs").await
+}
+
+fn emptied(manifest: &Manifest) -> PacksRecord {
+    PacksRecord { manifest: manifest.emptied(), ..PacksRecord::default() }
+}
+
+fn irreplaceable(repository: &RepositoryRecord, error: &Error) -> Error {
+    if !is_damage(error) {
+        return error.clone();
+    }
+    let name = &repository.name;
+    let message = format!(
+        "{error}; only packs know what the collected commits of repository '{name}' changed: try again, put the file back, \
+         or give that up with `braid pack {name} --rebuild`"
+    );
+    Error::new(error.code(), name.as_str(), message)
 }

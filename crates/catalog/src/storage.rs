@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use braid_files::FileStore;
-use braid_tree::{FileId, RangeStore};
+use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{Code, Error, Result};
 
 use crate::refs_dump::RefsManifest;
@@ -24,6 +24,8 @@ pub enum Folder {
     Search,
     /// Copies of inline objects, for presigned URLs.
     Inline,
+    /// Supplements of dumps.
+    Dumps,
 }
 
 impl Folder {
@@ -35,6 +37,7 @@ impl Folder {
             Self::Events => "_braid/events/",
             Self::Search => "_braid/search/",
             Self::Inline => "_braid/inline/",
+            Self::Dumps => "_braid/dumps/",
             Self::GcExports => "_lakefs/retention/gc/",
         }
     }
@@ -64,6 +67,20 @@ pub trait Storage: Send + Sync + 'static {
 
     /// Returns the store of a namespace's ranges and metaranges.
     async fn ranges(&self, namespace: &str) -> Result<Arc<dyn RangeStore>>;
+
+    /// Returns whether a file of a tree is stored, whatever caches hold.
+    async fn has_file(&self, namespace: &str, file: FileId) -> Result<bool> {
+        match self.ranges(namespace).await?.file(file).await {
+            Err(TreeError::Missing { .. }) => Ok(false),
+            read => Ok(read.map(|_| true)?),
+        }
+    }
+
+    /// Returns the other namespaces that would keep files in the same folders as this one.
+    fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
+        let _ = namespace;
+        Ok(Vec::new())
+    }
 
     /// Returns the range store for commits, if they may be acknowledged before their files are durable. Files
     /// written to it must be [made durable](Self::make_durable) later.

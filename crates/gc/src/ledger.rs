@@ -246,7 +246,8 @@ impl Ledger {
 
     async fn delete_where(&self, goes: impl Fn(&str) -> bool) -> Result<()> {
         for name in self.store.list().await? {
-            if goes(&name) {
+            // What is in folders below belongs to others.
+            if !name.contains('/') && goes(&name) {
                 self.store.delete(&name).await?;
             }
         }

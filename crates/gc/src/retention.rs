@@ -16,7 +16,7 @@ pub struct Node {
     pub parents: Vec<CommitId>,
     /// Greater than that of each parent.
     pub generation: u32,
-    /// Its time, in Unix seconds.
+    /// The later of its date and the time at which it was made, in Unix seconds.
     pub time: i64,
     /// Its tree.
     pub tree: TreeId,
@@ -40,16 +40,17 @@ impl Policy {
         // The longest retention first: a later walk can stop where it meets an earlier one.
         self.branches.sort_unstable();
         for (since, head) in self.branches {
+            // A state lasts until the next commit is made.
+            let mut replaced = i64::MAX;
             for (id, node) in first_parents(graph, head) {
-                if !kept.insert(id) || node.time <= since {
+                if replaced.max(node.time) > since {
+                    kept.insert(id);
+                }
+                if !on_branches.insert(id) {
                     break;
                 }
+                replaced = node.time;
             }
-            let new: Vec<_> = first_parents(graph, head)
-                .map(|(id, _)| id)
-                .take_while(|id| !on_branches.contains(id))
-                .collect();
-            on_branches.extend(new);
         }
         for (id, node) in graph {
             let is_initial = node.parents.is_empty() && node.tree.is_none();
@@ -61,6 +62,20 @@ impl Policy {
         kept.extend(self.pinned);
         add_merge_bases(graph, &mut kept);
         kept
+    }
+}
+
+/// Raises the time of each commit to that of its ancestors, since it cannot have been made before them. Dates after
+/// `now` tell nothing.
+pub fn raise_times(graph: &mut Graph, now: i64) {
+    let mut order: Vec<_> = graph.iter_mut().collect();
+    order.sort_unstable_by_key(|(_, node)| node.generation);
+    let mut earliest = HashMap::with_capacity(order.len());
+    for (id, node) in order {
+        let of_parents = node.parents.iter().filter_map(|parent| earliest.get(parent)).copied();
+        let time = of_parents.chain((node.time <= now).then_some(node.time)).max().unwrap_or(i64::MIN);
+        node.time = node.time.max(time);
+        earliest.insert(*id, time);
     }
 }
 
@@ -152,6 +167,27 @@ mod tests {
         assert_eq!(kept(vec![(9, id(8)), (6, id(8))], 9, vec![id(2)]), [2, 6, 8]);
         assert_eq!(kept(vec![(9, id(8)), (9, id(7))], 0, vec![]), [1, 7, 8]);
         assert_eq!(kept(vec![(9, id(8))], 6, vec![]), [1, 5, 7, 8]);
+    }
+
+    #[test]
+    fn a_date_in_the_past_or_the_future_expires_no_other_commit() {
+        let times = [1, 99, 2, 3, 8, 0, 0];
+        let node = |(number, time): (u8, i64)| {
+            let parents = number.checked_sub(1).map(id).into_iter().collect();
+            (
+                id(number),
+                Node {
+                    parents,
+                    generation: number.into(),
+                    time,
+                    tree: Some(MetarangeId::from_bytes([0; 32])),
+                },
+            )
+        };
+        let mut graph: Graph = (0..).zip(times).map(node).collect();
+        raise_times(&mut graph, 10);
+        let kept = Policy { branches: vec![(5, id(6))], default_since: 5, pinned: vec![] }.retained(&graph);
+        assert_eq!(kept, [0, 1, 3, 4, 5, 6].map(id).into());
     }
 
     proptest::proptest! {

@@ -69,29 +69,35 @@ impl TreeReader {
     }
 
     /// Calls `visit` with each upload address in a tree. Skips the files in `seen`, and adds the others to
-    /// it. Returns whether all files exist.
+    /// it. Returns a file that is missing, if any.
     pub async fn visit_uploads(
         &self,
         tree: MetarangeId,
         seen: &mut HashSet<FileId>,
         progress: &dyn Progress,
         visit: &mut (dyn FnMut(&str) + Send),
-    ) -> Result<bool> {
+    ) -> Result<Option<FileId>> {
         if !seen.insert(tree.into()) {
-            return Ok(true);
+            return Ok(None);
         }
-        let Some((metarange, _)) = self.metarange(tree).await? else { return Ok(false) };
+        let Some((metarange, _)) = self.metarange(tree).await? else { return Ok(Some(tree.into())) };
         progress.step(1).await?;
         let new: Vec<RangeId> =
             metarange.ranges().iter().map(|range| range.id).filter(|id| seen.insert((*id).into())).collect();
-        let read =
-            |id| self.entries(id, |_, entry| Address::parse(entry.address).map(|_| entry.address.to_owned()));
-        let (mut reads, mut is_whole) = (stream::iter(new).map(read).buffered(READ_AHEAD), true);
-        while let Some(read) = reads.try_next().await? {
-            is_whole &= read.is_some();
-            read.unwrap_or_default().0.iter().for_each(|address| visit(address));
+        let read = |id| async move {
+            let upload = |_: &[u8], entry: &EntryView<'_>| {
+                Address::parse(entry.address).map(|_| entry.address.to_owned())
+            };
+            self.entries(id, upload).await.map(|read| (id, read))
+        };
+        let (mut reads, mut missing) = (stream::iter(new).map(read).buffered(READ_AHEAD), None);
+        while let Some((id, read)) = reads.try_next().await? {
+            match read {
+                Some((addresses, _)) => addresses.iter().for_each(|address| visit(address)),
+                None => missing = Some(id.into()),
+            }
             progress.step(1).await?;
         }
-        Ok(is_whole)
+        Ok(missing)
     }
 }

@@ -23,6 +23,12 @@ pub trait Stores: Send + Sync + Debug + 'static {
         None
     }
 
+    /// Returns the location of that fast copy.
+    fn copy_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
+        let _ = namespace;
+        None
+    }
+
     /// Returns the location for new data uploaded to `namespace`, if it is not `namespace` itself.
     fn data_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
         let _ = namespace;
@@ -135,13 +141,16 @@ impl Stores for StoreSet {
         Ok(under_prefix(store, namespace))
     }
 
-    /// A namespace in a directory bucket is already fast.
     fn fast_copy(&self, namespace: &StorageUri) -> Option<(Arc<dyn ObjectStore>, Durability)> {
-        let FastCopies { storage, durability } = self.copies.as_ref()?;
-        if !is_ordinary(namespace) {
-            return None;
-        }
-        Some((self.open(&storage.place_for(namespace)).ok()?, *durability))
+        Some((self.open(&self.copy_place(namespace)?).ok()?, self.copies.as_ref()?.durability))
+    }
+
+    /// A namespace in a directory bucket is already fast.
+    fn copy_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
+        self.copies
+            .as_ref()
+            .filter(|_| is_ordinary(namespace))
+            .map(|copies| copies.storage.place_for(namespace))
     }
 
     fn data_place(&self, namespace: &StorageUri) -> Option<StorageUri> {

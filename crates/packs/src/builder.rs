@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use braid_types::{Code, Commit, CommitId, Error, Random, Result};
 
+use crate::collected::Remaining;
 use crate::commit_row::CommitRow;
 use crate::path_row::PathRow;
 use crate::run::{Output, Row};
@@ -67,6 +68,12 @@ impl Builder {
             self.write_changes().await?;
         }
         Ok(())
+    }
+
+    /// Rewrites the packed changes without the entries that only collected commits have.
+    pub async fn forget_collected(&mut self, is_collected: impl Fn(&CommitId) -> bool) -> Result<()> {
+        let remaining = Remaining::new(&self.packed, is_collected);
+        self.output.rewrite(&mut self.manifest.paths, |rows| remaining.clear_entries(rows)).await
     }
 
     /// Writes the remaining rows, and returns the manifest of the old and the new commits.

@@ -5,7 +5,9 @@
 //! files, with the checksums by which every byte is verified before it is parsed.
 
 mod builder;
+mod collected;
 mod commit_row;
+mod first_parents;
 mod graph;
 mod manifest;
 mod packs;
@@ -13,6 +15,7 @@ mod path_row;
 mod run;
 #[cfg(test)]
 mod tests;
+mod versions;
 
 pub use builder::Builder;
 pub use graph::{Graph, Position, Rank};
@@ -20,3 +23,4 @@ pub use manifest::Manifest;
 pub use packs::{PackCache, Packs, PathSpan};
 pub use path_row::{Fingerprint, PathChange, Touch, version_of};
 pub use run::Sizes;
+pub use versions::Versions;

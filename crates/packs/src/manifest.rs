@@ -1,5 +1,6 @@
 //! The list of a repository's packs.
 
+use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -7,6 +8,10 @@ use braid_files::{FileStore, Footer, Part};
 use braid_types::Result;
 use bytes::Bytes;
 use prost::Message;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// Number of bytes that are asked for of a manifest's file.
+const MOST_BYTES: u64 = 1 << 30;
 
 /// The files that make up one version of a repository's packs.
 #[derive(Clone, PartialEq, Message)]
@@ -99,11 +104,33 @@ impl Manifest {
     /// earlier repository. This must be the newest manifest, read after the files were listed. Files for the
     /// next manifest are kept, since their builder may be running.
     pub fn unused(&self, mut listed: Vec<String>) -> Vec<String> {
-        let used: HashSet<&str> = self.files().map(|file| &*file.name).collect();
+        let own = self.name();
+        let used: HashSet<&str> = self.files().map(|file| &*file.name).chain([&*own]).collect();
         listed.retain(|name| {
             !used.contains(&**name) && version_in(name).is_some_and(|version| version != self.version + 1)
         });
         listed
+    }
+
+    /// Writes the manifest beside its files, where a restore finds it.
+    pub async fn save(&self, store: &dyn FileStore) -> Result<()> {
+        store.write(&self.name(), self.encode_to_vec().into()).await
+    }
+
+    /// Reads the saved manifests that are intact, the newest first. Their files may be gone.
+    pub async fn saved(store: &dyn FileStore) -> Result<Vec<Self>> {
+        let mut found = Vec::new();
+        for name in store.list().await?.into_iter().filter(|name| name.starts_with("manifests/")) {
+            let read = Self::decode(store.read(&name, 0..MOST_BYTES).await?);
+            found.extend(read.ok().filter(|manifest| manifest.name() == name));
+        }
+        found.sort_unstable_by_key(|manifest| Reverse(manifest.version));
+        Ok(found)
+    }
+
+    /// Returns the name of its file, which includes its checksum.
+    fn name(&self) -> String {
+        format!("manifests/{}-{:016x}.pb", self.version, xxh3_64(&self.encode_to_vec()))
     }
 }
 
@@ -113,5 +140,6 @@ pub(crate) fn file_name(folder: &str, version: u64, builder: u128, number: u32) 
 }
 
 fn version_in(name: &str) -> Option<u64> {
-    name.strip_suffix(".parquet")?.split_once('/')?.1.split_once('-')?.0.parse().ok()
+    let (_, stem) = name.strip_suffix(".parquet").or(name.strip_suffix(".pb"))?.split_once('/')?;
+    stem.split_once('-').filter(|_| !stem.contains('/'))?.0.parse().ok()
 }

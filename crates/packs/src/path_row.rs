@@ -100,6 +100,15 @@ impl PathRow {
         Self { touch, new: new.map(Side::of).unwrap_or_default(), old: old.map(Side::of).unwrap_or_default() }
     }
 
+    /// Drops the entry that appeared, the one that vanished, or both. The version stays.
+    pub(crate) fn clear(&mut self, new: bool, old: bool) {
+        for (side, is_dropped) in [(&mut self.new, new), (&mut self.old, old)] {
+            if is_dropped {
+                *side = Side::default();
+            }
+        }
+    }
+
     /// As [`PathChange::copies_added`].
     pub(crate) fn copies_added(&self, content: &Fingerprint) -> i64 {
         i64::from(self.new.has(content)) - i64::from(self.old.has(content))

@@ -76,6 +76,41 @@ impl Output {
         Ok(())
     }
 
+    /// Replaces `runs` with one run of their rows. `change` gets all rows of one path at a time.
+    pub(crate) async fn rewrite<R: Row>(
+        &mut self,
+        runs: &mut Vec<Run>,
+        change: impl Fn(&mut [R]),
+    ) -> Result<()> {
+        let mut sources: Vec<_> = runs.drain(..).map(RunReader::new).collect();
+        let (mut run, mut rows, mut weight) = (Run::default(), Vec::<R>::new(), 0);
+        loop {
+            let group = self.next_group::<R>(&mut sources).await?;
+            let is_end = group.is_empty();
+            weight += group.iter().map(R::weight).sum::<usize>();
+            rows.extend(group);
+            if weight < self.sizes.buffer && !is_end {
+                continue;
+            }
+            // The last path may go on in the next group.
+            let whole = match rows.last() {
+                Some(last) if !is_end => rows.partition_point(|row| row.key().0 < last.key().0),
+                _ => rows.len(),
+            };
+            rows[..whole].chunk_by_mut(|one, other| one.key().0 == other.key().0).for_each(&change);
+            let mut ready =
+                [RunReader { rows: rows.drain(..whole).collect(), ..RunReader::new(Run::default()) }];
+            while let Some(file) = self.write_file(&mut ready).await? {
+                run.files.push(file);
+            }
+            weight = 0;
+            if is_end {
+                runs.extend((run.rows() > 0).then_some(run));
+                return Ok(());
+            }
+        }
+    }
+
     async fn write_file<R: Row>(&mut self, sources: &mut [RunReader<R>]) -> Result<Option<PackFile>> {
         let failed = |error| Error::new(Code::Internal, R::FOLDER, format!("cannot encode a pack: {error}"));
         let (mut writer, mut file) = (FileWriter::new(R::SCHEMA).map_err(failed)?, PackFile::default());

@@ -41,12 +41,9 @@ impl InlineCopies {
         namespaces: &Namespaces,
         repository: &RepositoryRecord,
     ) -> Result<()> {
-        if repository.options.inline_limit.is_none() {
-            return Ok(());
-        }
         let files = namespaces.files(&repository.storage_namespace, Folder::Inline)?;
         for name in files.list().await? {
-            let day = name.split_once('/').and_then(|(day, _)| day.parse::<i64>().ok());
+            let day = name.rsplit_once('/').and_then(|(day, _)| day.parse::<i64>().ok());
             if day.is_some_and(|day| day < self.today() - KEPT_DAYS) {
                 files.delete(&name).await?;
             }

@@ -12,6 +12,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use moka::sync::Cache;
 
 use crate::folder_files::FolderFiles;
+use crate::own_objects::TREES;
 use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
 use crate::store_error::store_error;
 
@@ -212,6 +213,30 @@ impl Storage for Namespaces {
 
     async fn ranges(&self, namespace: &str) -> Result<Arc<dyn RangeStore>> {
         Ok(Arc::new(self.open(namespace)?.ranges.clone()))
+    }
+
+    async fn has_file(&self, namespace: &str, file: FileId) -> Result<bool> {
+        let (opened, key) = (self.open(namespace)?, format!("{TREES}{}", file.to_hex()));
+        for store in std::iter::once(&opened.store).chain(&opened.copy) {
+            match store.head(&key).await {
+                Ok(_) => return Ok(true),
+                Err(ObjectError::NotFound { .. }) => {}
+                Err(error) => return Err(store_error(&error, namespace)),
+            }
+        }
+        Ok(false)
+    }
+
+    /// The places of a namespace in directory buckets end with its bucket and prefix.
+    fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
+        let places =
+            |uri: &StorageUri| self.stores.data_place(uri).into_iter().chain(self.stores.copy_place(uri));
+        let own = parse(namespace)?;
+        let tails = namespace
+            .match_indices('/')
+            .filter_map(|(at, _)| parse(&format!("s3:/{}", &namespace[at..])).ok());
+        let owners = tails.filter(|other| places(other).any(|place| place == own));
+        Ok(owners.chain(places(&own)).map(|uri| canonical(&uri)).collect())
     }
 
     async fn fast_ranges(&self, namespace: &str) -> Result<Option<Arc<dyn RangeStore>>> {

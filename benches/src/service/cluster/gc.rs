@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use braid_cache::{CacheOptions, RangeCache, RangeMemory};
-use braid_client::{GetGcStatus, Pack, Retention, StartGc};
+use braid_client::{CreateTag, GetGcStatus, Pack, Retention, StartGc};
 use braid_dev_s3::Settings;
-use braid_types::{BranchName, Clock, Garbage, GcOptions, GcState, RepositoryName, SystemClock, Time};
+use braid_types::{BranchName, Garbage, GcOptions, GcState, RefExpression, RepositoryName, TagName};
 use futures::TryStreamExt;
 
 use super::processes::Process;
@@ -20,7 +20,6 @@ use crate::service::express::{Lake, stores};
 const COMMITS: usize = 2_000;
 const CHANGES: usize = 100;
 const NAMESPACE: &str = "s3://lake/gc";
-const DAY_SECONDS: i64 = 24 * 3600;
 
 pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let cluster = Cluster::start().await?;
@@ -35,13 +34,17 @@ pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result
         .map(|count| count.requests)
         .sum();
     figures.count("gc_files_written", puts, "files")?;
-    for (name, days) in [("first", 30), ("idle", 30), ("incremental", 10)] {
-        collect(figures, &cluster, &repository, name, days).await?;
+    for (name, released) in [("first", 0), ("idle", 0), ("incremental", 10)] {
+        collect(figures, &cluster, &repository, name, released).await?;
     }
     Ok(())
 }
 
-/// The first half of the commits is 40 days old, and the next 10 are 20 days old.
+fn tag(number: usize) -> anyhow::Result<TagName> {
+    Ok(TagName::new(format!("kept-{number}"))?)
+}
+
+/// The rules keep no commits, and tags keep the second half.
 async fn make_history(cluster: &Cluster) -> anyhow::Result<RepositoryName> {
     let node = Process::start("metadata", &cluster.environment).await?;
     let client = cluster.client_of(&node)?;
@@ -52,13 +55,11 @@ async fn make_history(cluster: &Cluster) -> anyhow::Result<RepositoryName> {
     );
     let mut lake = Lake::build(&client, NAMESPACE, Arc::new(trees), Ok).await?;
     for number in 0..COMMITS {
-        let days = match number.checked_sub(COMMITS / 2) {
-            None => 40,
-            Some(..10) => 20,
-            _ => 0,
-        };
-        lake.date = Some(Time::from_seconds(SystemClock.now().seconds - days * DAY_SECONDS));
         lake.commit(&client, BranchName::new("main")?, lake.base).await?;
+        if let Some(number) = (number + 1).checked_sub(COMMITS / 2) {
+            let (repository, reference) = (lake.repository.clone(), RefExpression::parse("main")?);
+            client.create_tag(CreateTag { repository, name: tag(number)?, reference }).await?;
+        }
         // A prime spreads consecutive commits over the tree.
         let first = number * 997 % COMMITS * (lake.entries - CHANGES) / COMMITS;
         lake.base = lake.rewritten(2 + number as u64, (first..first + CHANGES).collect()).await?;
@@ -67,16 +68,20 @@ async fn make_history(cluster: &Cluster) -> anyhow::Result<RepositoryName> {
     Ok(lake.repository)
 }
 
+/// Deletes the oldest `released` tags first.
 async fn collect(
     figures: &mut Figures,
     cluster: &Cluster,
     repository: &RepositoryName,
     name: &str,
-    days: u32,
+    released: usize,
 ) -> anyhow::Result<()> {
     let node = Process::start("metadata", &cluster.environment).await?;
     let client = cluster.client_of(&node)?;
-    client.set_retention(repository, Retention { default_days: days, branches: Vec::new() }).await?;
+    client.set_retention(repository, Retention { default_days: 0, branches: Vec::new() }).await?;
+    for number in 0..released {
+        client.delete_tag(repository, &tag(number)?).await?;
+    }
     cluster.s3.reset_counts();
     let (begun, computed, options) =
         (Instant::now(), node.computed()?, GcOptions { quarantine_seconds: Some(0), ..GcOptions::default() });

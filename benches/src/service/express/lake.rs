@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use braid_client::{Client, CommitTree, CreateBranch, CreateRepository};
 use braid_tree::{Pool, RangeStore, Record, TreeError, TreeFormat, TreeId, build, fold, open_tree};
-use braid_types::{BranchName, RefExpression, RepositoryName, Time};
+use braid_types::{BranchName, RefExpression, RepositoryName};
 use futures::stream;
 
 use super::installation::Installation;
@@ -48,8 +48,6 @@ pub(in crate::service) struct Lake {
     format: TreeFormat,
     /// The tree of `main`.
     pub(in crate::service) base: TreeId,
-    /// The date of commits; the current time if `None`.
-    pub(in crate::service) date: Option<Time>,
 }
 
 impl Where {
@@ -110,7 +108,7 @@ impl Lake {
         )
         .await?
         .tree;
-        Ok(Self { repository, entries, bytes: 0, trees, pool, format, base, date: None })
+        Ok(Self { repository, entries, bytes: 0, trees, pool, format, base })
     }
 
     /// Returns the number of ranges of `main`.
@@ -159,7 +157,7 @@ impl Lake {
             metarange_id: tree.context("the tree has entries")?,
             message: "a tree".to_owned(),
             metadata: BTreeMap::new(),
-            date: self.date,
+            date: None,
         };
         client.commit_tree(commit).await?;
         Ok(())

@@ -3,3 +3,4 @@
 pub(crate) mod dump;
 pub(crate) mod import;
 pub(crate) mod restore;
+mod supplement;

@@ -28,9 +28,23 @@ struct StoredCommit {
     generation: u32,
     #[prost(int32, tag = "8")]
     version: i32,
+    #[prost(int64, optional, tag = "9")]
+    made_at: Option<i64>,
+}
+
+/// The part of the record that is not part of the commit.
+#[derive(Clone, PartialEq, Message)]
+struct StoredMadeAt {
+    #[prost(int64, optional, tag = "9")]
+    made_at: Option<i64>,
 }
 
 pub(crate) fn encode(commit: &Commit) -> Bytes {
+    encode_made_at(commit, None)
+}
+
+/// Encodes a commit with the time at which it was made, in Unix seconds. That is kept if the commit's date is earlier.
+pub(crate) fn encode_made_at(commit: &Commit, made_at: Option<i64>) -> Bytes {
     value::encode(&StoredCommit {
         parents: commit.parents.iter().map(|parent| parent.as_bytes().to_vec()).collect(),
         metarange: value::tree_bytes(commit.metarange),
@@ -40,7 +54,13 @@ pub(crate) fn encode(commit: &Commit) -> Bytes {
         time: Some(commit.time.into()),
         generation: commit.generation,
         version: commit.version,
+        made_at: made_at.filter(|time| *time > commit.time.seconds),
     })
+}
+
+/// Decodes the time at which a commit was made, if its date is earlier.
+pub(crate) fn made_at(bytes: &[u8]) -> Result<Option<i64>> {
+    Ok(value::decode::<StoredMadeAt>(bytes, WHAT)?.made_at)
 }
 
 /// Decodes the commit stored under `id`, and verifies that its hash matches.

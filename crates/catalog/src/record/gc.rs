@@ -10,7 +10,7 @@ use super::gc_run::GcRun;
 use super::key::{self, Table};
 use super::value::{self, Row};
 
-/// A kind of row.
+/// A kind of row. Rows `i` are ignored: they stood for `BorrowedComplete` even after a partial read.
 #[derive(Debug, Clone, Copy)]
 #[repr(u8)]
 pub(crate) enum GcKey {
@@ -21,7 +21,9 @@ pub(crate) enum GcKey {
     /// External address prefix that the repository may refer to → [`Deadline`] of the link in progress.
     Borrowed = b'h',
     /// Present once the `Borrowed` rows cover the repository's whole history.
-    BorrowedComplete = b'i',
+    BorrowedComplete = b'j',
+    /// Present if the storage namespace had a dump when the repository was created.
+    Predecessor = b'o',
     /// Partition with uploads → [`Deadline`] after which it receives no more.
     Partition = b'p',
     /// [`GcRecord`].
@@ -58,6 +60,9 @@ pub(crate) struct GcRecord {
     pub(crate) quarantined: u64,
     #[prost(message, optional, tag = "3")]
     pub(crate) last_run: Option<GcRun>,
+    /// Bytes of tree files that were deleted since the packs were last shrunk.
+    #[prost(uint64, tag = "4")]
+    pub(crate) freed_tree_bytes: u64,
 }
 
 /// Records that a commit has expired.
@@ -68,6 +73,9 @@ pub(crate) struct Expiry {
     /// Whether its quarantine is over, so that its tree may be gone.
     #[prost(bool, tag = "2")]
     pub(crate) is_final: bool,
+    /// Whether a restore found its tree missing, which does not prove that it was collected.
+    #[prost(bool, tag = "3")]
+    pub(crate) is_presumed: bool,
 }
 
 /// Records that a file is about to be deleted.

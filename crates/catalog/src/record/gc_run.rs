@@ -1,4 +1,7 @@
 //! Running garbage collections: `x | repository id` → options, lease and progress. Times are Unix seconds.
+//!
+//! A deletion of all of a repository's data is announced by such a row too, under `x | repository id | d`. Its lease
+//! never ends, so no process runs it.
 
 use braid_kv::KeyRange;
 use braid_types::RepositoryId;
@@ -54,6 +57,9 @@ pub(crate) struct GcRun {
     pub(crate) deleted_files: u64,
     #[prost(uint64, tag = "16")]
     pub(crate) deleted_bytes: u64,
+    /// For a deletion of all data: whether it may have begun. Until then, the repository may come back.
+    #[prost(bool, optional, tag = "17")]
+    pub(crate) is_irrevocable: Option<bool>,
 }
 
 impl Row for GcRun {
@@ -62,6 +68,10 @@ impl Row for GcRun {
 
 pub(crate) fn key(repository: &RepositoryId) -> Bytes {
     key::key(Table::GcRun, &[repository.as_bytes()])
+}
+
+pub(crate) fn deletion_key(repository: &RepositoryId) -> Bytes {
+    key::key(Table::GcRun, &[repository.as_bytes(), b"d"])
 }
 
 pub(crate) fn range() -> KeyRange {

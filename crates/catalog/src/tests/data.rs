@@ -149,3 +149,27 @@ async fn data_that_is_linked_while_others_are_searched_stays() {
     assert_eq!(objects.0.lock().len(), 6);
     lake.put("main", "a", "1").await;
 }
+
+#[tokio::test]
+async fn a_link_and_a_deletion_never_both_succeed() {
+    let (lake, objects, namespace) = filled().await;
+    let (id, other) = ("9m4e2mr0ui3e8a215n4g", lake.catalog.repository(&other()).await.unwrap());
+    let address = format!("{namespace}/data/{id}/{id}");
+    lake.catalog.announce_link(&other, &address).await.unwrap();
+    let error = delete_data(&lake, &objects).await.unwrap_err();
+    assert!(
+        error.code() == Code::PreconditionFailed && error.message().contains("may be linking"),
+        "{error}"
+    );
+    lake.catalog.announce_link(&other, &address).await.unwrap();
+
+    lake.world.clock.advance(std::time::Duration::from_secs(3600));
+    let mut deletion = Box::pin(lake.catalog.delete_data(repo(), objects.clone(), lake.by()));
+    while deletion.next().await.unwrap().unwrap().objects == 0 {}
+    assert_eq!(lake.catalog.announce_link(&other, &address).await.unwrap_err().code(), Code::Busy);
+    assert_eq!(lake.catalog.collections_to_run().await, Ok(Vec::new()));
+    drop(deletion);
+    delete_data(&lake, &objects).await.unwrap();
+    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    lake.catalog.announce_link(&other, &address).await.unwrap();
+}

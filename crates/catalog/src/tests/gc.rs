@@ -2,7 +2,9 @@
 
 mod beside;
 mod bucket;
+mod doubts;
 mod races;
+mod restores;
 mod roots;
 
 use std::collections::BTreeSet;

@@ -1,5 +1,5 @@
 //! Dumps of refs. The commits, branches and tags of one snapshot are written as files beside the trees,
-//! followed by the manifest.
+//! followed by the [supplement](super::supplement) and the manifest.
 //!
 //! A dump does not change the repository, and an interrupted one leaves only unreferenced files. Staged
 //! changes are not dumped.
@@ -11,11 +11,14 @@ use braid_tree::{LabelledReader, LabelledWriter, Labels, RangeStore, Record, Tre
 use braid_types::{BranchName, Code, Error, MetarangeId, RefsProgress, RepositoryName, Result};
 use bytes::Bytes;
 
+use super::supplement::Supplement;
 use crate::branch_state::is_clean;
 use crate::context::Context;
 use crate::load::load_repository;
+use crate::packed::load_packs;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::refs_dump::{self, RefsManifest};
+use crate::storage::Folder;
 
 /// Number of records read between two progress reports.
 const RECORDS_PER_REPORT: usize = 500;
@@ -59,6 +62,7 @@ pub struct Dump {
     counts: RefsProgress,
     uncommitted: u64,
     uncommitted_branches: Vec<BranchName>,
+    supplement: Supplement,
 }
 
 /// One of the three trees while it is written.
@@ -103,6 +107,7 @@ impl Context {
             context: self.clone(),
             ranges: self.ranges(&repository).await?,
             format: self.tree_format(&repository)?,
+            supplement: Supplement::of(&snapshot, &repository).await?,
             repository,
             snapshot,
             part: None,
@@ -139,6 +144,12 @@ impl Dump {
         let manifest = self.manifest();
         if self.counts.commits <= 1 {
             self.keep_fuller_dump().await?;
+        }
+        let (context, repository) = (&self.context, &self.repository);
+        self.supplement.write(&*context.files(repository, Folder::Dumps)?, &manifest).await?;
+        if repository.gc_epoch > 0 {
+            let packs = load_packs(&context.snapshot().await?, repository).await?;
+            context.save_manifest(repository, &packs.manifest).await?;
         }
         self.context.parts.storage.put_refs_manifest(&self.repository.storage_namespace, &manifest).await?;
         Ok(Some(DumpEvent::Done(Dumped {
@@ -217,6 +228,9 @@ impl Dump {
             Kind::Commits => {
                 let id = record::commit::parse_key(repository, key)?;
                 self.counts.commits += 1;
+                self.supplement
+                    .made_at
+                    .extend(record::commit::made_at(value)?.map(|time| (id.to_hex(), time)));
                 refs_dump::commit_record(&id, &record::commit::decode(&id, value)?)
             }
             Kind::Branches => {
@@ -224,6 +238,7 @@ impl Dump {
                 let branch = BranchRecord::decode(value)?;
                 let record = refs_dump::branch_record(&name, &branch.head);
                 self.counts.branches += 1;
+                self.supplement.hidden_branches.extend(branch.hidden.then(|| name.to_string()));
                 self.look_for_changes(name, &branch).await?;
                 Ok(record)
             }
@@ -236,7 +251,10 @@ impl Dump {
     }
 
     async fn look_for_changes(&mut self, name: BranchName, branch: &BranchRecord) -> Result<()> {
-        if is_clean(&self.snapshot, branch).await? {
+        let head = self.snapshot.get(&record::commit::key(&self.repository.id, &branch.head)).await?;
+        let head = head.map(|row| record::commit::decode(&branch.head, &row)).transpose()?;
+        // New addresses in the base are uncommitted too.
+        if head.is_some_and(|head| head.metarange == branch.base) && is_clean(&self.snapshot, branch).await? {
             return Ok(());
         }
         self.uncommitted += 1;

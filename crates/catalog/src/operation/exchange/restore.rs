@@ -1,17 +1,19 @@
 //! Restores of refs from a dump, into an empty repository or a new one over the dump's namespace.
 //!
 //! All records are written in batches under an unreferenced repository id ([`hidden`]). Then the commits'
-//! parents are checked ([`graph`]). Finally, one small transaction points the repository's name at that id
+//! parents are checked ([`graph`]), and those without trees are marked ([`expired`]). Finally, one small transaction points the repository's name at that id
 //! ([`publish`]). A restore is therefore atomic, however many refs it has. An interrupted restore starts
 //! over, and its leftovers are cleaned up.
 
 mod empty;
+mod expired;
 mod graph;
 mod hidden;
 mod publish;
 mod refs;
 mod source;
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_types::{
@@ -22,6 +24,7 @@ use braid_types::{
 use self::empty::refuse_content;
 use self::hidden::UnpublishedRepository;
 use self::source::Source;
+use super::supplement::Supplement;
 use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_repository, load_writable};
 use crate::operation::refs::repositories::{check_namespace, refuse_taken};
@@ -30,6 +33,7 @@ use crate::record::{RepositoryRecord, RepositoryState};
 use crate::refs_dump::RefsManifest;
 use crate::request::Request;
 use crate::request_context::RequestContext;
+use crate::storage::Folder;
 
 /// A request to restore a dump.
 #[derive(Debug, Clone)]
@@ -47,7 +51,7 @@ pub struct RestoreRequest {
 pub struct CreateOver {
     /// The namespace, with the trees and the dump.
     pub storage_namespace: String,
-    /// One of the dump's branches; `None` for `main` if there is one, or the only branch.
+    /// One of the dump's branches; `None` for the dumped repository's default, else `main`, else the only branch.
     pub default_branch: Option<BranchName>,
     /// Take the namespace even if another installation of lakeFS or Braid holds it. That installation must no
     /// longer write there.
@@ -72,12 +76,15 @@ pub enum RestoreEvent {
     Done(Restored),
 }
 
-/// A restore in progress. It holds one file of the dump and one batch of records in memory.
+/// A restore in progress. It holds the supplement, one other file of the dump and one batch of records in memory.
 pub struct Restore {
     request: RestoreRequest,
     by: RequestContext,
     hidden: UnpublishedRepository,
     source: Source,
+    supplement: Supplement,
+    /// The commits that branches and tags point at.
+    targets: HashSet<CommitId>,
     /// The empty repository that the restored one replaces; `None` if there is none.
     replaces: Option<RepositoryRecord>,
     stage: Stage,
@@ -116,12 +123,19 @@ impl Context {
             Some(create) => {
                 check_namespace(&create.storage_namespace)?;
                 refuse_taken(&txn, &request.repository, &create.storage_namespace).await?;
+                self.refuse_overlap(&txn, &create.storage_namespace).await?;
                 None
             }
         };
         let namespace = request.namespace(replaces.as_ref());
         let source = Source::open(self, &namespace, request.manifest).await?;
-        let repository = self.restored_repository(&request, replaces.as_ref(), &source).await?;
+        let mut supplement =
+            Supplement::read(&*self.parts.storage.files(&namespace, Folder::Dumps)?, &source.manifest)
+                .await?;
+        if let Some(empty) = &replaces {
+            supplement.prefer(Supplement::of(&self.snapshot().await?, empty).await?);
+        }
+        let repository = self.restored_repository(&request, replaces.as_ref(), &source, &supplement).await?;
         if request.create.as_ref().is_some_and(|create| !create.take_over) {
             self.parts.storage.claim(&namespace).await?;
         }
@@ -129,7 +143,17 @@ impl Context {
         hidden.begin().await?;
         let progress = RefsProgress { commits_total: source.commits.count(), ..RefsProgress::default() };
         let (by, stage) = (by.clone(), Stage::Commits);
-        Ok(Restore { request, by, hidden, source, replaces, stage, progress })
+        Ok(Restore {
+            request,
+            by,
+            hidden,
+            source,
+            supplement,
+            targets: HashSet::new(),
+            replaces,
+            stage,
+            progress,
+        })
     }
 
     /// Returns the restore that already completed under this request id.
@@ -139,7 +163,8 @@ impl Context {
         let progress = source.counts();
         let hidden = UnpublishedRepository { context: self.clone(), repository };
         let (by, stage) = (by.clone(), Stage::Done);
-        Ok(Restore { request, by, hidden, source, replaces: None, stage, progress })
+        let (supplement, targets) = Default::default();
+        Ok(Restore { request, by, hidden, source, supplement, targets, replaces: None, stage, progress })
     }
 
     async fn empty_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
@@ -155,15 +180,19 @@ impl Context {
         request: &RestoreRequest,
         replaces: Option<&RepositoryRecord>,
         source: &Source,
+        supplement: &Supplement,
     ) -> Result<RepositoryRecord> {
-        let wanted = match (replaces, &request.create) {
-            (Some(empty), _) => Some(&empty.default_branch),
-            (None, create) => create.as_ref().and_then(|create| create.default_branch.as_ref()),
-        };
-        let default_branch = source.default_branch(&request.repository, wanted).await?;
+        let asked = request.create.as_ref().and_then(|create| create.default_branch.clone());
+        let wanted = asked.or(supplement.default_branch.clone().map(BranchName::new).transpose()?);
+        let default_branch = source.default_branch(&request.repository, wanted.as_ref()).await?;
         let id = RepositoryId::random(self.random());
+        let protection = Protection::stored(supplement.protected.clone());
+        let options = RepositoryOptions {
+            inline_limit: supplement.inline_limit,
+            event_retention_days: supplement.event_retention_days,
+        };
         Ok(match replaces {
-            Some(empty) => RepositoryRecord { id, ..empty.clone() },
+            Some(empty) => RepositoryRecord { id, options, protection, ..empty.clone() },
             None => RepositoryRecord {
                 id,
                 name: request.repository.clone(),
@@ -175,8 +204,8 @@ impl Context {
                 fence_lanes: self.parts.kv.lanes(),
                 gc_epoch: 0,
                 is_deleting_files: false,
-                options: RepositoryOptions::default(),
-                protection: Protection::default(),
+                options,
+                protection,
             },
         })
     }
@@ -231,6 +260,8 @@ impl Restore {
                 None => Stage::Publish,
             },
             Stage::Publish => {
+                self.restore_settings().await?;
+                self.adopt_packs().await?;
                 self.publish().await?;
                 Stage::Done
             }

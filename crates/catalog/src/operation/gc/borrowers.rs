@@ -13,7 +13,7 @@ use futures::TryStreamExt;
 
 use super::roots::{Roots, load_imports};
 use crate::context::Context;
-use crate::gc_guards::{deleting, overlap};
+use crate::gc_guards::{deleting, is_gone, overlap};
 use crate::load::load_repositories;
 use crate::record::gc::{self, Deadline, GcKey};
 use crate::record::{RepositoryRecord, Row};
@@ -61,11 +61,12 @@ impl Borrowed {
                     self.pins.insert(address);
                 }
             }
-            if must_read && !is_owner {
-                match self.read(context, &other, places, progress).await {
-                    Err(error) if error.code() == Code::RepositoryNotFound => {}
-                    read => read.map_err(|error| in_repository(&other, &error))?,
-                }
+            if must_read
+                && !is_owner
+                && let Err(error) = self.read(context, &other, places, progress).await
+                && !is_gone(&context.snapshot().await?, &other).await?
+            {
+                return Err(in_repository(&other, &error));
             }
         }
         Ok(())
@@ -78,9 +79,8 @@ impl Borrowed {
         places: &[String],
         progress: &dyn Progress,
     ) -> Result<()> {
-        let (roots, reader) =
-            (Roots::read(context.snapshot().await?, other).await?, tree_reader(context, other).await?);
-        let (mut lenders, mut is_whole) = (HashSet::new(), true);
+        let (roots, reader) = (Roots::read(context, other).await?, tree_reader(context, other).await?);
+        let mut lenders = HashSet::new();
         let mut visit = |address: &str| {
             let Some((place, address)) = Address::parse(address).filter(|(place, _)| !place.is_empty())
             else {
@@ -95,23 +95,35 @@ impl Borrowed {
         };
         roots.visit_staged(progress, &mut visit).await?;
         for tree in roots.trees().into_keys() {
-            is_whole &= reader
-                .visit_uploads(tree, self.seen.entry(other.id).or_default(), progress, &mut visit)
-                .await?;
-        }
-        // If the borrower's own collection has just deleted a tree, its successor has not been read.
-        if !is_whole
-            && (other.is_deleting_files || context.repository(&other.name).await?.gc_epoch != other.gc_epoch)
-        {
-            return Err(deleting(other.name.as_str()));
+            let seen = self.seen.entry(other.id).or_default();
+            if let Some(file) = reader.visit_uploads(tree, seen, progress, &mut visit).await? {
+                return Err(missing(context, other, file).await?);
+            }
         }
         context.note_borrowed(other, &lenders.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        // A tree that was missing in a restore may come back.
+        if roots.expired.values().any(|expiry| expiry.is_presumed) {
+            return Ok(());
+        }
         context.extend_deadlines(&[GcKey::BorrowedComplete.key(&other.id, &[])], 0).await
     }
 }
 
 pub(super) async fn tree_reader(context: &Context, repository: &RepositoryRecord) -> Result<TreeReader> {
     Ok(TreeReader { ranges: context.ranges(repository).await?, pool: context.pool().clone() })
+}
+
+/// Returns the error for a file that a borrower lacks.
+async fn missing(context: &Context, other: &RepositoryRecord, file: FileId) -> Result<Error> {
+    let name = &other.name;
+    // If the borrower's own collection has just deleted a tree, its successor has not been read.
+    if other.is_deleting_files || context.repository(name).await?.gc_epoch != other.gc_epoch {
+        return Ok(deleting(name.as_str()));
+    }
+    let message = format!(
+        "{file} is missing: check the repository with `braid fsck {name} --history`, then put the file back or let a collection expire its commit"
+    );
+    Ok(Error::new(Code::Corrupt, file.to_hex(), message))
 }
 
 fn in_repository(other: &RepositoryRecord, error: &Error) -> Error {

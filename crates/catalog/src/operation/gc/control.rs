@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::job::BATCH_ROWS;
 use super::mark::load_gc;
-use super::roots::load_expired;
+use super::roots::{find_returned, load_expired};
 use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
 use crate::load::{load_repository, load_row, load_writable};
@@ -108,12 +108,13 @@ impl Context {
         Ok(GcStatus { state, note: run.note, started_at, files_read: run.files_read, deleted, quarantined })
     }
 
-    /// Restores the commits in quarantine, and returns their number. Unless the rules change, the next collection expires them again.
+    /// Restores the commits in quarantine and those whose missing trees are back, and returns their number. Unless the rules change, the next collection expires them again.
     pub async fn undo_gc(&self, name: &RepositoryName) -> Result<u64> {
         let snapshot = self.snapshot().await?;
         let repository = load_writable(&snapshot, name).await?;
-        let expired =
-            load_expired(&snapshot, &repository.id).await?.into_iter().filter(|(_, expiry)| !expiry.is_final);
+        let expired = load_expired(&snapshot, &repository.id).await?;
+        let returned = find_returned(self, &snapshot, &repository, &expired).await?;
+        let expired = expired.into_iter().filter(|(id, expiry)| !expiry.is_final || returned.contains(id));
         let keys: Vec<_> = expired.map(|(id, _)| GcKey::Expiry.key(&repository.id, id.as_bytes())).collect();
         let mut restored = 0;
         for keys in keys.chunks(BATCH_ROWS) {
@@ -130,7 +131,8 @@ impl Context {
         txn.lock(run);
         for (key, row) in keys.iter().zip(txn.get_many(keys).await?) {
             if let Some(row) = row
-                && !Expiry::from_row(&row)?.is_final
+                && let Expiry { is_final: false, .. } | Expiry { is_presumed: true, .. } =
+                    Expiry::from_row(&row)?
             {
                 txn.delete(key.clone());
                 restored += 1;

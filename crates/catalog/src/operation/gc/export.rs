@@ -3,7 +3,8 @@
 use std::collections::HashSet;
 
 use braid_gc::{Address, commits_csv, uncommitted_parquet};
-use braid_types::{Code, Error, Result, xid};
+use braid_tree::TreeError;
+use braid_types::{Result, xid};
 
 use super::borrowers::tree_reader;
 use super::plan::FilesRead;
@@ -19,7 +20,7 @@ impl Context {
         repository: &RepositoryRecord,
         uncommitted: bool,
     ) -> Result<(String, String)> {
-        let roots = Roots::read(self.snapshot().await?, repository).await?;
+        let roots = Roots::read(self, repository).await?;
         // Later ids come first in a listing, as lakeFS's do.
         let mut id: [u8; 12] = self.random().bytes();
         id[..4].copy_from_slice(&(!(self.now().seconds as u32)).to_be_bytes());
@@ -53,12 +54,8 @@ impl Context {
         let mut visit = |address: &str| addresses.extend(Address::parse(address).map(|(_, address)| address));
         roots.visit_staged(&progress, &mut visit).await?;
         for tree in roots.uncommitted_trees() {
-            if !reader.visit_uploads(tree, &mut seen, &progress, &mut visit).await? {
-                return Err(Error::new(
-                    Code::Corrupt,
-                    tree.to_hex(),
-                    format!("a file of tree '{tree}' is missing"),
-                ));
+            if let Some(file) = reader.visit_uploads(tree, &mut seen, &progress, &mut visit).await? {
+                return Err(TreeError::Missing { file }.into());
             }
         }
         addresses.sort_unstable();

@@ -4,11 +4,12 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Update};
-use braid_types::{Result, xid};
+use braid_types::{Code, Error, Result, xid};
 use bytes::Bytes;
 
 use super::GcStore;
 use super::borrowers::{Borrowed, tree_reader};
+use super::latest_dump::LatestDump;
 use super::roots::Roots;
 use crate::context::Context;
 use crate::load::load_row;
@@ -20,6 +21,9 @@ use crate::view::{Reads, scan_all};
 /// The folder of trees in a storage namespace.
 pub(super) const TREES: &str = "_lakefs/";
 
+/// The largest difference between the clocks of the object store and of a node with which a collection runs.
+const CLOCK_SKEW_SECONDS: i64 = 15 * 60;
+
 /// Marks one repository, for a run or a plan.
 pub(super) struct Marker<'a> {
     context: &'a Context,
@@ -30,7 +34,10 @@ pub(super) struct Marker<'a> {
     pub(super) places: Arc<[String]>,
     /// Start time in Unix seconds, used for all expiries and condemnations.
     pub(super) now: i64,
+    /// Objects that were written before this time may belong to an earlier repository, which may yet be restored.
+    own_since: i64,
     pub(super) borrowed: Borrowed,
+    pub(super) dump: LatestDump,
 }
 
 pub(super) async fn load_gc(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<GcRecord> {
@@ -49,7 +56,13 @@ impl<'a> Marker<'a> {
         let folders = store.own_places(&repository.storage_namespace)?;
         let places =
             folders.iter().filter_map(|folder| folder.strip_suffix("data/")).map(str::to_owned).collect();
-        let manifest = load_gc(&context.snapshot().await?, repository).await?.ledger;
+        let snapshot = context.snapshot().await?;
+        context.refuse_overlap(&snapshot, &repository.storage_namespace).await?;
+        let manifest = load_gc(&snapshot, repository).await?.ledger;
+        let margin = snapshot
+            .get(&GcKey::Predecessor.key(&repository.id, &[]))
+            .await?
+            .map_or(0, |_| CLOCK_SKEW_SECONDS);
         let ledger = Ledger::open(context.files(repository, Folder::Gc)?, manifest, context.random());
         Ok((
             Self {
@@ -59,10 +72,26 @@ impl<'a> Marker<'a> {
                 progress,
                 places,
                 now: context.now().seconds,
+                own_since: repository.created.seconds + margin,
                 borrowed: Borrowed::default(),
+                dump: LatestDump::default(),
             },
             ledger,
         ))
+    }
+
+    /// Fails unless the object store confirms this node's clock, by which commits expire and quarantines end.
+    pub(super) async fn check_clock(&self) -> Result<()> {
+        let Some(theirs) = self.store.now(&self.repository.storage_namespace).await? else { return Ok(()) };
+        let ours = self.context.now();
+        if (self.now - CLOCK_SKEW_SECONDS..=ours.seconds + CLOCK_SKEW_SECONDS).contains(&theirs.seconds) {
+            return Ok(());
+        }
+        let message = format!(
+            "the clock of this server says {}, that of the object store {theirs}: set the wrong one",
+            ours.whole_seconds()
+        );
+        Err(Error::new(Code::PreconditionFailed, self.repository.name.as_str(), message))
     }
 
     /// Updates the ledger. Returns the keys of the partitions that need not be listed again once it is stored.
@@ -81,6 +110,9 @@ impl<'a> Marker<'a> {
             })
             .await?;
         self.borrowed.search(self.context, self.repository, &self.places, self.progress).await?;
+        self.dump
+            .search(self.context, self.repository, &roots.graph, self.progress, &mut self.borrowed.pins)
+            .await?;
         let mut pins = self.borrowed.pins.clone();
         pinned.into_iter().for_each(|address| pins.insert(address));
 
@@ -148,8 +180,7 @@ impl<'a> Marker<'a> {
             let mut page = self.store.list(folder, after.as_deref()).await?;
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.address.clone());
-            // Objects older than the repository belong to an earlier one, which may yet be restored.
-            page.retain(|found| found.mtime.seconds >= self.repository.created.seconds);
+            page.retain(|found| found.mtime.seconds >= self.own_since);
             for found in page {
                 if !folder.ends_with(TREES) {
                     update.found_object(&found.address, found.size).await?;

@@ -73,7 +73,7 @@ impl Context {
         ledger: &mut Ledger,
         full: bool,
     ) -> Result<GcPlan> {
-        let mut roots = Roots::read(self.snapshot().await?, repository).await?;
+        let mut roots = Roots::read(self, repository).await?;
         let retained = roots.retained(self, repository, marker.now).await?;
         roots.restore(&retained);
         roots.expire(&retained, marker.now);

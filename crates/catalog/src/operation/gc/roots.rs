@@ -3,20 +3,21 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use braid_gc::{Address, Graph, Node, Policy, Progress, TreeState};
+use braid_gc::{Address, Graph, Node, Policy, Progress, TreeState, raise_times};
 use braid_kv::Snapshot;
-use braid_tree::{FileId, LabelledReader, Record};
+use braid_tree::{FileId, Record};
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
 use futures::TryStreamExt;
 
+use super::latest_dump::LatestDump;
 use crate::context::Context;
-use crate::load::{load_all_branches, reload_repository};
+use crate::gc_guards::is_gone;
+use crate::load::{load_all_branches, no_repository};
 use crate::record::gc::{self, Expiry, GcKey};
 use crate::record::pending_copy::PendingCopy;
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::upload::UploadRecord;
 use crate::record::{self, BranchRecord, ImportRecord, ImportState, RepositoryRecord, Row, staged};
-use crate::refs_dump::{BRANCHES, TAGS, read_branch, read_tag};
 use crate::view::{Reads, scan_all, scan_rows};
 
 const DAY_SECONDS: i64 = 24 * 3600;
@@ -25,6 +26,8 @@ pub(super) struct Roots {
     pub(super) snapshot: Arc<dyn Snapshot>,
     pub(super) graph: Graph,
     pub(super) expired: HashMap<CommitId, Expiry>,
+    /// Commits that are stored as expired only because their trees were missing, and whose trees are back.
+    returned: HashSet<CommitId>,
     pub(super) imports: Vec<ImportRecord>,
     pending: HashSet<FileId>,
     branches: Vec<(BranchName, BranchRecord)>,
@@ -53,25 +56,46 @@ pub(super) async fn load_expired(reads: &dyn Reads, id: &RepositoryId) -> Result
     Ok(rows.await?.into_iter().collect())
 }
 
+/// Returns the commits whose trees were missing in a restore, and are there now.
+pub(super) async fn find_returned(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    expired: &HashMap<CommitId, Expiry>,
+) -> Result<HashSet<CommitId>> {
+    let mut trees = Vec::new();
+    for (id, _) in expired.iter().filter(|(_, expiry)| expiry.is_presumed) {
+        trees.extend(
+            context.load_commit(reads, repository, id).await?.metarange.map(|tree| (*id, FileId::from(tree))),
+        );
+    }
+    let missing = context.missing_files(repository, trees.iter().map(|(_, tree)| *tree).collect()).await?;
+    Ok(trees.into_iter().filter(|(_, tree)| !missing.contains(tree)).map(|(id, _)| id).collect())
+}
+
 impl Roots {
-    pub(super) async fn read(snapshot: Arc<dyn Snapshot>, repository: &RepositoryRecord) -> Result<Self> {
+    /// Reads the roots in a new snapshot, also of a repository that is marked for deletion but may come back.
+    pub(super) async fn read(context: &Context, repository: &RepositoryRecord) -> Result<Self> {
+        let (snapshot, id) = (context.snapshot().await?, repository.id);
         // The rows of a deleted repository disappear one by one.
-        let id = reload_repository(&snapshot, repository).await?.id;
+        if is_gone(&snapshot, repository).await? {
+            return Err(no_repository(&repository.name));
+        }
         let commits = scan_all(&snapshot, record::commit::range(&id), |key, row| {
             let id = record::commit::parse_key(&id, key)?;
             let Commit { parents, generation, time, metarange, .. } = record::commit::decode(&id, row)?;
-            Ok((id, Node { parents, generation, time: time.seconds, tree: metarange }))
+            let time = record::commit::made_at(row)?.unwrap_or(time.seconds);
+            Ok((id, Node { parents, generation, time, tree: metarange }))
         });
-
-        Ok(Self {
-            graph: commits.await?.into_iter().collect(),
-            branches: load_all_branches(&snapshot, &id).await?,
-            expired: load_expired(&snapshot, &id).await?,
-            imports: load_imports(&snapshot, &id).await?,
-            pending: load_pending(&snapshot, &id).await?,
-            snapshot,
-            id,
-        })
+        let mut graph: Graph = commits.await?.into_iter().collect();
+        raise_times(&mut graph, context.now().seconds);
+        let mut expired = load_expired(&snapshot, &id).await?;
+        let (branches, imports) =
+            (load_all_branches(&snapshot, &id).await?, load_imports(&snapshot, &id).await?);
+        let pending = load_pending(&snapshot, &id).await?;
+        let returned = find_returned(context, &snapshot, repository, &expired).await?;
+        expired.retain(|id, _| !returned.contains(id));
+        Ok(Self { snapshot, graph, expired, returned, imports, pending, branches, id })
     }
 
     /// Returns the commits that the rules keep at `now`: all if there are no rules.
@@ -94,15 +118,16 @@ impl Roots {
         let mut pinned =
             scan_all(&self.snapshot, record::tag::range(&self.id, ""), |_, row| record::tag::decode(row))
                 .await?;
-        pinned.extend(dumped_refs(context, repository).await?);
+        pinned.extend(LatestDump::refs(context, repository).await?);
         Ok(Policy { branches, default_since: since(None), pinned }.retained(&self.graph))
     }
 
-    /// Takes retained commits out of quarantine, and returns them.
+    /// Takes retained commits out of quarantine, and returns all commits whose expiries have ended.
     pub(super) fn restore(&mut self, retained: &HashSet<CommitId>) -> Vec<CommitId> {
         self.expired
             .extract_if(|id, expiry| !expiry.is_final && retained.contains(id))
             .map(|(id, _)| id)
+            .chain(self.returned.drain())
             .collect()
     }
 
@@ -114,7 +139,7 @@ impl Roots {
             .filter(|id| !retained.contains(id) && !self.expired.contains_key(id))
             .copied()
             .collect();
-        self.expired.extend(new.iter().map(|id| (*id, Expiry { since: now, is_final: false })));
+        self.expired.extend(new.iter().map(|id| (*id, Expiry { since: now, ..Expiry::default() })));
         new
     }
 
@@ -188,22 +213,4 @@ impl Roots {
                 .await?;
         Ok(uploads.iter().filter_map(|upload| Some(Address::parse(&upload.address)?.1)).collect())
     }
-}
-
-/// Returns the commits that the branches and tags of the latest dump point at.
-async fn dumped_refs(context: &Context, repository: &RepositoryRecord) -> Result<Vec<CommitId>> {
-    let Some(manifest) = context.parts.storage.refs_manifest(&repository.storage_namespace).await? else {
-        return Ok(Vec::new());
-    };
-    let (ranges, mut commits) = (context.ranges(repository).await?, Vec::new());
-    let open = |tree, entity| LabelledReader::open(Arc::clone(&ranges), context.pool().clone(), tree, entity);
-    let (mut branches, mut tags) =
-        (open(manifest.branches, BRANCHES.entity).await?, open(manifest.tags, TAGS.entity).await?);
-    while let Some(found) = branches.next().await? {
-        commits.push(read_branch(&found)?.1);
-    }
-    while let Some(found) = tags.next().await? {
-        commits.push(read_tag(&found)?.1);
-    }
-    Ok(commits)
 }

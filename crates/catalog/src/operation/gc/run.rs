@@ -3,10 +3,9 @@
 use std::collections::HashSet;
 
 use braid_files::is_damage;
-use braid_gc::{Ledger, Manifest, Progress};
-use braid_types::{Code, CommitId, RepositoryName, Result};
+use braid_gc::{Ledger, Manifest};
+use braid_types::{Code, CommitId, Error, RepositoryName, Result};
 use bytes::Bytes;
-use futures::StreamExt;
 
 use super::GcStore;
 use super::job::{BATCH_ROWS, Job};
@@ -16,7 +15,7 @@ use super::sweep::Sweep;
 use crate::context::Context;
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{GcRun, Phase};
-use crate::record::{ImportRecord, Row};
+use crate::record::{ImportRecord, Row, packs};
 
 impl Context {
     /// Runs the collection that was started for a repository, unless another process is running it. Returns
@@ -57,18 +56,21 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     job.run.lock().set_phase(Phase::Marking);
     job.end_deletion_of_files().await?;
     let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
+    marker.check_clock().await?;
     let GcRun { quarantine_seconds, full, .. } = *job.run.lock();
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
     let roots = collection.expire().await?;
     collection.mark(&roots, full).await?;
     let has_due_commits = !roots.quarantined(cutoff).is_empty();
+    let packed = if has_due_commits { Box::pin(collection.pack(&roots)).await? } else { 0 };
     drop(roots);
-    if has_due_commits {
-        collection.pack().await?;
-    }
     if has_due_commits || collection.ledger.manifest.has_due(cutoff) {
-        Box::pin(collection.sweep()).await?;
+        Box::pin(collection.sweep(packed)).await?;
+    }
+    match Box::pin(job.shrink_packs()).await {
+        Err(error) if is_damage(&error) => tracing::warn!(%error, "packs are left at their size"),
+        shrunk => shrunk?,
     }
     collection.ledger.delete_unused(collection.marker.now).await
 }
@@ -89,7 +91,7 @@ impl Collection<'_> {
     /// Reads the roots and the retained commits, and takes those out of quarantine.
     async fn read_roots(&self) -> Result<(Roots, HashSet<CommitId>)> {
         let Job { context, repository, .. } = self.job;
-        let mut roots = Roots::read(context.snapshot().await?, repository).await?;
+        let mut roots = Roots::read(context, repository).await?;
         let retained = roots.retained(context, repository, self.marker.now).await?;
         self.job.write(roots.restore(&retained).iter().map(|id| self.expiry_row(id, None)).collect()).await?;
         Ok((roots, retained))
@@ -124,24 +126,23 @@ impl Collection<'_> {
     }
 
     /// Packs the changes of expired commits while their trees still exist, so that path logs and blame still
-    /// include them.
-    async fn pack(&self) -> Result<()> {
-        let Job { context, repository, .. } = self.job;
-        let mut packing = Box::pin(context.pack(repository.name.clone(), false));
-        while let Some(progress) = packing.next().await {
-            match progress {
-                // A restored repository may lack trees. They count as empty from now on, which older packs would contradict.
-                Err(error) if error.code() == Code::Corrupt => {
-                    return context.drop_all_packs(repository).await;
-                }
-                progress => progress?,
-            };
-            self.job.step(0).await?;
+    /// include them. Returns the number of packed commits.
+    async fn pack(&self, roots: &Roots) -> Result<u64> {
+        match self.job.pack().await {
+            Err(error) if error.code() == Code::Corrupt => {}
+            packed => return packed,
         }
-        Ok(())
+        // Commits that are due may have lost files. They count as empty from now on.
+        let mut due = roots.quarantined(self.cutoff);
+        let trees = due.iter().filter_map(|(id, _)| Some((*id, roots.graph.get(id)?.tree?))).collect();
+        let incomplete = self.job.find_incomplete(trees).await?;
+        due.retain(|(id, _)| incomplete.contains(id));
+        self.make_final(&due, 0).await?;
+        self.job.pack().await
     }
 
-    async fn sweep(&mut self) -> Result<()> {
+    /// `packed` is the number of commits that the packs must still have.
+    async fn sweep(&mut self, packed: u64) -> Result<()> {
         let job = self.job;
         job.run.lock().places = self.marker.places.to_vec();
         job.run.lock().set_phase(Phase::Deleting);
@@ -159,18 +160,32 @@ impl Collection<'_> {
         }
         // Queued changes refer to trees for their old entries.
         job.context.catch_up(&job.repository).await?;
-        self.end_quarantine(roots).await?;
-        Sweep { job, store: self.marker.store, ledger: &mut self.ledger, cutoff: self.cutoff }
+        self.end_quarantine(roots, packed).await?;
+        let pinned = &self.marker.dump.files;
+        Sweep { job, store: self.marker.store, ledger: &mut self.ledger, cutoff: self.cutoff, pinned }
             .run(&self.marker.places)
             .await
     }
 
-    /// Permanently expires the commits that are due, except those that a publish has recreated.
-    async fn end_quarantine(&self, roots: Roots) -> Result<()> {
+    /// Ends the quarantine of the commits that are due.
+    async fn end_quarantine(&self, roots: Roots, packed: u64) -> Result<()> {
         let due = roots.quarantined(self.cutoff);
+        self.make_final(&due, packed).await?;
+        let left = (roots.quarantined(i64::MAX).len() - due.len()) as u64;
+        self.job.change_record(|_, record| record.quarantined = left).await
+    }
+
+    /// Permanently expires commits, except those that a publish has recreated, if the packs still have `packed` commits.
+    async fn make_final(&self, due: &[(CommitId, Expiry)], packed: u64) -> Result<()> {
+        let packs_key = packs::key(&self.job.repository.id);
         for due in due.chunks(BATCH_ROWS) {
-            let keys: Vec<_> = due.iter().map(|(id, _)| self.expiry_row(id, None).0).collect();
-            let change = self.job.change(&keys, |txn, rows| {
+            let keys: Vec<_> =
+                due.iter().map(|(id, _)| self.expiry_row(id, None).0).chain([packs_key.clone()]).collect();
+            let change = self.job.change(&keys, |txn, mut rows| {
+                if packs::decode(rows.pop().flatten())?.manifest.commits() < packed {
+                    return Err(Error::new(Code::Busy, "packs", "the packs are being rebuilt"));
+                }
+                txn.lock(packs_key.clone());
                 for ((key, (_, expiry)), _) in keys.iter().zip(due).zip(rows).filter(|(_, row)| row.is_some())
                 {
                     txn.put(key.clone(), Expiry { is_final: true, ..*expiry }.to_row());
@@ -180,7 +195,6 @@ impl Collection<'_> {
             change.await?;
         }
         self.job.run.lock().deleted_commits += due.len() as u64;
-        let left = (roots.quarantined(i64::MAX).len() - due.len()) as u64;
-        self.job.change_record(|_, record| record.quarantined = left).await
+        Ok(())
     }
 }

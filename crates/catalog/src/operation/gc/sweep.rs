@@ -1,5 +1,6 @@
 //! Deletion of garbage: metaranges, then ranges, then data, so that any tree that can be opened is complete.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
 use braid_gc::{Condemned, Ledger, Progress};
@@ -72,6 +73,8 @@ pub(super) struct Sweep<'a> {
     pub(super) store: &'a dyn GcStore,
     pub(super) ledger: &'a mut Ledger,
     pub(super) cutoff: i64,
+    /// Files that stay although no commit of the repository needs them.
+    pub(super) pinned: &'a HashSet<FileId>,
 }
 
 impl Sweep<'_> {
@@ -89,10 +92,10 @@ impl Sweep<'_> {
     }
 
     async fn delete_files(&mut self) -> Result<()> {
-        let (job, mut deleted) = (self.job, Vec::new());
+        let (job, mut deleted, mut bytes) = (self.job, Vec::new(), 0);
         let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
         let mut due = self.ledger.due_files(self.cutoff).await?;
-        due.retain(|file| !pending.contains(&file.id));
+        due.retain(|file| !pending.contains(&file.id) && !self.pinned.contains(&file.id));
         let (metaranges, ranges): (Vec<_>, Vec<_>) =
             due.into_iter().partition(|file| matches!(file.id, FileId::Metarange(_)));
         for files in metaranges.chunks(self.batch()).chain(ranges.chunks(self.batch())) {
@@ -104,8 +107,10 @@ impl Sweep<'_> {
             job.run.lock().deleted_files += files.len() as u64;
             job.set_deadline(&files, || 0).await?;
             deleted.extend(files.iter().map(|file| file.id));
+            bytes += files.iter().map(|file| file.bytes).sum::<u64>();
         }
         self.ledger.forget_files(&deleted).await?;
+        job.change_record(|_, record| record.freed_tree_bytes += bytes).await?;
         self.save().await
     }
 

@@ -277,7 +277,7 @@ impl<'a> Plan<'a> {
     ) -> Result<CommitId> {
         let id = commit.id();
         let key = record::commit::key(&step.repository.id, &id);
-        let row = record::commit::encode(&commit);
+        let row = record::commit::encode_made_at(&commit, Some(self.context.now().seconds));
         self.draft.put(key.clone(), row.clone());
         let update = self.updates.get_mut(&record::branch::key(&step.repository.id, name));
         let update = update.expect("its course was begun");

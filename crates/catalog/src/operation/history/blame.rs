@@ -91,7 +91,7 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let commits = RepositoryCommits::new(self, &snapshot, repository.id);
         let span = batch.span();
-        if let Some(packs) = self.open_packs(&snapshot, repository, std::slice::from_ref(&span)).await {
+        if let Some(packs) = self.open_packs(&snapshot, repository, std::slice::from_ref(&span)).await? {
             let ancestry = Ancestry::of(&commits, packs.graph(), start, false).await?;
             let reached = packs.graph().reachable(&ancestry.frontier, false);
             let visit = |touch: &Touch| {
@@ -100,7 +100,7 @@ impl Context {
                 }
             };
             let read = packs.touches(&span, visit).await;
-            if self.unless_damaged(repository, packs.manifest(), read).await.is_some() {
+            if self.unless_damaged(repository, packs.manifest(), read).await?.is_some() {
                 for rank in ancestry.unpacked {
                     self.note_changes(repository, rank, batch).await?;
                 }

@@ -12,7 +12,7 @@ use super::changes::unpacked_commits;
 use crate::context::Context;
 use crate::gc_guards::is_collected;
 use crate::load::load_repository;
-use crate::record::RepositoryRecord;
+use crate::record::{self, RepositoryRecord};
 
 impl Context {
     /// Returns all commits with an object of this content, in the order of a log, whether a ref reaches them or not.
@@ -27,7 +27,9 @@ impl Context {
             let found = Box::pin(context.find_containing(&repository, &content)).await?;
             let snapshot = context.snapshot().await?;
             for (_, _, Reverse(id)) in found.into_iter().rev() {
-                if is_collected(&snapshot, &repository, &id).await? {
+                // The packs of a restored repository may have commits that were made after its dump.
+                let is_known = snapshot.get(&record::commit::key(&repository.id, &id)).await?.is_some();
+                if !is_known || is_collected(&snapshot, &repository, &id).await? {
                     continue;
                 }
                 yield (id, context.load_commit(&snapshot, &repository, &id).await?);
@@ -42,8 +44,9 @@ impl Context {
         content: &Fingerprint,
     ) -> Result<Vec<Rank>> {
         let (mut found, mut graph) = (HashMap::new(), None);
-        if let Some(packs) = self.open_packs(&self.snapshot().await?, repository, &[]).await
-            && let Some(copies) =
+        // Trees have the same answer, since collected commits are left out.
+        if let Ok(Some(packs)) = self.open_packs(&self.snapshot().await?, repository, &[]).await
+            && let Ok(Some(copies)) =
                 self.unless_damaged(repository, packs.manifest(), packs.copies(content).await).await
         {
             let packed = graph.insert(Arc::clone(packs.graph()));

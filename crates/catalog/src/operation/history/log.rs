@@ -29,7 +29,7 @@ pub struct LogRequest {
     pub stop_at: Option<RefExpression>,
     /// Start after this commit.
     pub after: Option<CommitId>,
-    /// With paths or prefixes: only commits that changed any of them, compared with every parent.
+    /// With paths or prefixes: only commits that changed any of them, compared with every parent that is followed.
     pub paths: Vec<ObjectPath>,
     /// See `paths`.
     pub prefixes: Vec<PathPrefix>,
@@ -105,7 +105,12 @@ impl History {
             }
             let recent = request.since.is_none_or(|since| commit.time >= since);
             let touches = Touches { context, snapshot, repository, ranges, request };
-            if recent && (verdict == Verdict::Changed || touches.any(&id, &commit).await?) {
+            let is_listed = match verdict {
+                Verdict::Changed => recent,
+                Verdict::Unchanged => false,
+                Verdict::Unknown => recent && touches.any(&id, &commit).await?,
+            };
+            if is_listed {
                 return Ok(Some((id, commit)));
             }
         }
@@ -121,7 +126,8 @@ struct Touches<'a> {
 }
 
 impl Touches<'_> {
-    /// Returns whether the commit changed any of the requested paths or prefixes, compared with every parent.
+    /// Returns whether the commit changed any of the requested paths or prefixes, compared with every parent that
+    /// the log follows.
     async fn any(&self, id: &CommitId, commit: &Commit) -> Result<bool> {
         if self.request.paths.is_empty() && self.request.prefixes.is_empty() {
             return Ok(true);
@@ -130,7 +136,7 @@ impl Touches<'_> {
         if commit.parents.is_empty() {
             return self.between(None, tree).await;
         }
-        for parent in &commit.parents {
+        for parent in commit.parents.iter().take(if self.request.first_parent { 1 } else { usize::MAX }) {
             let parent = self.context.remaining_tree(self.snapshot, self.repository, parent).await?;
             if !self.between(parent, tree).await? {
                 return Ok(false);

@@ -5,6 +5,7 @@
 //! The lease only avoids duplicate work.
 
 use std::cmp::Reverse;
+use std::collections::HashSet;
 use std::pin::pin;
 
 use braid_files::{FileStore, is_damage};
@@ -68,6 +69,31 @@ impl Context {
         result
     }
 
+    /// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
+    /// builder came first.
+    pub(crate) async fn shrink_packs(
+        &self,
+        repository: &RepositoryRecord,
+        collected: &HashSet<CommitId>,
+    ) -> Result<bool> {
+        let (found, store) =
+            (load_packs(&self.snapshot().await?, repository).await?, self.files(repository, Folder::Packs)?);
+        let packs = self.packs.open(store.clone(), found.manifest.clone()).await?;
+        let mut builder = Builder::new(&packs, self.settings.pack_sizes, self.random());
+        builder.forget_collected(|id| collected.contains(id)).await?;
+        let record = PacksRecord { manifest: builder.finish().await?, ..found };
+        let is_done = self.publish_packs(repository, &record).await?.is_done();
+        self.delete_unused_packs(repository, &*store).await.map(|()| is_done)
+    }
+
+    async fn delete_unused_packs(&self, repository: &RepositoryRecord, store: &dyn FileStore) -> Result<()> {
+        let listed = store.list().await?;
+        for name in load_packs(&self.snapshot().await?, repository).await?.manifest.unused(listed) {
+            store.delete(&name).await?;
+        }
+        Ok(())
+    }
+
     async fn is_due(&self, repository: &RepositoryRecord) -> Result<bool> {
         let (snapshot, id, enough) = (self.snapshot().await?, &repository.id, self.settings.pack_after);
         let packs = load_packs(&snapshot, repository).await?;
@@ -101,9 +127,10 @@ impl Packer {
         let mut manifest = load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest;
         match Box::pin(self.extend(&mut manifest)).await {
             Err(error) if is_damage(&error) => {
-                tracing::warn!(repository = %self.repository.name, %error, "restarting packing");
-                // If the file is gone because another builder merged it, this drops nothing.
-                let _ = self.context.drop_packs(&self.repository, &manifest).await?;
+                // The file may be gone because another builder merged it.
+                if load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest == manifest {
+                    self.context.give_up_packs(&self.repository, &manifest, &error).await?;
+                }
                 Ok(Attempt::LostRace(error))
             }
             ended => ended,
@@ -135,22 +162,12 @@ impl Packer {
             }
             *manifest = record.manifest;
             self.report(manifest, rest);
-            self.delete_unused(&*store).await?;
+            context.delete_unused_packs(repository, &*store).await?;
             if rest.is_empty() {
                 return Ok(Attempt::Done(()));
             }
             packs = context.packs.open(store.clone(), manifest.clone()).await?;
         }
-    }
-
-    async fn delete_unused(&self, store: &dyn FileStore) -> Result<()> {
-        let listed = store.list().await?;
-        for name in
-            load_packs(&self.context.snapshot().await?, &self.repository).await?.manifest.unused(listed)
-        {
-            store.delete(&name).await?;
-        }
-        Ok(())
     }
 
     async fn build(&self, packs: &Packs, batch: &[Rank]) -> Result<Manifest> {

@@ -6,22 +6,22 @@
 //!
 //! Other repositories may use the data, since imports and links keep an object's original address. They are
 //! [searched](references) for such addresses before the repository is marked, and again afterwards for new
-//! ones.
+//! ones. The mark keeps later links and imports out.
 
+mod mark;
 mod references;
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use braid_types::{RepositoryName, Result};
+use braid_types::{RepositoryName, Result, Time};
 use futures::Stream;
 
+use self::mark::Mark;
 use self::references::Search;
-use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
 use crate::load::load_any_repository;
-use crate::record::ref_change::{RefEvent, RefMove};
-use crate::record::{self, RepositoryRecord, RepositoryState};
+use crate::record::{RepositoryRecord, RepositoryState};
 use crate::request_context::RequestContext;
 
 /// An object that a repository owns in its storage namespace.
@@ -44,6 +44,12 @@ pub trait DataStore: Send + Sync + 'static {
 
     /// Returns the address prefixes of all data of the namespace's repository.
     fn own_places(&self, namespace: &str) -> Result<Vec<String>>;
+
+    /// Returns the time by the store's own clock; `None` if it has none.
+    async fn now(&self, namespace: &str) -> Result<Option<Time>> {
+        let _ = namespace;
+        Ok(None)
+    }
 
     /// Lists a page of the repository's own objects after `after`, in key order; empty at the end. The marker
     /// of the namespace's holder is excluded.
@@ -114,26 +120,31 @@ impl Context {
             let namespace = &repository.storage_namespace;
             store.check_holder(namespace).await?;
             let mut progress = DataProgress::default();
-            let mut search = Search::new(&context, &repository, store.own_places(namespace)?);
+            context.refuse_overlap(&context.snapshot().await?, namespace).await?;
+            let places = store.own_places(namespace)?;
+            let mut search = Search::new(&context, &repository, places.clone());
             if repository.state != RepositoryState::Deleting {
                 while let Some(searched) = search.next().await? {
                     progress.searched = searched;
                     yield progress;
                 }
-                context.set_state(&name, RepositoryState::Deleting, &by).await?;
+            }
+            let mark = Mark::set(&context, &repository, &places, &by).await?;
+            if !mark.is_irrevocable {
+                search.include_links();
             }
             loop {
                 match search.next().await {
                     Ok(Some(searched)) => progress.searched = searched,
                     Ok(None) => break,
                     Err(error) => {
-                        // Nothing has been deleted yet, except by an earlier call.
-                        context.set_state(&name, repository.state, &by).await?;
+                        mark.revoke().await?;
                         Err::<(), _>(error)?;
                     }
                 }
                 yield progress;
             }
+            mark.confirm().await?;
             let mut after: Option<String> = None;
             loop {
                 let page = store.own_objects(namespace, after.as_deref()).await?;
@@ -150,27 +161,5 @@ impl Context {
             store.release(namespace).await?;
             yield progress;
         }
-    }
-
-    async fn set_state(
-        &self,
-        name: &RepositoryName,
-        state: RepositoryState,
-        by: &RequestContext,
-    ) -> Result<()> {
-        let request = by.of("delete data", &[name.as_str()]);
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            let mut repository = load_any_repository(&txn, name).await?;
-            if repository.state == state {
-                return Ok(Attempt::Done(()));
-            }
-            repository.state = state;
-            txn.put(record::repository::key(name), repository.encode());
-            let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);
-            request.log(self, &mut *txn, &repository.id, what);
-            finish(txn, name.as_str()).await
-        })
-        .await
     }
 }

@@ -7,16 +7,18 @@ use braid_types::{
     BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
     RepositoryOptions, Result, limits,
 };
+use bytes::Bytes;
 
 use crate::attempt::{Attempt, finish, retry};
 use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_any_repository, load_branch, load_repository, load_writable};
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::protection::{DirectChange, Protection};
+use crate::record::gc::{Deadline, GcKey};
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState};
+use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::request_context::RequestContext;
 use crate::view::Reads;
 
@@ -49,14 +51,39 @@ impl Context {
                 return load_repository(&txn, &create.name).await.map(Attempt::Done);
             }
             refuse_taken(&txn, &create.name, &create.storage_namespace).await?;
+            refuse_inside_files(&txn, &create.storage_namespace).await?;
+            self.refuse_overlap(&txn, &create.storage_namespace)
+                .await?
+                .into_iter()
+                .for_each(|key| txn.lock(key));
             self.parts.storage.claim(&create.storage_namespace).await?;
             let repository = self.insert_repository(&mut *txn, &create, &by.principal);
+            if self.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None) {
+                txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
+            }
             let what = RefMove::new(RefEvent::RepositoryCreated, create.name.as_str(), None, None);
             request.log(self, &mut *txn, &repository.id, what);
             request.record(self, &mut *txn, Answer::Done);
             Ok(finish(txn, create.name.as_str()).await?.map(|()| repository))
         })
         .await
+    }
+
+    /// Rejects a namespace whose folders another repository uses, by Express data or fast copies. Returns the keys that
+    /// such repositories would have.
+    pub(crate) async fn refuse_overlap(&self, reads: &dyn Reads, namespace: &str) -> Result<Vec<Bytes>> {
+        let mut keys = Vec::new();
+        for other in self.parts.storage.overlapping(namespace)? {
+            let key = record::repository::namespace_key(&other);
+            if reads.get(&key).await?.is_some() {
+                let message = format!(
+                    "storage namespace '{namespace}' shares its folders in a directory bucket with the repository in '{other}': use another namespace"
+                );
+                return Err(Error::new(Code::NamespaceInUse, namespace, message));
+            }
+            keys.push(key);
+        }
+        Ok(keys)
     }
 
     fn insert_repository(
@@ -159,6 +186,7 @@ impl Context {
             let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             held.seal(&mut *txn);
             txn.delete(record::repository::key(name));
+            txn.delete(record::gc_run::deletion_key(&repository.id));
             txn.delete(record::repository::namespace_key(&repository.storage_namespace));
             txn.put(PendingDeletion::Repository(repository.id).key(), pending_deletion::encode(self.now()));
             let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
@@ -179,6 +207,21 @@ pub(crate) async fn refuse_taken(reads: &dyn Reads, name: &RepositoryName, names
     if reads.get(&record::repository::namespace_key(namespace)).await?.is_some() {
         let message = format!("storage namespace '{namespace}' is in use by another repository");
         return Err(Error::new(Code::NamespaceInUse, namespace, message));
+    }
+    Ok(())
+}
+
+/// Rejects a namespace inside the folders in which another repository keeps its own files.
+async fn refuse_inside_files(reads: &dyn Reads, namespace: &str) -> Result<()> {
+    let folder = format!("{namespace}/");
+    for (at, name) in folder.match_indices("/_braid/").chain(folder.match_indices("/_lakefs/")) {
+        let outer = &namespace[..at];
+        if reads.get(&record::repository::namespace_key(outer)).await?.is_some() {
+            let message = format!(
+                "storage namespace '{namespace}' is inside '{outer}{name}', where another repository deletes files: use another namespace"
+            );
+            return Err(Error::new(Code::NamespaceInUse, namespace, message));
+        }
     }
     Ok(())
 }

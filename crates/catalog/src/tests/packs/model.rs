@@ -68,11 +68,12 @@ impl Model {
         self.in_log_order(found)
     }
 
-    fn changed(&self, id: &CommitId, paths: &[&str]) -> bool {
+    fn changed(&self, id: &CommitId, paths: &[&str], first_parent: bool) -> bool {
         let (commit, content) = &self.commits[id];
         let differs =
             |parent| paths.iter().any(|path| content.get(*path) != self.commits[parent].1.get(*path));
-        !commit.parents.is_empty() && commit.parents.iter().all(differs)
+        !commit.parents.is_empty()
+            && commit.parents.iter().take(if first_parent { 1 } else { 2 }).all(differs)
     }
 
     async fn check_log(&self, start: CommitId) {
@@ -95,7 +96,7 @@ impl Model {
         if after.is_some() {
             expected.drain(..end_of(&expected, after));
         }
-        expected.retain(|id| self.changed(id, &paths));
+        expected.retain(|id| self.changed(id, &paths, first_parent));
         assert_eq!(log(&self.lake, request.clone()).await, expected, "{request:?}");
     }
 
@@ -110,8 +111,9 @@ impl Model {
     async fn check_blame(&self, start: CommitId) {
         let (under, ancestors) = (self.any(&["", "d/"]), self.ancestors(start, false));
         let origin = |(path, text): (&String, &String)| {
-            let wrote =
-                |id: &&CommitId| self.commits[*id].1.get(path) == Some(text) && self.changed(id, &[path]);
+            let wrote = |id: &&CommitId| {
+                self.commits[*id].1.get(path) == Some(text) && self.changed(id, &[path], false)
+            };
             (path.clone(), *ancestors.iter().find(wrote).unwrap())
         };
         let expected: Vec<_> =

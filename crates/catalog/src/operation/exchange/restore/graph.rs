@@ -34,6 +34,7 @@ impl Restore {
         for (commit_id, commit) in &commits {
             check(commit_id, commit, &generations)?;
         }
+        self.mark_expired(&commits).await?;
         self.progress.checked += commits.len() as u64;
         Ok(commits.last().map(|(last, _)| *last))
     }

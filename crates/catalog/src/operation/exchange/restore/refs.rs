@@ -23,7 +23,11 @@ impl Restore {
         let mut rows = Vec::new();
         for found in batch(&mut self.source.commits).await? {
             let (commit_id, commit) = read_commit(&found)?;
-            rows.push((record::commit::key(id, &commit_id), record::commit::encode(&commit)));
+            let made_at = self.supplement.made_at.get(&commit_id.to_hex()).copied();
+            rows.push((
+                record::commit::key(id, &commit_id),
+                record::commit::encode_made_at(&commit, made_at),
+            ));
         }
         self.progress.commits += rows.len() as u64;
         put(&self.hidden, rows).await
@@ -44,11 +48,12 @@ impl Restore {
                 sealed: Vec::new(),
                 last_layer: 0,
                 open: context.fresh_layer(),
-                hidden: false,
+                hidden: self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok(),
             };
             (record::branch::key(id, name), branch.encode())
         });
         let rows: Vec<_> = rows.collect();
+        self.targets.extend(targets);
         self.progress.branches += rows.len() as u64;
         put(&self.hidden, rows).await
     }
@@ -73,8 +78,23 @@ impl Restore {
         let rows =
             refs.iter().map(|(name, commit)| (record::tag::key(id, name), record::tag::encode(commit)));
         let rows: Vec<_> = rows.collect();
+        self.targets.extend(targets);
         self.progress.tags += rows.len() as u64;
         put(&self.hidden, rows).await
+    }
+
+    /// Writes the settings, and the attributes of refs.
+    pub(super) async fn restore_settings(&self) -> Result<()> {
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        for row in self.supplement.rows(&self.hidden.repository.id) {
+            bytes += row.1.len();
+            rows.push(row);
+            if rows.len() == BATCH_RECORDS || bytes >= BATCH_BYTES {
+                put(&self.hidden, std::mem::take(&mut rows)).await?;
+                bytes = 0;
+            }
+        }
+        put(&self.hidden, rows).await.map(drop)
     }
 }
 

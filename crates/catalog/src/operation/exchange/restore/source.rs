@@ -14,7 +14,7 @@ const USUAL_DEFAULT_BRANCH: &str = "main";
 /// A dump and its read position.
 pub(super) struct Source {
     files: Files,
-    manifest: RefsManifest,
+    pub(super) manifest: RefsManifest,
     pub(super) commits: LabelledReader,
     pub(super) branches: LabelledReader,
     pub(super) tags: LabelledReader,

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_packs::{PathSpan, Rank, Touch};
+use braid_packs::{Graph, PathSpan, Rank, Touch, Versions};
 use braid_tree::{key_after, prefix_end};
 use braid_types::{Commit, CommitId, Result};
 use bytes::Bytes;
@@ -21,17 +21,20 @@ use crate::view::Reads;
 const MOST_CHANGES: u64 = 2_000_000;
 
 /// The classification of a commit by packs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Verdict {
-    /// Its trees must be compared.
+    /// It equals a parent at all of the paths.
+    Unchanged,
+    /// It must be compared with its parents.
     Unknown,
-    /// It differs from all its parents at one of the paths.
+    /// It differs from each parent that the log follows, at one of the paths.
     Changed,
 }
 
 pub(super) enum Candidates {
     All(Walk),
-    Chosen(BTreeMap<Rank, Verdict>),
+    /// With the packed graph and versions if trees may be gone, by which merges are then compared.
+    Chosen(BTreeMap<Rank, Verdict>, Option<Box<(Arc<Graph>, Versions)>>),
 }
 
 impl Candidates {
@@ -43,10 +46,17 @@ impl Candidates {
             Self::All(walk) => {
                 Ok(walk.next(commits).await?.map(|(id, commit)| (id, commit, Verdict::Unknown)))
             }
-            Self::Chosen(chosen) => match chosen.pop_last() {
-                Some(((_, _, Reverse(id)), verdict)) => Ok(Some((id, commits.commit(&id).await?, verdict))),
-                None => Ok(None),
-            },
+            Self::Chosen(chosen, packed) => {
+                let Some(((_, _, Reverse(id)), mut verdict)) = chosen.pop_last() else { return Ok(None) };
+                if verdict == Verdict::Unknown
+                    && let Some((graph, versions)) = packed.as_deref()
+                    && let Some(position) = graph.position(&id)
+                {
+                    let differs = versions.differs_from_all_parents(position);
+                    verdict = if differs { Verdict::Changed } else { Verdict::Unchanged };
+                }
+                Ok(Some((id, commits.commit(&id).await?, verdict)))
+            }
         }
     }
 }
@@ -65,8 +75,9 @@ impl Context {
         if spans.is_empty() {
             return Ok(None);
         }
-        let Some(packs) = self.open_packs(reads, repository, &spans).await else { return Ok(None) };
-        if spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MOST_CHANGES {
+        let Some(packs) = self.open_packs(reads, repository, &spans).await? else { return Ok(None) };
+        let has_all_trees = repository.gc_epoch == 0;
+        if has_all_trees && spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MOST_CHANGES {
             return Ok(None);
         }
         let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
@@ -75,25 +86,31 @@ impl Context {
         // The log must visit its start and stop commits.
         let ends = [request.after, stop_at].into_iter().filter_map(|id| graph.position(&id?));
         let ends = ends.filter(|position| reached[*position as usize]).map(|position| graph.rank(position));
-        let mut chosen: BTreeMap<_, _> =
-            ancestry.unpacked.into_iter().chain(ends).map(|rank| (rank, Verdict::Unknown)).collect();
+        let mut chosen: BTreeMap<_, _> = ends.map(|rank| (rank, Verdict::Unchanged)).collect();
+        chosen.extend(ancestry.unpacked.into_iter().map(|rank| (rank, Verdict::Unknown)));
         // A merge that took one path from a parent may differ from that parent at another path.
-        let is_one_path = request.paths.len() == 1 && request.prefixes.is_empty();
+        let compares_merges =
+            !request.first_parent && (request.paths.len() > 1 || !request.prefixes.is_empty());
+        let mut versions = (compares_merges && !has_all_trees).then(|| Versions::new(graph));
         for span in &spans {
             let visit = |touch: &Touch| {
-                if reached[touch.position as usize] && !(touch.is_merged && is_one_path) {
+                if !reached[touch.position as usize] {
+                    return;
+                }
+                versions.iter_mut().for_each(|versions| versions.add(touch));
+                if !touch.is_merged || request.first_parent {
+                    chosen.insert(graph.rank(touch.position), Verdict::Changed);
+                } else if compares_merges {
                     let verdict = chosen.entry(graph.rank(touch.position)).or_insert(Verdict::Unknown);
-                    if !touch.is_merged {
-                        *verdict = Verdict::Changed;
-                    }
+                    *verdict = Verdict::Unknown.max(*verdict);
                 }
             };
             let read = packs.touches(span, visit).await;
-            if self.unless_damaged(repository, packs.manifest(), read).await.is_none() {
+            if self.unless_damaged(repository, packs.manifest(), read).await?.is_none() {
                 return Ok(None);
             }
         }
-        Ok(Some(Candidates::Chosen(chosen)))
+        Ok(Some(Candidates::Chosen(chosen, versions.map(|versions| Box::new((Arc::clone(graph), versions))))))
     }
 }
 

@@ -9,14 +9,15 @@ use std::sync::Arc;
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_tree::{FileId, Metarange, RangeStore, TreeId, find_entry};
-use braid_types::{Code, Error, MetarangeId, RangeId, RepositoryId, Result, StagingToken};
+use braid_types::{Code, Error, MetarangeId, RangeId, RepositoryId, Result, StagingToken, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::context::Context;
-use crate::gc_guards::is_collected;
+use crate::gc_guards::{is_gone, load_expiry};
+use crate::record::gc::{self, Deadline, GcKey};
 use crate::record::{
-    self, BranchRecord, ImportRecord, ImportSource, ImportState, RepositoryRecord, RepositoryState, staged,
+    self, BranchRecord, ImportRecord, ImportSource, ImportState, RepositoryRecord, Row, staged,
 };
 
 /// Number of rows read at once.
@@ -37,6 +38,7 @@ pub(super) struct Search {
     /// The key of the most recently started repository; `None` before the first one.
     after: Option<Bytes>,
     under_way: Option<Repository>,
+    includes_links: bool,
 }
 
 /// A repository that is searched.
@@ -58,6 +60,7 @@ enum Kind {
     Commits,
     Branches,
     Imports,
+    Links,
     Staged(StagingToken),
 }
 
@@ -71,7 +74,13 @@ impl Search {
             searched: 0,
             after: None,
             under_way: None,
+            includes_links: false,
         }
+    }
+
+    /// From now on, also fails for links that were announced and may not be staged yet.
+    pub(super) fn include_links(&mut self) {
+        self.includes_links = true;
     }
 
     /// Advances the search and returns the number of files searched; `None` when it is complete. Later calls
@@ -92,19 +101,22 @@ impl Search {
     async fn begin_next(&mut self) -> Result<bool> {
         let all = record::repository::range("");
         let range = self.after.take().map_or_else(|| all.clone(), |after| all.after(&after));
-        let rows = self.context.snapshot().await?.scan(&range, ScanOptions::first(1)).await?;
+        let snapshot = self.context.snapshot().await?;
+        let rows = snapshot.scan(&range, ScanOptions::first(1)).await?;
         let Some((key, row)) = rows.into_iter().next() else { return Ok(false) };
         let found = RepositoryRecord::decode(record::repository::parse_key(&key)?, &row)?;
         self.after = Some(key);
-        // A repository that is itself being deleted has no readers, and its trees may be gone.
-        if found.id == self.owner.id || found.state == RepositoryState::Deleting {
+        if found.id == self.owner.id || is_gone(&snapshot, &found).await? {
             return Ok(true);
         }
         if self.places.iter().any(|place| format!("{}/", found.storage_namespace).starts_with(place)) {
             return Err(self.used(&found, "its storage namespace is inside"));
         }
         let ranges = self.context.ranges(&found).await?;
-        let rows = Rows::of(&found.id);
+        let mut rows = Rows::of(&found.id);
+        if self.includes_links {
+            rows.push(Rows { kind: Kind::Links, range: GcKey::Borrowed.range(&found.id) });
+        }
         self.under_way = Some(Repository { record: found, ranges, rows, files: Vec::new() });
         Ok(true)
     }
@@ -132,9 +144,18 @@ impl Search {
             match kind {
                 Kind::Commits => {
                     let id = record::commit::parse_key(&repository.record.id, key)?;
-                    if !is_collected(&snapshot, &repository.record, &id).await? {
-                        self.meet(repository, record::commit::decode(&id, row)?.metarange);
-                    }
+                    let tree = record::commit::decode(&id, row)?.metarange;
+                    let is_kept = match (load_expiry(&snapshot, &repository.record, &id).await?, tree) {
+                        (Some(expiry), Some(tree)) if expiry.is_presumed => {
+                            self.context
+                                .parts
+                                .storage
+                                .has_file(&repository.record.storage_namespace, tree.into())
+                                .await?
+                        }
+                        (expiry, _) => expiry.is_none_or(|expiry| !expiry.is_final),
+                    };
+                    self.meet(repository, tree.filter(|_| is_kept));
                 }
                 Kind::Branches => {
                     let branch = BranchRecord::decode(row)?;
@@ -145,6 +166,15 @@ impl Search {
                 Kind::Imports => {
                     let (_, id) = record::import::parse_key(key)?;
                     self.check_import(repository, &ImportRecord::decode(id, row)?)?;
+                }
+                Kind::Links => {
+                    let (address, end) =
+                        (String::from_utf8_lossy(gc::subject(key)?), Deadline::from_row(row)?.time);
+                    if end > self.context.now().seconds && self.is_inside(&address) {
+                        let how =
+                            format!("until {}, it may be linking '{address}' in", Time::from_seconds(end));
+                        return Err(self.used(&repository.record, &how));
+                    }
                 }
                 Kind::Staged(token) => {
                     let Some(value) = staged::decode(row)? else { continue };

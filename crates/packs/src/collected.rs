@@ -1,0 +1,57 @@
+//! Entries that only collected commits have. Logs and blame need only their paths and versions.
+
+use braid_types::CommitId;
+
+use crate::first_parents::FirstParents;
+use crate::path_row::PathRow;
+use crate::{Graph, Position};
+
+/// The commits that are left after collections.
+pub(crate) struct Remaining {
+    first_parents: FirstParents,
+    /// For each number of [`FirstParents`], the count of remaining commits with a smaller one.
+    before: Vec<u32>,
+}
+
+impl Remaining {
+    pub(crate) fn new(graph: &Graph, is_collected: impl Fn(&CommitId) -> bool) -> Self {
+        let (first_parents, mut before) = (FirstParents::of(graph), vec![0; graph.positions().len() + 1]);
+        for position in graph.positions().filter(|position| !is_collected(&graph.id(*position))) {
+            before[first_parents.descendants(position).start as usize + 1] = 1;
+        }
+        for number in 1..before.len() {
+            before[number] += before[number - 1];
+        }
+        Self { first_parents, before }
+    }
+
+    /// Returns the number of remaining commits among a commit and its descendants by first parents.
+    fn count_from(&self, position: Position) -> u32 {
+        let numbers = self.first_parents.descendants(position);
+        self.before[numbers.end as usize] - self.before[numbers.start as usize]
+    }
+
+    /// Clears the entries that no remaining commit has, in all rows of one path. An entry is cleared both where it
+    /// appears and where it vanishes, so the copies of remaining commits add up as before.
+    pub(crate) fn clear_entries(&self, rows: &mut [PathRow]) {
+        let mut order: Vec<_> = rows.iter().map(|row| row.touch.position).enumerate().collect();
+        order.sort_unstable_by_key(|(_, position)| self.first_parents.descendants(*position).start);
+        let (mut holders, mut replaces) = (vec![0; rows.len()], vec![None; rows.len()]);
+        let mut ancestors: Vec<(usize, Position)> = Vec::new();
+        for (row, position) in order {
+            while ancestors
+                .pop_if(|(_, ancestor)| !self.first_parents.descends(position, *ancestor))
+                .is_some()
+            {}
+            holders[row] = self.count_from(position);
+            if let Some((earlier, _)) = ancestors.last() {
+                holders[*earlier] -= holders[row];
+                replaces[row] = Some(*earlier);
+            }
+            ancestors.push((row, position));
+        }
+        for (number, row) in rows.iter_mut().enumerate() {
+            row.clear(holders[number] == 0, replaces[number].is_some_and(|earlier| holders[earlier] == 0));
+        }
+    }
+}
