@@ -3,6 +3,8 @@
 mod access;
 mod applying;
 mod background;
+mod collection_model;
+mod collections;
 mod commit_sets;
 mod concurrency;
 mod deleting;
