@@ -6,6 +6,7 @@
 use braid_types::{Entry, inline};
 
 use crate::Value;
+use crate::merge_entries::with_checksums_of;
 
 /// Returns `winner`, with the address of the side that changed it if both sides have its data.
 pub(crate) fn with_merged_address(winner: Value, base: Option<&Value>, dest: Value, source: Value) -> Value {
@@ -24,7 +25,7 @@ pub(crate) fn with_merged_address(winner: Value, base: Option<&Value>, dest: Val
     let (value, entry) = if takes_source { (source, theirs) } else { (dest, ours) };
     match entry.metadata == won.metadata {
         true => value,
-        false => Value::of(&Entry { metadata: won.metadata, ..entry }),
+        false => with_checksums_of(&Entry { metadata: won.metadata, ..entry }, [&value, &winner]),
     }
 }
 

@@ -4,23 +4,22 @@ use braid_types::{Entry, check_metadata, merge_attributes};
 
 use crate::Value;
 
-/// Returns an entry with the attributes of both sides, if they have the same data and no attribute conflicts. Its address is the
-/// destination's, unless only the source has changed it.
+/// Returns the destination's entry with the attributes of both sides, if they have the same data and no attribute conflicts.
 pub(crate) fn merge_entries(base: Option<&Value>, dest: &Value, source: &Value) -> Option<Value> {
     let (ours, theirs) = (dest.entry().ok()?, source.entry().ok()?);
     if !ours.has_data_of(&theirs) {
         return None;
     }
-    let base = base.map(Value::entry).transpose().ok()?;
-    let has_old_address = |entry: &Entry| base.as_ref().is_some_and(|base| base.address == entry.address);
-    let takes_source = has_old_address(&ours) && !has_old_address(&theirs);
-    let base = base.map(|base| base.metadata).unwrap_or_default();
+    let base = base.map(Value::entry).transpose().ok()?.map(|base| base.metadata).unwrap_or_default();
     let metadata = merge_attributes(&base, &ours.metadata, &theirs.metadata)?;
     check_metadata("", &metadata).ok()?;
-    let (entry, sides) = if takes_source { (theirs, [source, dest]) } else { (ours, [dest, source]) };
-    // The data is the same, so the checksums of either side are true.
+    Some(with_checksums_of(&Entry { metadata, ..ours }, [dest, source]))
+}
+
+/// Encodes an entry with the checksums of the first side that has any. The data is the same, so those of either are true.
+pub(crate) fn with_checksums_of(entry: &Entry, sides: [&Value; 2]) -> Value {
     let checksums = sides.into_iter().map(Value::checksums).find(|checksums| !checksums.is_empty());
-    Some(Value::with_checksums(&Entry { metadata, ..entry }, checksums.unwrap_or_default()))
+    Value::with_checksums(entry, checksums.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -28,6 +27,7 @@ mod tests {
     use braid_types::{AddressType, Time};
 
     use super::*;
+    use crate::merge_address::with_merged_address;
 
     fn value(address: &str, attributes: &[&str], checksums: &str) -> Value {
         let entry = Entry {
@@ -53,11 +53,9 @@ mod tests {
             (("ours", "d"), ("old", "s"), ("ours", "d")),
             (("ours", "d"), ("theirs", "s"), ("ours", "d")),
         ] {
-            let merged = merge_entries(
-                Some(&base),
-                &value(dest.0, &["a"], dest.1),
-                &value(source.0, &["b"], source.1),
-            );
+            let (ours, theirs) = (value(dest.0, &["a"], dest.1), value(source.0, &["b"], source.1));
+            let merged = merge_entries(Some(&base), &ours, &theirs)
+                .map(|merged| with_merged_address(merged, Some(&base), ours, theirs));
             assert_eq!(merged, Some(value(address, &["a", "b"], checksums)), "{dest:?} {source:?}");
         }
     }
