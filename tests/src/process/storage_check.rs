@@ -110,6 +110,11 @@ async fn clients_that_send_no_headers_are_not_offered_urls_if_the_encryption_is_
     let request = crate::http::client().get(format!("http://{}/api/v1/config/storage", server.http));
     let config = request.basic_auth(&key.id, Some(&key.secret)).send().await.unwrap().text().await.unwrap();
     assert!(config.contains(r#""pre_sign_support":false,"pre_sign_support_ui":false"#), "{config}");
+    let route = "repositories/lake/branches/main/staging/backing?path=a&presign=true";
+    let request = crate::http::client().get(format!("http://{}/api/v1/{route}", server.http));
+    let refusal = request.basic_auth(&key.id, Some(&key.secret)).send().await.unwrap();
+    assert_eq!(refusal.status(), 400);
+    assert!(refusal.text().await.unwrap().contains("--s3-encryption"));
 }
 
 /// Returns a worker with a cache of 200 blocks, after a shell has run `ulimit` with these options.

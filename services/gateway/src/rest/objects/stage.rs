@@ -46,12 +46,18 @@ pub(crate) struct Location {
     responses((status = 200, body = Location), Writing),
 )]
 pub(crate) async fn place(
+    State(app): State<App>,
     Extension(caller): Extension<Caller>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<Location>, ApiError> {
     let on = ObjectOn::new(segments, &query)?;
     let presign = query.flag("presign")?;
+    if presign && app.parts.stores.uploads_need_headers() {
+        return Err(ApiError::bad_request(
+            "a presigned upload cannot name the encryption of this server's --s3-encryption: upload without presigning",
+        ));
+    }
     let upload =
         caller.client.create_upload_without_headers(&on.repository, &on.branch, target(on.path)).await?;
     Ok(Json(Location {
