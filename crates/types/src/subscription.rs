@@ -102,7 +102,7 @@ pub struct Webhook {
     pub url: String,
     /// The events to send.
     pub filter: EventFilter,
-    /// Number of delivery attempts before an event becomes a dead letter; 12 by default.
+    /// Number of delivery attempts before an event becomes a dead letter; 84 by default.
     pub attempts: Option<u32>,
 }
 
