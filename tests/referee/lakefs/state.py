@@ -36,6 +36,8 @@ def show(kind, ref, results):
     for found in results:
         if not found.get("metadata"):
             found.pop("metadata", None)  # None is said in two ways.
+        if kind == "commit" and not found["parents"]:
+            del found["committer"]  # Braid's REST API hides it, as lakeFS has none. The id covers it.
         lines.append(f"{kind} {ref} {json.dumps(found, sort_keys=True, ensure_ascii=False)}")
 
 
