@@ -8,11 +8,17 @@ program=$(realpath "$1")
 archive=$(realpath "$(dirname "$0")")/$2.tar.gz
 work=$(mktemp -d)
 cd "$work"
-"$program" up --data data --grpc 127.0.0.1:0 --http 127.0.0.1:0 >printed 2>log &
-server=$!
-trap 'kill -9 $server 2>/dev/null || true; rm -rf "$work"' EXIT
-until grep -q BRAID_SECRET printed; do kill -0 $server && sleep 0.2; done
-BRAID_ENDPOINT=$(sed -n 's/.*gRPC  *//p' printed)
+
+start() {
+  : >printed
+  "$program" up --data "$1" --grpc 127.0.0.1:0 --http 127.0.0.1:0 >printed 2>log &
+  server=$!
+  until grep -q "$2" printed; do kill -0 "$server" && sleep 0.2; done
+  BRAID_ENDPOINT=$(sed -n 's/.*gRPC  *//p' printed)
+}
+
+trap 'kill -9 "$server" 2>/dev/null || true; rm -rf "$work"' EXIT
+start data BRAID_SECRET
 BRAID_ACCESS_KEY_ID=$(sed -n 's/.*export BRAID_ACCESS_KEY_ID=//p' printed)
 BRAID_SECRET_ACCESS_KEY=$(sed -n 's/.*export BRAID_SECRET_ACCESS_KEY=//p' printed)
 export BRAID_ENDPOINT BRAID_ACCESS_KEY_ID BRAID_SECRET_ACCESS_KEY
@@ -63,9 +69,6 @@ fi
 braid mv braid://lake/main/many/ braid://lake/main/moved/
 braid rm braid://lake/main/b.txt
 put main/staged.txt staged
-if "$program" help watch >/dev/null 2>&1; then
-  ask watch -o json lake --from earliest --until-now
-fi
 for ref in main main@ side v1; do ask ls -r -o json "braid://lake/$ref/"; done
 for path in main/a.txt main/staged.txt main/moved/7.txt side/d.txt v1/many/40.txt; do ask cat "braid://lake/$path"; done
 ask diff -o json braid://lake/main
@@ -76,6 +79,13 @@ ask tag list -o json braid://lake
 ask pr list -o json lake
 ask user list -o json
 
-kill -9 $server
-wait $server 2>/dev/null || true
+kill -9 "$server"
+wait "$server" 2>/dev/null || true
+
+# Asked of a new server on a copy: the first one still had collected trees in memory.
+if "$program" help watch >/dev/null 2>&1; then
+  cp -a data copy
+  start copy gRPC
+  ask watch -o json lake --from earliest --until-now
+fi
 tar --create --gzip --sparse --owner 0 --group 0 --numeric-owner --file "$archive" data key answers

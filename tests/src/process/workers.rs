@@ -77,7 +77,7 @@ async fn a_worker_refuses_what_it_cannot_use_and_says_why() {
         run(&[&fixed, options].concat(), &ground.environment())
     };
     worker(&[]).refused(1, &["--master-key-file", "BRAID_MASTER_KEY"]);
-    worker(&["--cache-memory", "much"]).refused(2, &["'much' is not a size", "4GiB"]);
+    worker(&["--cache-memory", "much"]).refused(2, &["'much' is not a size", "512MiB"]);
     let key_file = ground.folder.path().join("master.key");
     let key = ["--master-key-file", key_file.to_str().unwrap()];
     let file = key_file.join("cache");
