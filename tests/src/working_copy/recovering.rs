@@ -33,6 +33,35 @@ async fn a_folder_outlives_its_commit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn files_of_a_commit_that_the_repository_does_not_know_are_kept() {
+    let user = User::with(&[("a", "1"), ("only", "1"), ("same", "1")]).await;
+    let folder = user.cloned("folder").await;
+    let at = folder.to_str().unwrap();
+    user.run(&["repo", "delete", "lake", "--yes"]).await.done();
+    user.run(&["repo", "create", "lake"]).await.done();
+    user.publish(&[("a", "2"), ("same", "1")]).await;
+    user.commit(&folder).await.refused("`braid pull --keep`");
+    assert_eq!(files(&folder), pairs("a=1 only=1 same=1"));
+    user.run(&["pull", at, "--keep"]).await.done();
+    assert_eq!(user.status(&folder, &[]).await, ["~ a", "+ only"]);
+    user.commit(&folder).await.done();
+    assert_eq!(read(&user.client, "main", "only").await, "1");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_mistaken_source_commits_and_deletes_nothing() {
+    let user = User::with(&[("a", "1"), ("b", "1")]).await;
+    let (folder, empty) = (user.cloned("folder").await, user.files.path().join("empty"));
+    fs::remove_file(folder.join("b")).unwrap();
+    let file = user.run(&["commit", "-m", "only a", folder.join("a").to_str().unwrap()]).await;
+    assert_eq!(file.exit, Exit::Usage);
+    fs::create_dir_all(empty.join("inner")).unwrap();
+    let put = ["put", empty.to_str().unwrap(), "braid://lake/main/", "--delete"];
+    user.run(&put).await.refused("has no files");
+    assert!(listing(&user.client, "main").await.keys().eq(["a", "b"]));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_pull_goes_on_to_any_commit() {
     let (user, s3) = User::on_s3("lake", &[("a", "1")]).await;
     let folder = user.cloned("folder").await;

@@ -25,7 +25,7 @@ pub struct Pack {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
 
-    /// Drop the existing packs and rebuild them
+    /// Drop the existing packs and rebuild them; what collected commits changed is then forgotten
     #[arg(long)]
     rebuild: bool,
 }

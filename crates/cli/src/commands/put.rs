@@ -23,8 +23,8 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Size;
 use crate::transfer::{
-    Meter, Outcome, Selection, Sending, Skip, Tally, UploadLog, git_bytes, object_paths, send_all,
-    surplus_objects,
+    Meter, Outcome, Selection, Sending, Skip, Tally, UploadLog, git_bytes, has_no_files, object_paths,
+    send_all, surplus_objects,
 };
 
 /// Arguments of `put`.
@@ -133,6 +133,13 @@ impl Put {
         let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
         // Listed before the upload, so that what others write meanwhile stays.
         let objects = self.deletable(&session.client, &prefix).await?;
+        // A disk that is not mounted must not empty the directory.
+        if !objects.is_empty() && has_no_files(&self.source, &selection) {
+            return Err(Failure::Unfit(format!(
+                "'{}' has no files, so nothing was deleted: `braid rm -r` deletes a whole directory",
+                self.source.display()
+            )));
+        }
         let sending = self.sending(&session.client, meter);
         if !self.dry_run {
             self.prepare_for_interrupt(session, &sending.log);

@@ -67,6 +67,11 @@ pub(crate) fn surplus_objects(
     objects
 }
 
+/// Returns whether `folder` holds nothing but folders and ignored files.
+pub(crate) fn has_no_files(folder: &Path, selection: &Selection) -> bool {
+    walk(folder, &Selection { filter: Filter::default(), ..selection.clone() }).next().is_none()
+}
+
 /// Returns the files of `folder` that are none of `objects`, and what cannot be read. Files of Git and the
 /// link of a working copy are not data, and stay.
 pub(crate) fn surplus_files(folder: &Path, selection: &Selection, objects: &BTreeSet<String>) -> Vec<Found> {

@@ -54,19 +54,40 @@ impl WorkingCopy {
         goal: &Goal,
         console: &mut Console,
     ) -> Result<Preview, Failure> {
-        let mut scan = self.scan(console).await?;
-        if goal.prefer == Prefer::TargetEverywhere {
-            scan.miss_what_is_hidden();
-        }
         let (mut targets, mut left_out) = (Targets::new(), Vec::new());
         if goal.commit != self.link.commit || self.index.toward.is_some() {
             let mut files = self.files_at(&goal.commit).await?;
             left_out = leave_out(&mut files, self.ignores_case);
             targets = self.index.differences(files);
+            self.forget_unknown_commit(&mut targets, console).await?;
+        }
+        let mut scan = self.scan(console).await?;
+        if goal.prefer == Prefer::TargetEverywhere {
+            scan.miss_what_is_hidden();
         }
         let mut preview = Preview { scan, targets, left_out, ..Preview::default() };
         Box::pin(self.make_plan(&mut preview, &goal.commit, goal.prefer, console)).await?;
         Ok(preview)
+    }
+
+    /// A repository that was restored from an earlier dump, or made anew, may not know the folder's commit. The
+    /// folder then has the only copy of the files that `targets` would replace, so they count as new.
+    async fn forget_unknown_commit(
+        &mut self,
+        targets: &mut Targets,
+        console: &mut Console,
+    ) -> Result<(), Failure> {
+        let replaces = targets.keys().any(|path| self.index.rows.contains_key(path));
+        if !replaces || remote::is_known(&self.client, &self.link.source, &self.link.commit).await? {
+            return Ok(());
+        }
+        console.note("the repository does not know the folder's commit: files that differ count as yours");
+        self.index.toward.get_or_insert(self.link.commit);
+        targets.retain(|path, target| {
+            self.index.set(path.clone(), None);
+            target.is_some()
+        });
+        Ok(())
     }
 
     /// Returns the files of a commit. A diff is enough if the rows are all files of a commit that still exists.

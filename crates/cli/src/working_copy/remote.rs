@@ -32,6 +32,14 @@ pub(crate) fn is_gone(error: &Error) -> bool {
     )
 }
 
+/// Returns whether the repository has a commit in its history. An expired commit stays there.
+pub(crate) async fn is_known(client: &Client, source: &Source, commit: &CommitId) -> Result<bool, Error> {
+    match client.get_commit(&source.repository, &named(commit)?).await {
+        Err(error) if matches!(error.code(), Code::CommitNotFound | Code::RefNotFound) => Ok(false),
+        found => found.map(|_| true),
+    }
+}
+
 /// Returns every file of the directory.
 pub(crate) async fn files(client: &Client, source: &Source, commit: &CommitId) -> Result<Files, Error> {
     let mut files = Files::new();

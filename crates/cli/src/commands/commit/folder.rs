@@ -25,6 +25,11 @@ impl Commit {
         mut session: Session<'_>,
     ) -> Result<Exit, Failure> {
         self.refuse_for_a_folder()?;
+        if let Some(file) = folder.filter(|folder| folder.is_file()).map(Path::display) {
+            let message =
+                format!("'{file}' is not a working copy: to commit only this file, write `-- {file}`");
+            return Err(Failure::Usage(message));
+        }
         let paths: Vec<PathBuf> =
             self.paths.iter().map(|path| folder.unwrap_or(Path::new("")).join(path)).collect();
         let around =
@@ -44,6 +49,12 @@ impl Commit {
             let what = if paths.is_some() { " at these paths" } else { "" };
             let (folder, source) = (copy.folder.display(), &copy.link.source);
             return Err(Failure::Unfit(format!("nothing to commit: '{folder}' matches {source}{what}")));
+        }
+        if paths.is_none()
+            && let Some(inner) = folder.filter(|inner| inner.canonicalize().is_ok_and(|at| at != copy.folder))
+        {
+            let inner = inner.display();
+            console.note(format_args!("this commits the whole working copy; `-- {inner}` is for one folder"));
         }
         copy.check_branch(&branch).await?;
         if self.dry_run {
