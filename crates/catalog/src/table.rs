@@ -30,6 +30,11 @@ impl Table {
         })
     }
 
+    /// Returns the number of the version that `path` is in a Delta log.
+    pub(crate) fn delta_version(&self, path: &[u8]) -> Option<u64> {
+        str::from_utf8(path).ok()?.strip_prefix(&self.log)?.strip_suffix(".json")?.parse().ok()
+    }
+
     /// Returns the pattern that matches all of the table's paths.
     pub(crate) fn pattern(&self) -> String {
         match self.directory.as_str() {

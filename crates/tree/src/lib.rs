@@ -66,6 +66,7 @@ pub use labelled::{LabelledReader, LabelledRecord, LabelledWriter, Labels, ident
 pub use list::{ListPage, ListQuery, Listed, ListedItems, list_page};
 pub use lookup::lookup;
 pub use merge::{Choices, Conflict, Merge, MergeResult, Side, Strategy, merge};
+pub use merge_address::at_address_of;
 pub use merge_lookup::MergeLookup;
 pub use metarange::{Metarange, RangeDescriptor};
 pub use parts::{assemble, fold_part, merge_cuts, merge_part};

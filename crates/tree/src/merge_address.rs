@@ -29,6 +29,11 @@ pub(crate) fn with_merged_address(winner: Value, base: Option<&Value>, dest: Val
     }
 }
 
+/// Returns `taken` at the address of `merged`, if the two have the same data.
+pub fn at_address_of(taken: &Value, merged: Value) -> Value {
+    with_merged_address(taken.clone(), Some(taken), merged, taken.clone())
+}
+
 /// Of two new addresses, one in the repository's storage beats one outside, which others may delete. Outside, the
 /// later copy wins.
 fn is_safer(one: &Entry, other: &Entry) -> bool {

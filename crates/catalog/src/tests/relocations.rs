@@ -65,6 +65,36 @@ async fn a_repair_is_nothing_to_commit_and_stays_through_resets_and_merges() {
 }
 
 #[tokio::test]
+async fn a_merge_takes_a_repair_from_its_source() {
+    let lake = Lake::new().await;
+    lake.branch("side", "main").await;
+    write(&lake, "side", "data/lost").await;
+    lake.commit("side").await;
+    write(&lake, "side", "data/repaired").await;
+    assert_eq!(lake.try_commit("side").await.unwrap_err().code(), Code::NothingToCommit);
+    lake.merge("side", "main").await;
+    assert_eq!(stat(&lake, "main@").await.address, "data/repaired");
+}
+
+#[tokio::test]
+async fn a_table_that_is_taken_whole_keeps_the_new_addresses_of_the_side_that_lost() {
+    for (source, into, strategy) in
+        [("side", "main", Strategy::SourceWins), ("main", "side", Strategy::DestWins)]
+    {
+        let lake = lake_with(IMPORTED).await;
+        write(&lake, "main", "s3://moved/a").await;
+        for on in ["main", "side"] {
+            lake.put(on, "_delta_log/1.json", on).await;
+            lake.commit(on).await;
+        }
+        let expected = lake.content("side").await;
+        lake.try_merge(source, into, strategy).await.unwrap();
+        assert_eq!(lake.content(into).await["_delta_log/1.json"], expected["_delta_log/1.json"]);
+        assert_eq!(stat(&lake, into).await.address, "s3://moved/a");
+    }
+}
+
+#[tokio::test]
 async fn a_directory_that_is_replaced_by_its_copy_keeps_the_new_addresses() {
     let lake = Lake::with_layers().await;
     let copy = |at: &str| StagedOperation::Put {

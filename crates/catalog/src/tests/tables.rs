@@ -96,6 +96,29 @@ async fn a_table_without_one_side_is_refused_with_the_way_out() {
 }
 
 #[tokio::test]
+async fn a_plain_merge_after_a_choice_of_sides_does_not_continue_the_log_that_lost() {
+    for (lost, next) in [(DELTA[2], "t/_delta_log/3.json"), (DELTA[1], "t/_delta_log/2.json")] {
+        let lake = diverged([DELTA[0], DELTA[1], lost]).await;
+        lake.try_merge("side", "main", Strategy::DestWins).await.unwrap();
+        lake.commit_files("side", &[next, "t/p99"]).await;
+        let error = lake.try_merge("side", "main", Strategy::Refuse).await.unwrap_err();
+        assert_eq!((error.code(), error.subject()), (Code::MergeConflict, "t/"));
+        lake.try_merge("side", "main", Strategy::SourceWins).await.unwrap();
+        assert_eq!(lake.table("main").await.0, lake.table("side").await.0);
+    }
+}
+
+#[tokio::test]
+async fn a_plain_merge_joins_an_append_and_the_maintenance_of_a_log() {
+    let base = &["t/_delta_log/0.json", "t/_delta_log/1.json"];
+    let lake = diverged([base, &["t/_delta_log/1.checkpoint.parquet"], &["t/_delta_log/2.json"]]).await;
+    lake.stage("main", &[delete("t/_delta_log/0.json")]).await.unwrap();
+    lake.commit("main").await;
+    lake.merge("side", "main").await;
+    assert_eq!(lake.table("main").await.0.len(), 3);
+}
+
+#[tokio::test]
 async fn a_table_that_one_side_dropped_is_whole_or_gone() {
     for (strategy, files) in [(Strategy::SourceWins, 6), (Strategy::DestWins, 0)] {
         let lake = diverged([DELTA[0], &[], DELTA[2]]).await;

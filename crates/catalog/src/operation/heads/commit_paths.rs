@@ -15,6 +15,7 @@ use braid_types::{
 use super::commit::CommitRequest;
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use super::take_paths::Addresses;
 use crate::commit_text::CommitText;
 use crate::hooks::HookedChange;
 use crate::operation::layers::flatten::whole;
@@ -67,7 +68,8 @@ impl HeadUpdate for CommitPaths {
         let ranges = plan.ranges(repository).await?;
         let seen = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?.tree;
         self.refuse_unknown_paths(&ranges, [seen, branch.base]).await?;
-        let tree = plan.take_paths(repository, branch.base, seen, &PathSet::new(self.names())).await?;
+        let paths = PathSet::new(self.names());
+        let tree = plan.take_paths(repository, branch.base, seen, &paths, Addresses::Taken).await?;
         if !self.commit.allow_empty && !plan.differs(repository, branch.base, tree).await? {
             if tree == seen {
                 plan.settle_layers(repository, name, &branch, tree).await?;

@@ -8,6 +8,7 @@ use super::conflicts::conflict_error;
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use super::tables::TableDecisions;
+use super::take_paths::Addresses;
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
@@ -91,7 +92,9 @@ impl HeadUpdate for MergeRequest {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let branch = plan.clean_branch(step.repository, &self.destination).await?;
         let source = resolve(plan.context, &plan.draft, step.repository, &self.source).await?;
-        let source = source.committed(&self.source)?.commit;
+        let source = source.committed(&self.source)?;
+        // A branch's base has the content of its head, and the addresses of repairs since.
+        let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
         refuse_expired(&plan.draft, step.repository, &source).await?;
         let (has, base) = plan.reach(step.repository, &self.destination, source).await?;
         if has && !self.allow_empty {
@@ -100,7 +103,8 @@ impl HeadUpdate for MergeRequest {
         let base = base.ok_or_else(|| no_base(branch.head, source))?;
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
-        let sides = Sides { base, destination: branch.base, source: merged.metarange, is_pick: false };
+        let source_tree = repaired.unwrap_or(merged.metarange);
+        let sides = Sides { base, destination: branch.base, source: source_tree, is_pick: false };
         let tree = plan.merge_trees(step, &self.destination, sides, self.strategy, &self.choices).await?;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {
@@ -158,7 +162,8 @@ impl Plan<'_> {
             MergeResult::Merged(folded) => {
                 let mut tree = folded.tree;
                 for (side, from) in [(Side::Dest, sides.destination), (Side::Source, sides.source)] {
-                    tree = self.take_paths(step.repository, tree, from, &tables.taken_from(side)).await?;
+                    let paths = tables.taken_from(side);
+                    tree = self.take_paths(step.repository, tree, from, &paths, Addresses::Merged).await?;
                 }
                 Ok(tree)
             }

@@ -3,13 +3,18 @@
 //! Merged path by path, such a table would have versions of both sides, and rows that neither had. So it is
 //! taken whole from one side, or the merge is refused. Its *disputed* paths decide: its conflicts or, if it
 //! has none, the files in which the two logs differ. The choices and the strategy must name one side for all
-//! of them.
+//! of them. A merge that chooses no side is refused only if it would break the sequence of a Delta log.
 
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
-use braid_tree::{Conflict, Conflicts, Diff, Pool, RangeStore, Side, Strategy, key_after, prefix_end};
+use braid_tree::{
+    Conflict, Conflicts, Diff, Metarange, Pool, RangeDescriptor, RangeStore, Side, Strategy, key_after,
+    open_tree, prefix_end,
+};
 use braid_types::{BranchName, Code, Error, Result};
 use bytes::Bytes;
+use futures::try_join;
 
 use super::merge::Sides;
 use crate::choices::Choices;
@@ -32,7 +37,7 @@ struct Trees<'a> {
 }
 
 impl TableDecisions {
-    /// Decides about the tables of a merge. A merge of branches that chooses no side reads nothing here.
+    /// Decides about the tables of a merge.
     pub(crate) async fn new(
         (ranges, pool): (&Arc<dyn RangeStore>, &Pool),
         sides: Sides,
@@ -41,13 +46,18 @@ impl TableDecisions {
     ) -> Result<Self> {
         let (chooses, mut decisions) = (strategy != Strategy::Refuse || !choices.is_empty(), Self::default());
         let Sides { base, destination, source, is_pick } = sides;
-        if !(chooses || is_pick) || base == destination || base == source || source == destination {
+        let trees = Trees { ranges, pool, sides };
+        if base == destination || base == source || source == destination || !trees.may_share_a_log().await? {
             return Ok(decisions);
         }
-        let trees = Trees { ranges, pool, sides };
         let mut tables = trees.changed_on_both_sides().await?;
         // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.
         tables.retain(|table| chooses || table.format == TableFormat::Delta);
+        if !(chooses || is_pick) {
+            for table in std::mem::take(&mut tables) {
+                tables.extend(trees.breaks_sequence(&table).await?.then_some(table));
+            }
+        }
         for (table, conflicts) in trees.with_conflicts(outermost(tables)).await? {
             let has_conflicts = !conflicts.is_empty();
             let disputed = if has_conflicts { conflicts } else { trees.log_differences(&table).await? };
@@ -89,6 +99,44 @@ impl TableDecisions {
 }
 
 impl Trees<'_> {
+    /// Returns whether both sides can have changed one log, by the bounds of the ranges that they changed.
+    async fn may_share_a_log(&self) -> Result<bool> {
+        let open = |tree| open_tree(&**self.ranges, tree);
+        let (base, destination, source) =
+            try_join!(open(self.sides.base), open(self.sides.destination), open(self.sides.source))?;
+        let mut changed = Vec::new();
+        for (side, tree) in [&destination, &source].into_iter().enumerate() {
+            changed.extend(unshared(tree, &base).chain(unshared(&base, tree)).map(|range| (side, range)));
+        }
+        changed.sort_by_key(|(_, range)| &range.min_key);
+        let mut ends: [Option<&Bytes>; 2] = [None, None];
+        Ok(changed.into_iter().any(|(side, range)| {
+            ends[side] = ends[side].max(Some(&range.max_key));
+            ends[1 - side].is_some_and(|end| {
+                *end >= range.min_key
+                    || possible_logs(&String::from_utf8_lossy(end))
+                        .any(|table| range.min_key.starts_with(table.log.as_bytes()))
+            })
+        }))
+    }
+
+    /// Returns whether one side added a version to a Delta log whose predecessor the other side replaced or
+    /// deleted. That follows an earlier choice of sides, and is no conflict of paths.
+    async fn breaks_sequence(&self, table: &Table) -> Result<bool> {
+        let (mut added, mut replaced) = <([BTreeSet<u64>; 2], [BTreeSet<u64>; 2])>::default();
+        for (side, tree) in [self.sides.destination, self.sides.source].into_iter().enumerate() {
+            let diff = Diff::new(Arc::clone(self.ranges), self.pool, self.sides.base, tree);
+            let mut diff = diff.under(table.log.as_bytes());
+            while let Some(difference) = diff.next().await? {
+                let versions = if difference.left.is_none() { &mut added } else { &mut replaced };
+                versions[side].extend(table.delta_version(&difference.key));
+            }
+        }
+        Ok((0..2).any(|side| {
+            replaced[1 - side].iter().any(|version| added[side].contains(&version.saturating_add(1)))
+        }))
+    }
+
     /// Finds the tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
     /// work grows with the smaller one.
     async fn changed_on_both_sides(&self) -> Result<Vec<Table>> {
@@ -148,6 +196,15 @@ impl Trees<'_> {
         }
         Ok(found)
     }
+}
+
+/// Returns the ranges of `tree` that `other` lacks.
+fn unshared<'a>(
+    tree: &'a Metarange,
+    other: &Metarange,
+) -> impl Iterator<Item = &'a RangeDescriptor> + use<'a> {
+    let others: HashSet<_> = other.ranges().iter().map(|range| range.id).collect();
+    tree.ranges().iter().filter(move |range| !others.contains(&range.id))
 }
 
 /// Returns the next path of a diff that is not before `from`.

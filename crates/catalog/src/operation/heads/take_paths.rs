@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_stream::try_stream;
 use braid_tree::{
     Change, Cursor, Metarange, RangeDescriptor, RangeStore, Record, TreeCursor, TreeError, TreeId, Wanted,
-    key_after, open_tree,
+    at_address_of, key_after, open_tree,
 };
 use braid_types::Result;
 use bytes::Bytes;
@@ -20,6 +20,15 @@ use crate::record::RepositoryRecord;
 
 type Records = BoxStream<'static, Result<Record, TreeError>>;
 
+/// The tree whose address stays where both have the same data.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Addresses {
+    /// The tree that paths are taken from.
+    Taken,
+    /// The tree that they are put onto, as a merge has chosen its addresses.
+    Merged,
+}
+
 impl Plan<'_> {
     /// Returns the tree that has the records of `from` at `paths`, and those of `onto` elsewhere.
     pub(crate) async fn take_paths(
@@ -28,6 +37,7 @@ impl Plan<'_> {
         onto: TreeId,
         from: TreeId,
         paths: &PathSet,
+        addresses: Addresses,
     ) -> Result<TreeId> {
         if onto == from || paths.intervals().is_empty() {
             return Ok(onto);
@@ -37,6 +47,7 @@ impl Plan<'_> {
         let changes = changes(
             records(&ranges, onto, unshared(&old, &new, paths)),
             records(&ranges, from, unshared(&new, &old, paths)),
+            addresses,
         );
         let format = self.context.tree_format(repository)?;
         Ok(Box::pin(braid_tree::fold(&ranges, self.context.pool(), &format, onto, changes)).await?.tree)
@@ -69,7 +80,11 @@ fn records(ranges: &Arc<dyn RangeStore>, tree: TreeId, intervals: Vec<(Bytes, By
 }
 
 /// Returns the changes from old records to new ones. Whole records are compared, so a new address is a change.
-fn changes(mut old: Records, mut new: Records) -> BoxStream<'static, Result<Change, TreeError>> {
+fn changes(
+    mut old: Records,
+    mut new: Records,
+    addresses: Addresses,
+) -> BoxStream<'static, Result<Change, TreeError>> {
     let changes = try_stream! {
         let (mut next_old, mut next_new) = (old.try_next().await?, new.try_next().await?);
         loop {
@@ -85,6 +100,9 @@ fn changes(mut old: Records, mut new: Records) -> BoxStream<'static, Result<Chan
             }
             if order.is_ge() {
                 after = std::mem::replace(&mut next_new, new.try_next().await?);
+            }
+            if let (Addresses::Merged, Some(merged), Some(taken)) = (addresses, &before, &mut after) {
+                taken.value = at_address_of(&taken.value, merged.value.clone());
             }
             match (before, after) {
                 (before, Some(after)) if before.as_ref() != Some(&after) => yield Change::from(after),
