@@ -236,18 +236,24 @@ impl Model {
     async fn merge(&mut self, into: Place) {
         let from = PLACES[usize::from(into == PLACES[0])];
         self.commit(into, false).await;
+        // A branch brings its repairs along; its head commit does not.
+        let is_branch = self.any(&[true, false]);
+        if is_branch {
+            self.commit(from, false).await;
+        }
         let base = self
             .client
             .find_merge_base(&lake(), &reference(into.1), &reference(from.1))
             .await
             .unwrap()
             .base_commit_id;
-        let source = self.state(from, self.head(from).await.id);
+        let head = self.head(from).await.id;
+        let source = if is_branch { &self.branches[&from] } else { self.state(from, head) };
         let expected = merged(self.state(into, base), &self.branches[&into], source);
         let merge = Merge {
             strategy: MergeStrategy::SourceWins,
             repository: lake(),
-            source: reference(from.1),
+            source: if is_branch { reference(from.1) } else { at_commit(&head) },
             destination: branch(into.1),
             message: None,
             metadata: BTreeMap::new(),
