@@ -22,6 +22,10 @@ def crc32(data):
     return zlib.crc32(data).to_bytes(4, "big")
 
 
+def sha256(data):
+    return hashlib.sha256(data).digest()
+
+
 def test_a_download_is_verified_by_the_checksum_of_the_upload(s3):
     s3.put_object(Bucket=BUCKET, Key="main/sums/_SUCCESS", Body=b"")
     s3.put_object(Bucket=BUCKET, Key="main/sums/a", Body=b"data")
@@ -29,7 +33,7 @@ def test_a_download_is_verified_by_the_checksum_of_the_upload(s3):
     assert (got["ChecksumCRC32"], got["Body"].read()) == (text(crc32(b"data")), b"data")
 
 
-@pytest.mark.parametrize("algorithm, digest", [("CRC32", crc32), ("SHA256", lambda data: hashlib.sha256(data).digest())])
+@pytest.mark.parametrize("algorithm, digest", [("CRC32", crc32), ("SHA256", sha256)])
 def test_parts_keep_their_checksums(s3, tmp_path, algorithm, digest):
     data, at, field = os.urandom(9 * MIB), {"Bucket": BUCKET, "Key": "main/sums/large"}, f"Checksum{algorithm}"
     (tmp_path / "file").write_bytes(data)
