@@ -20,6 +20,14 @@ help:
 	@echo "make test-clients-dev-s3  boto3 and awscli with directory buckets of the local S3 for tests; needs Python"
 	@echo "make test-clients-spark  Spark with S3A and its committers, Delta Lake, Iceberg and DuckDB; needs Python, Java 17 and Maven"
 	@echo "make image          the container image IMAGE=$(IMAGE), by docker, podman or buildah; PROGRAM=FILE takes a program that is compiled already"
+	@echo "make lint           proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing"
+	@echo "make test-lint      each check of 'make lint' on a fault that it must find"
+	@echo "make test-api       braid-client's API against the last release; needs cargo-semver-checks"
+	@echo "make dist           dist-archive and dist-chart: files of a release, with checksums, in DIST=$(DIST)"
+	@echo "make dist-archive   the program and its licences; PROGRAM=FILE takes a program that is compiled already"
+	@echo "make dist-chart     the packaged Helm chart; needs Helm"
+	@echo "make dist-image     the container image as a file; takes the options of 'make image'"
+	@echo "make dist-check TAG=vVERSION  whether all files name the version of the tag"
 	@echo "make optimized      braid with link-time and profile-guided optimisation; needs llvm-profdata"
 	@echo "make chart          writes what is copied into the Helm chart, and what is made from it: its table of values and the base for Kustomize; needs Helm"
 	@echo "make test-chart     the Helm chart without a cluster; nothing without Helm"
@@ -128,6 +136,46 @@ image:
 	fi; \
 	BUILDAH_FORMAT=docker $(ENGINE) build $${out:+--build-context "build=$$out"} --tag "$(IMAGE)" --file Containerfile \
 	    --build-arg "VERSION=$(VERSION)" --build-arg "REVISION=$$(git rev-parse HEAD)" .
+
+.PHONY: lint test-lint test-api dist dist-archive dist-chart dist-image dist-check
+
+lint:
+	@tests/lint/run.sh
+
+test-lint:
+	tests/lint/faults.sh
+
+test-api:
+	tests/lint/api.sh
+
+DIST ?= target/dist
+ARCHIVE_FILE = braid-$(VERSION)-linux-$(shell uname -m).tar.gz
+IMAGE_FILE = braid-image-$(VERSION)-linux-$(shell uname -m).tar
+checksum = cd "$(DIST)" && sha256sum $(1) >$(1).sha256
+
+dist: dist-archive dist-chart
+
+dist-archive:
+	$(if $(PROGRAM),,cargo build --release --locked -p braid)
+	mkdir -p "$(DIST)"
+	deploy/release/archive "$(or $(PROGRAM),$(RELEASE_PROGRAMS)/braid)" $(VERSION) "$(DIST)/$(ARCHIVE_FILE)"
+	$(call checksum,$(ARCHIVE_FILE))
+
+dist-chart:
+	@command -v helm >/dev/null || { echo "there is no helm: install it" >&2; exit 2; }
+	helm package helm/braid --version $(VERSION) --app-version $(VERSION) --destination "$(DIST)"
+	$(call checksum,braid-$(VERSION).tgz)
+
+# buildah has no `save`.
+dist-image: image
+	mkdir -p "$(DIST)"
+	rm -f "$(DIST)/$(IMAGE_FILE)"
+	$(if $(findstring buildah,$(ENGINE)),$(ENGINE) push "$(IMAGE)" "docker-archive:$(DIST)/$(IMAGE_FILE):$(IMAGE)",$(ENGINE) save --output "$(DIST)/$(IMAGE_FILE)" "$(IMAGE)")
+	gzip --force --no-name "$(DIST)/$(IMAGE_FILE)"
+	$(call checksum,$(IMAGE_FILE).gz)
+
+dist-check:
+	@deploy/release/check "$(TAG)" $(VERSION)
 
 optimized: export BRAID_BENCH = $(abspath $(RELEASE_PROGRAMS))/braid-bench
 optimized: export TIKV_TEST_SERVER = $(abspath $(RELEASE_PROGRAMS))/examples/tikv-test-server
