@@ -49,7 +49,7 @@ fn table(page: &str, header: &str, name: usize, list: usize) -> Table {
     .collect()
 }
 
-fn rooms(metadata: &Metadata) -> Vec<&Package> {
+fn product_crates(metadata: &Metadata) -> Vec<&Package> {
     metadata.packages.iter().filter(|package| !FREE.contains(&package.name.as_str())).collect()
 }
 
@@ -59,42 +59,63 @@ fn normal_dependencies(package: &Package) -> BTreeSet<String> {
 }
 
 #[test]
-fn rooms_use_exactly_what_the_map_says() {
+fn crates_use_exactly_what_the_map_says() {
     let metadata = metadata();
     let names: BTreeSet<String> = metadata.packages.iter().map(|package| package.name.to_string()).collect();
-    let real: Table = rooms(&metadata)
+    let real: Table = product_crates(&metadata)
         .into_iter()
         .map(|package| {
             let used = normal_dependencies(package).intersection(&names).cloned().collect();
             (package.name.to_string(), used)
         })
         .collect();
-    let mapped = table(&page(), "| room | package", 2, 4);
+    let mapped = table(&page(), "| folder | package", 2, 4);
     assert_eq!(real, mapped);
 }
 
 #[test]
-fn rooms_lie_where_the_map_says() {
+fn crates_lie_where_the_map_says() {
     let metadata = metadata();
     let root = root().canonicalize().unwrap();
-    let mapped = table(&page(), "| room | package", 2, 1);
-    for package in rooms(&metadata) {
+    let mapped = table(&page(), "| folder | package", 2, 1);
+    for package in product_crates(&metadata) {
         let folder = package.manifest_path.parent().unwrap().as_std_path().canonicalize().unwrap();
-        let room = folder.strip_prefix(&root).unwrap().display().to_string();
-        assert_eq!(mapped[package.name.as_str()], BTreeSet::from([room]));
+        let path = folder.strip_prefix(&root).unwrap().display().to_string();
+        assert_eq!(mapped[package.name.as_str()], BTreeSet::from([path]));
     }
 }
 
 #[test]
-fn libraries_come_in_by_their_door_only() {
+fn restricted_libraries_are_used_only_where_the_map_says() {
     let metadata = metadata();
-    for (library, doors) in table(&page(), "| library | rooms", 1, 2) {
-        let users: BTreeSet<String> = rooms(&metadata)
+    for (library, allowed) in table(&page(), "| library | crates", 1, 2) {
+        let users: BTreeSet<String> = product_crates(&metadata)
             .into_iter()
             .filter(|package| normal_dependencies(package).contains(&library))
             .map(|package| package.name.to_string())
             .collect();
-        assert_eq!(users, doors, "who uses '{library}'");
+        assert_eq!(users, allowed, "who uses '{library}'");
+    }
+}
+
+/// The gateway uses `braid-objects` for the S3 protocol, so the table cannot tell.
+#[test]
+fn the_gateway_opens_no_object_store() {
+    let mut paths = vec![root().join("services/gateway/src")];
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs") && !path.ends_with("tests.rs") {
+            let source = std::fs::read_to_string(&path).unwrap();
+            let code = source.lines().take_while(|line| *line != "mod tests {");
+            let code = code.filter(|line| !line.trim_start().starts_with("//"));
+            let mut words = code.flat_map(|line| line.split(|letter: char| !letter.is_alphanumeric()));
+            assert!(
+                !words.any(|word| ["Stores", "ObjectStore", "S3Buckets"].contains(&word)),
+                "{}",
+                path.display()
+            );
+        }
     }
 }
 

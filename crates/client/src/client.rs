@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use braid_types::{Clock, Error, Random, RequestId, SystemClock, SystemRandom};
+use braid_wire::RequestIds;
+use braid_wire::{Retries, RetryPolicy};
 use http::{Extensions, Request, Response};
 use tonic::body::Body;
 use tonic::codegen::StdError;
@@ -12,11 +14,8 @@ use tower::Service;
 
 use crate::config::{ClientConfig, Timeouts};
 use crate::credentials::Credentials;
-use crate::direct::Direct;
 use crate::gather::Gather;
 use crate::nodes::Nodes;
-use crate::request_ids::RequestIds;
-use crate::retry::{Retries, RetryPolicy};
 use crate::transport::{Transport, transport};
 use crate::warnings::Warnings;
 use crate::{channel, transfer};
@@ -30,7 +29,6 @@ use crate::{channel, transfer};
 pub struct Client {
     shared: Arc<Shared>,
     extensions: Arc<Extensions>,
-    pub(crate) direct: Arc<Direct>,
     pub(crate) accepts_inline: bool,
     pub(crate) omits_generations: bool,
     pub(crate) pages_by_name: bool,
@@ -151,7 +149,6 @@ impl Client {
         Ok(Self {
             shared: Arc::new(shared),
             extensions: Arc::default(),
-            direct: Arc::default(),
             accepts_inline: false,
             omits_generations: false,
             pages_by_name: false,

@@ -3,9 +3,9 @@
 use braid_types::{Error, RefExpression, RepositoryName};
 use braid_wire::rpc::commit_service;
 use braid_wire::{
-    Call, CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitTree,
-    Diff, DiffBranch, DiffItem, DiffSummary, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log,
-    Merge, MergeConflict, MergeWithChoices, Page, Revert, RevertWithOptions, proto,
+    CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitTree, Diff,
+    DiffBranch, DiffItem, DiffSummary, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log, Merge,
+    MergeConflict, MergeWithChoices, Page, Revert, RevertWithOptions, proto,
 };
 
 use crate::call::{Entries, answer, as_many, done};
@@ -69,24 +69,11 @@ impl Client {
 
     /// Lists a page of the differences between two refs, ordered by path.
     pub async fn list_diff(&self, request: ListDiff) -> Result<Page<DiffItem>, Error> {
-        let message = proto::ListDiffRequest::from(request);
-        answer(match &self.direct.commits {
-            Some(commits) => {
-                self.call_direct(message, Call::Read, self.timeouts().commit, |request| {
-                    commits.list_diff(request)
-                })
-                .await?
-            }
-            None => self.read_long(message, commit_service::LIST_DIFF).await?,
-        })
+        answer(self.read_long(proto::ListDiffRequest::from(request), commit_service::LIST_DIFF).await?)
     }
 
-    /// As [`list_diff`](Self::list_diff), for a caller that needs no objects. In the server's process, they are not even decoded.
+    /// As [`list_diff`](Self::list_diff), for a caller that needs no objects.
     pub async fn list_diff_summaries(&self, request: ListDiff) -> Result<Page<DiffSummary>, Error> {
-        if let Some(lists) = &self.direct.lists {
-            let call = |request| lists.list_diff_summaries(request);
-            return self.call_direct(request.into(), Call::Read, self.timeouts().commit, call).await;
-        }
         let Page { items, next_page_token } = self.without_generations().list_diff(request).await?;
         Ok(Page { items: items.iter().map(DiffSummary::from).collect(), next_page_token })
     }
@@ -113,13 +100,7 @@ impl Client {
     }
 
     async fn send_merge(&self, message: proto::MergeRequest) -> Result<CommitInfo, Error> {
-        done(match &self.direct.commits {
-            Some(commits) if self.is_on_behalf_of_user() => {
-                let (message, timeout) = (self.named(message), self.timeouts().commit);
-                self.call_direct(message, Call::Write, timeout, |request| commits.merge(request)).await?
-            }
-            _ => self.mutate_long(message, commit_service::MERGE).await?,
-        })
+        done(self.mutate_long(message, commit_service::MERGE).await?)
     }
 
     /// Streams all paths on which a merge would conflict.

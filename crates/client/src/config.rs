@@ -4,9 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use braid_types::{Code, Error};
+use braid_wire::RetryPolicy;
 
 use crate::credentials::Credentials;
-use crate::retry::RetryPolicy;
 
 /// The endpoint of a server on this machine with default settings.
 pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:8001";

@@ -12,13 +12,13 @@ use std::time::Duration;
 
 use braid_types::{Code, Error, limits};
 use braid_wire::rpc::object_service;
-use braid_wire::{Call, LinkAnswer, Object, encoded_link_bytes, proto};
+use braid_wire::{LinkAnswer, Object, encoded_link_bytes, proto};
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tracing::{Instrument, Span};
 
-use crate::call::{as_many, done, within};
+use crate::call::{as_many, done};
 use crate::client::Client;
 
 /// Maximum number of calls in flight, unless one of them is slow.
@@ -95,13 +95,7 @@ impl Client {
 
     /// Stages an uploaded object in a call of its own.
     pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
-        done(match &self.direct.objects {
-            Some(objects) => {
-                let reply = objects.link_upload(self.request(call.clone()));
-                self.received(within(self.timeouts().call, Call::Write, reply).await?)
-            }
-            None => self.once(call.clone(), object_service::LINK_UPLOAD).await?,
-        })
+        done(self.once(call.clone(), object_service::LINK_UPLOAD).await?)
     }
 
     /// Sends independent links in one call. Returns one result per link.

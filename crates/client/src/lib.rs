@@ -1,4 +1,41 @@
 //! Braid's Rust client: typed calls over gRPC, and direct data transfer to and from the object store.
+//!
+//! # Upload a file and commit it
+//!
+//! ```no_run
+//! use braid_client::types::{BranchName, ObjectPath, RepositoryName};
+//! use braid_client::{Body, Client, ClientConfig, CommitBranch, UploadOptions};
+//!
+//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+//! // Reads BRAID_ENDPOINT, BRAID_ACCESS_KEY_ID and BRAID_SECRET_ACCESS_KEY.
+//! let client = Client::new(&ClientConfig::from_env()?)?;
+//! let (repository, branch) = (RepositoryName::new("photos")?, BranchName::new("main")?);
+//! let (path, body) = (ObjectPath::new("2026/beach.png")?, Body::open("beach.png").await?);
+//! client.upload(&repository, &branch, &path, &body, &UploadOptions::default()).await?;
+//! let commit = client.commit(CommitBranch::new(repository, branch, "Add the beach")).await?;
+//! println!("committed {}", commit.id);
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! # Handle an error
+//!
+//! Calls are retried for you. An error has a [code](types::Code), and says whether a write may have happened.
+//!
+//! ```no_run
+//! use braid_client::types::{Code, Error};
+//! use braid_client::{Client, CommitBranch};
+//!
+//! async fn commit_if_changed(client: &Client, request: CommitBranch) -> Result<(), Error> {
+//!     match client.commit(request).await {
+//!         Ok(commit) => println!("committed {}", commit.id),
+//!         Err(error) if error.code() == Code::NothingToCommit => println!("nothing changed"),
+//!         Err(error) if error.may_have_happened() => println!("look at the log before you try again"),
+//!         Err(error) => return Err(error),
+//!     }
+//!     Ok(())
+//! }
+//! ```
 
 mod attributes;
 mod auth;
@@ -10,7 +47,7 @@ mod commits;
 mod config;
 mod connecting;
 mod credentials;
-mod direct;
+mod deprecated;
 mod encoded;
 mod feed;
 mod gather;
@@ -21,13 +58,10 @@ mod liveness;
 mod multipart;
 mod nodes;
 mod objects;
-mod pages;
 mod pulls;
 mod references;
 mod repositories;
-mod request_ids;
 mod resume;
-mod retry;
 mod rotation;
 mod search;
 mod server;
@@ -63,18 +97,16 @@ pub use braid_wire::{
     PickOptions, PlanGc, Precondition, PrefixChanges, PrefixUsage, PullRequest, PullRequestFilter,
     PullRequestStatus, QueryCondition, ReadDeadLetters, RefKind, RefsManifest, RefsProgress, Removal,
     Repository, RepositoryDataProgress, ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits,
-    RestoredRefs, Retention, Revert, RevertWithOptions, Rule, Search, SearchHit, SearchResults, ServerInfo,
-    SetBranchProtection, SetConsumer, SetMember, StartGc, StartImport, StartImportWithOptions,
+    RestoredRefs, Retention, RetryPolicy, Revert, RevertWithOptions, Rule, Search, SearchHit, SearchResults,
+    ServerInfo, SetBranchProtection, SetConsumer, SetMember, StartGc, StartImport, StartImportWithOptions,
     StreamDownloads, StreamObjects, StreamUsage, Tag, UndoGc, UpdateOptions, UpdatePullRequest,
     UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users, Warm, Warmed, Watch,
-    WebhookSecret, WorkerFigures, WorkerState, cloud_event,
+    WebhookSecret, WorkerFigures, WorkerState, cloud_event, gather_pages,
 };
 pub use call::Entries;
 pub use client::Client;
 pub use config::{ClientConfig, DEFAULT_ENDPOINT, Timeouts, TlsOptions};
 pub use credentials::Credentials;
-pub use pages::gather_pages;
 pub use resume::resumed;
-pub use retry::RetryPolicy;
 pub use transfer::{Body, IN_PARTS_ABOVE, Progress, SentParts, TransferError, UploadOptions};
 pub use warnings::Warnings;

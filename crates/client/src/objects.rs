@@ -5,17 +5,15 @@ use std::collections::BTreeMap;
 use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
 use braid_wire::rpc::object_service;
 use braid_wire::{
-    Apply, ApplyResult, Call, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects,
-    DeletePrefix, Download, EncodedListItem, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload,
-    LinkUploads, ListItem, ListObjects, ListPage, MoveDirectory, MoveObject, Object, Page, PrefixUsage,
-    SetObjectMetadata, StatObject, StreamDownloads, StreamObjects, StreamUsage, Upload, UploadTarget, Usage,
-    Warm, Warmed, page_items, proto,
+    Apply, ApplyResult, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, DeletePrefix,
+    Download, EncodedListItem, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem,
+    ListObjects, ListPage, MoveDirectory, MoveObject, Object, Page, PrefixUsage, SetObjectMetadata,
+    StatObject, StreamDownloads, StreamObjects, StreamUsage, Upload, UploadTarget, Usage, Warm, Warmed,
+    gather_pages, page_items, proto,
 };
 
 use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
-use crate::direct::ObjectCalls;
-use crate::pages::gather_pages;
 
 impl Client {
     /// Returns the object at a path.
@@ -30,12 +28,7 @@ impl Client {
     ) -> Result<Object, Error> {
         let (repository, reference) = (repository.clone(), reference.clone());
         let request = StatObject { repository, reference, path: path.clone() };
-        let call = self.read_object(
-            proto::StatObjectRequest::from(request),
-            object_service::STAT_OBJECT,
-            ObjectCalls::stat_object,
-        );
-        answer(call.await?)
+        answer(self.read(proto::StatObjectRequest::from(request), object_service::STAT_OBJECT).await?)
     }
 
     /// Lists a page of objects, ordered by path.
@@ -48,14 +41,9 @@ impl Client {
         answer(self.page_of_objects(request).await?)
     }
 
-    /// Lists a whole page, for a caller that reads each item once and continues with `after`. In the server's process, the items are
-    /// not even encoded.
+    /// Lists a whole page, for a caller that reads each item once and continues with `after`.
     pub async fn list_objects_in_place(&self, mut request: ListObjects) -> Result<ListPage, Error> {
         let client = self.paging_by_name();
-        if let Some(lists) = &self.direct.lists {
-            let call = |request| lists.list_in_place(request);
-            return client.call_direct(request.into(), Call::Read, self.timeouts().call, call).await;
-        }
         let amount = u32::try_from(page_items(request.page_size)).unwrap_or(u32::MAX);
         let mut first_token = request.page_token.take();
         let page = |size, token: Option<String>| {
@@ -67,7 +55,7 @@ impl Client {
     }
 
     async fn page_of_objects(&self, request: ListObjects) -> Result<proto::ListObjectsResponse, Error> {
-        self.read_object(request.into(), object_service::LIST_OBJECTS, ObjectCalls::list_objects).await
+        self.read(request.into(), object_service::LIST_OBJECTS).await
     }
 
     /// Streams all objects from one snapshot, ordered by path.
@@ -126,12 +114,7 @@ impl Client {
     ) -> Result<Upload, Error> {
         let (repository, branch) = (repository.clone(), branch.clone());
         let request = CreateUpload { repository, branch, target, without_headers };
-        let call = self.read_object(
-            proto::CreateUploadRequest::from(request),
-            object_service::CREATE_UPLOAD,
-            ObjectCalls::create_upload,
-        );
-        answer(call.await?)
+        answer(self.read(proto::CreateUploadRequest::from(request), object_service::CREATE_UPLOAD).await?)
     }
 
     /// Creates upload addresses for up to 1,000 objects, in the order of `targets`.
@@ -208,12 +191,9 @@ impl Client {
     ) -> Result<Download, Error> {
         let (repository, reference) = (repository.clone(), reference.clone());
         let request = GetDownloadUrl { repository, reference, path: path.clone() };
-        let call = self.read_object(
-            proto::GetDownloadUrlRequest::from(request),
-            object_service::GET_DOWNLOAD_URL,
-            ObjectCalls::get_download_url,
-        );
-        answer(call.await?)
+        answer(
+            self.read(proto::GetDownloadUrlRequest::from(request), object_service::GET_DOWNLOAD_URL).await?,
+        )
     }
 
     /// Streams the download URLs of all objects under a prefix from one snapshot, ordered by path.

@@ -3,7 +3,7 @@
 use braid_types::{BranchName, Error, RefExpression, RepositoryName, TagName};
 use braid_wire::rpc::ref_service;
 use braid_wire::{
-    Branch, Call, CreateBranch, CreateTag, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag,
+    Branch, CreateBranch, CreateTag, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag,
     HardResetBranch, ListBranches, ListTags, MergeBase, Page, ResetBranch, ResetScope, ResolveRef,
     ResolvedRef, Tag, proto,
 };
@@ -17,14 +17,7 @@ impl Client {
     /// # Errors
     /// `branch_exists`, `ref_name_taken`, `ref_not_found`.
     pub async fn create_branch(&self, request: CreateBranch) -> Result<Branch, Error> {
-        let message = proto::CreateBranchRequest::from(request);
-        done(match &self.direct.refs {
-            Some(refs) if self.is_on_behalf_of_user() => {
-                let (message, timeout) = (self.named(message), self.timeouts().call);
-                self.call_direct(message, Call::Write, timeout, |request| refs.create_branch(request)).await?
-            }
-            _ => self.mutate(message, ref_service::CREATE_BRANCH).await?,
-        })
+        done(self.mutate(proto::CreateBranchRequest::from(request), ref_service::CREATE_BRANCH).await?)
     }
 
     /// Returns a branch.

@@ -19,13 +19,6 @@ impl Warnings {
     pub fn take(&self) -> Vec<String> {
         self.0.lock().drain(..).map(|text| String::from_utf8_lossy(text.as_bytes()).into_owned()).collect()
     }
-
-    /// Moves the warnings to the headers of an HTTP response, as `braid-warning`.
-    pub fn pass_on(&self, headers: &mut HeaderMap) {
-        for warning in self.0.lock().drain(..) {
-            headers.append(WARNING_HEADER, warning);
-        }
-    }
 }
 
 impl Client {

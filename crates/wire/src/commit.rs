@@ -51,11 +51,19 @@ impl CommitBranch {
 
 /// Commits the uncommitted changes of some paths. All others stay uncommitted.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct CommitPaths {
     /// The branch and the commit's text.
     pub commit: CommitBranch,
     /// The paths: `a/` is a directory, and `a` is an object and the directory `a/`.
     pub paths: Vec<PathPrefix>,
+}
+
+impl CommitPaths {
+    /// Limits a commit to the changes at or below `paths`.
+    pub fn new(commit: CommitBranch, paths: Vec<PathPrefix>) -> Self {
+        Self { commit, paths }
+    }
 }
 
 /// Commits a tree as it is.

@@ -10,16 +10,17 @@ mod commit;
 mod commit_set;
 mod conflicts;
 mod diff;
-mod direct_lists;
 mod feed;
 mod field;
 mod fsck;
+mod gather_pages;
 mod gc;
 mod history;
 mod import;
 mod link_each;
 mod list_batch;
 mod list_item;
+mod list_page;
 mod merge;
 mod methods;
 mod multipart;
@@ -34,6 +35,8 @@ mod pull;
 mod reference;
 mod refs_dump;
 mod repository;
+mod request_ids;
+mod retry;
 pub mod rpc;
 mod search;
 mod server;
@@ -69,12 +72,12 @@ pub use conflicts::{
     MergeWithChoices, PickOptions, RevertWithOptions,
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
-pub use direct_lists::{DiffSummary, DirectLists, ListItems, ListPage};
 pub use feed::{
     CreateWebhook, DeleteConsumer, DeleteWebhook, Event, GetWebhookSecret, ListConsumers, ListWebhooks,
     ReadDeadLetters, SetConsumer, Watch, WebhookSecret,
 };
 pub use fsck::{FaultSubject, Fsck, FsckEvent, FsckFault};
+pub use gather_pages::gather_pages;
 pub use gc::{ExportGcRoots, GcExport, GetGcStatus, PauseGc, PlanGc, RestoredCommits, StartGc, UndoGc};
 pub use history::{Blame, BlameLine, ListCommitsContaining, Pack};
 pub use import::{
@@ -84,6 +87,7 @@ pub use import::{
 pub use link_each::{LinkAnswer, encoded_link_bytes};
 pub use list_batch::ListBatch;
 pub use list_item::{EncodedListItem, ListItem, ListItemEncoder, ListItemView};
+pub use list_page::{DiffSummary, DirectLists, ListItems, ListPage};
 pub use merge::{CherryPick, ListMergeConflicts, Merge, MergeConflict, MergeStrategy, Revert};
 pub use methods::methods;
 pub use multipart::{
@@ -112,6 +116,8 @@ pub use repository::{
     CreateRepository, DeleteRepository, DeleteRepositoryData, GetRepository, ListRepositories,
     MeasureRepositoryData, Repository, RepositoryDataProgress,
 };
+pub use request_ids::RequestIds;
+pub use retry::{Retries, RetryPolicy};
 pub use search::{Search, SearchHit, SearchResults};
 pub use server::{Identity, Limits, ServerInfo};
 pub use settings::{

@@ -1,10 +1,6 @@
 //! The methods of the contract with the types of their messages, in one module for each service.
 
-mod checksums;
-
 use std::marker::PhantomData;
-
-pub use checksums::{CopiedData, DirectChecksums};
 
 /// A method that takes an `M` and returns one `A`.
 pub struct Unary<M, A> {

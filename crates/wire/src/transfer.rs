@@ -206,8 +206,7 @@ batch!(Upload = CreateUploadsResponse.uploads);
 batch!(Object = LinkUploadsResponse.objects);
 batch!(Download = StreamDownloadsResponse.downloads);
 
-/// Marks the calls of an upload whose caller writes the data to the object store itself, with the server's
-/// own access. Such an upload gets no URL, and its link is not verified against the store. Because this is a
-/// request extension, it cannot come from another process.
+/// A request extension without effect, for programs that name it.
+#[doc(hidden)]
 #[derive(Debug, Clone, Copy)]
 pub struct DirectUpload;

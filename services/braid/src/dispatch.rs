@@ -9,7 +9,7 @@ use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use axum::{Json, Router};
-use braid_gateway::{Gateway, S3Gateway};
+use braid_gateway::{Gateway, S3Gateway, serves_path};
 use braid_objects::S3Endpoint;
 use futures::future::BoxFuture;
 use serde_json::json;
@@ -19,13 +19,10 @@ use tracing::{Instrument, Span};
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
 
-/// Paths of the REST API, and related paths that its clients use.
-const API: [&str; 3] = ["/api/v1", "/_health", "/openapi.json"];
-
 /// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Destination {
-    /// The REST API.
+    /// One of the gateway's protocols that are chosen by path.
     Api,
     /// The gateway's S3 API.
     S3,
@@ -49,14 +46,14 @@ pub(crate) struct GatewaySlot(Arc<OnceLock<Protocols>>);
 /// The protocols of a gateway.
 #[derive(Clone)]
 struct Protocols {
-    rest: Router,
+    routes: Router,
     s3: S3Gateway,
 }
 
 impl GatewaySlot {
     /// Serves `gateway` from now on.
     pub(crate) fn fill(&self, gateway: &Gateway) {
-        let protocols = Protocols { rest: gateway.rest(), s3: gateway.s3() };
+        let protocols = Protocols { routes: gateway.routes(), s3: gateway.s3() };
         assert!(self.0.set(protocols).is_ok(), "a process has one gateway");
     }
 
@@ -109,7 +106,7 @@ impl Dispatch {
     async fn api(self, request: Request<Body>) -> Response<Body> {
         let Some(slot) = self.gateway else { return StatusCode::NOT_FOUND.into_response() };
         match slot.0.get() {
-            Some(protocols) => answered(protocols.rest.clone().call(request).await),
+            Some(protocols) => answered(protocols.routes.clone().call(request).await),
             None => {
                 let message = json!({ "message": "the server is starting" });
                 (StatusCode::SERVICE_UNAVAILABLE, Json(message)).into_response()
@@ -171,7 +168,7 @@ fn destination(
         Some(signer) if store_key == Some(signer) || !has_gateway => Destination::Store,
         Some(_) => Destination::S3,
         None if by_host() => Destination::S3,
-        None if is_api(uri) => Destination::Api,
+        None if serves_path(uri.path()) => Destination::Api,
         None if uri.path() == "/metrics" => Destination::Meters,
         None => Destination::Store,
     }
@@ -181,13 +178,6 @@ fn destination(
 async fn what_is_counted() -> Response<Body> {
     let Some(page) = metrics::page().await else { return StatusCode::NOT_FOUND.into_response() };
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page).into_response()
-}
-
-fn is_api(uri: &Uri) -> bool {
-    let below = |root: &&str| {
-        uri.path().strip_prefix(*root).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-    };
-    API.iter().any(below)
 }
 
 /// Returns the access key id from a request's AWS signature.
@@ -231,7 +221,7 @@ mod tests {
     async fn a_response_to_head_has_the_length_of_its_body_but_not_the_body() {
         let mut starting = Dispatch::new(Router::new(), None, Some(GatewaySlot::default()));
         let mut ask = |method| {
-            starting.call(Request::builder().method(method).uri(API[0]).body(Body::empty()).unwrap())
+            starting.call(Request::builder().method(method).uri("/api/v1").body(Body::empty()).unwrap())
         };
         let (get, head) = (answered(ask(Method::GET).await), answered(ask(Method::HEAD).await));
         let length = get.body().size_hint().exact().filter(|length| *length > 0).unwrap();

@@ -7,7 +7,6 @@ use std::time::Duration;
 use anyhow::Context;
 use braid_auth::{DerivedKeys, Keys, NewKey, Sessions};
 use braid_cache::{CacheOptions, RangeMemory};
-use braid_client::{Client, ClientConfig};
 use braid_gateway::Gateway;
 use braid_kv::Kv;
 use braid_metadata::{Cluster, Metadata, Parts, Settings};
@@ -112,7 +111,7 @@ impl Server {
             }
             if let Some(slot) = gateway {
                 let session_key = bootstrap.master.derive_all("sessions");
-                slot.fill(&over(&metadata, parts, settings, &session_key, &config)?);
+                slot.fill(&over(&metadata, parts, settings, &session_key, &config));
             }
             anyhow::Ok((keys, first_key, local_cluster, metadata))
         };
@@ -268,20 +267,21 @@ fn over(
     settings: Settings,
     session_key: &DerivedKeys,
     config: &ServerConfig,
-) -> anyhow::Result<Gateway> {
-    let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));
-    let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock)?;
-    let client = client.calling_directly(metadata.direct()).keeping_checksums(metadata.direct());
+) -> Gateway {
     let settings = braid_gateway::Settings {
         version: settings.version,
         storage_kind: settings.storage_kind,
         default_storage_prefix: settings.default_storage_prefix,
         s3_domain: config.s3_domain.clone(),
         encrypts: config.storage.encrypts(),
+        uploads_need_headers: parts.stores.uploads_need_headers(),
     };
-    let Parts { stores, keys, clock, random, .. } = parts;
+    let Parts { keys, clock, random, .. } = parts;
     let sessions = Arc::new(Sessions::new(Arc::clone(&keys), session_key, Arc::clone(&clock)));
-    Ok(Gateway::new(braid_gateway::Parts { client, keys, sessions, stores, clock, random }, settings))
+    Gateway::new(
+        braid_gateway::Parts { service: metadata.service(), keys, sessions, clock, random },
+        settings,
+    )
 }
 
 fn dispatch(

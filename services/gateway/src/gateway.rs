@@ -1,53 +1,20 @@
-//! The gateway, its dependencies and its settings.
+//! The gateway and its protocols.
 
 use std::sync::Arc;
 
 use axum::Router;
-use braid_auth::{Keys, Principal, Sessions};
-use braid_client::Client;
-use braid_objects::Stores;
-use braid_types::{Clock, Random};
 
+use crate::http::Protocol;
 use crate::rest;
 use crate::s3::{self, S3Gateway};
+use crate::shared::{Parts, Settings, Shared};
 
-/// Dependencies of the gateway.
-#[derive(Clone)]
-pub struct Parts {
-    /// Client for the in-process services, which read a [`Principal`] from its extensions.
-    pub client: Client,
-    /// Users and their access keys.
-    pub keys: Arc<Keys>,
-    /// Login sessions.
-    pub sessions: Arc<Sessions>,
-    /// Object stores for the addresses that the services return.
-    pub stores: Arc<dyn Stores>,
-    /// The clock.
-    pub clock: Arc<dyn Clock>,
-    /// Randomness, for request ids.
-    pub random: Arc<dyn Random>,
-}
+/// The protocols that are chosen by the path of a request. S3 is chosen by its signature or its host.
+const PROTOCOLS: [Protocol; 1] = [rest::PROTOCOL];
 
-/// Properties of the installation that are reported to callers.
-#[derive(Debug, Clone)]
-pub struct Settings {
-    /// The version of this program.
-    pub version: String,
-    /// Type of the object store: `s3`, `local` or `memory`.
-    pub storage_kind: String,
-    /// Prefix for repositories created without a storage namespace: a URI that ends in `/`.
-    pub default_storage_prefix: String,
-    /// Domain of the S3 API; a direct subdomain names a bucket. Signed path-style requests work without it.
-    pub s3_domain: Option<String>,
-    /// Whether the object store itself encrypts all data, so that uploads may request encryption.
-    pub encrypts: bool,
-}
-
-impl Settings {
-    /// Returns whether objects are in the local store.
-    pub(crate) fn is_local(&self) -> bool {
-        self.storage_kind != "s3"
-    }
+/// Returns whether one of the gateway's [routes](Gateway::routes) is responsible for `path`.
+pub fn serves_path(path: &str) -> bool {
+    PROTOCOLS.iter().any(|protocol| protocol.serves(path))
 }
 
 /// The gateway. Gateways with the same dependencies are interchangeable.
@@ -56,34 +23,24 @@ pub struct Gateway {
     shared: Arc<Shared>,
 }
 
-/// Shared state of the handlers.
-pub(crate) struct Shared {
-    pub(crate) parts: Parts,
-    pub(crate) settings: Settings,
-}
-
 impl Gateway {
     /// Creates a gateway.
     pub fn new(parts: Parts, settings: Settings) -> Self {
         Self { shared: Arc::new(Shared { parts, settings }) }
     }
 
-    /// Returns lakeFS's REST API: everything under `/api/v1`, and related paths that its clients use.
-    pub fn rest(&self) -> Router {
-        rest::router(&self.shared)
+    /// Returns the routes of all protocols but S3.
+    pub fn routes(&self) -> Router {
+        self.routes_of(&PROTOCOLS)
     }
-}
 
-impl Gateway {
+    pub(crate) fn routes_of(&self, protocols: &[Protocol]) -> Router {
+        let routers = protocols.iter().map(|protocol| (protocol.router)(&self.shared));
+        routers.reduce(Router::merge).unwrap_or_default().with_state(Arc::clone(&self.shared))
+    }
+
     /// Returns the S3 API, whose buckets are repositories.
     pub fn s3(&self) -> S3Gateway {
-        s3::service(&self.shared)
-    }
-}
-
-impl Shared {
-    /// Returns a client that acts for `principal`.
-    pub(crate) fn client_for(&self, principal: &Principal) -> Client {
-        self.parts.client.with_extension(principal.clone())
+        s3::api(&self.shared)
     }
 }

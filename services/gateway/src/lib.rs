@@ -1,15 +1,19 @@
-//! The gateway: the protocols that existing clients speak, over the same services as gRPC.
+//! The gateway: the protocols that existing clients speak, over the same service as gRPC.
 //!
-//! The gateway is stateless. It calls the in-process services through a [`Client`](braid_client::Client), on
-//! behalf of the authenticated user, and streams data between callers and the object store.
+//! The gateway is stateless. It authenticates a request, parses it, calls the
+//! [`Service`](braid_metadata::Service) and renders the response. It holds no object store: data, too, is
+//! reached through the service.
 
-mod data;
-mod fresh;
+mod bound_service;
 mod gateway;
-mod recorded;
+mod http;
 mod rest;
 mod s3;
-mod stored;
+mod shared;
 
-pub use gateway::{Gateway, Parts, Settings};
+#[cfg(test)]
+mod tests;
+
+pub use gateway::{Gateway, serves_path};
 pub use s3::S3Gateway;
+pub use shared::{Parts, Settings};

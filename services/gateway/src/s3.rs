@@ -2,7 +2,7 @@
 //!
 //! A request first passes through the [`front`], which rejects requests that the protocol library would
 //! misinterpret. The library verifies the signature with the user's secret and parses the request. [`LakeS3`]
-//! then calls the services as that user, and streams data between the caller and the object store.
+//! then calls the service as that user.
 //!
 //! Reads accept any ref and see a branch's uncommitted changes. Writes require a branch.
 
@@ -33,12 +33,13 @@ use s3s::S3Request;
 use s3s::service::S3ServiceBuilder;
 
 use braid_auth::Principal;
-use braid_client::{Client, Warnings};
+use braid_metadata::Warnings;
 use braid_objects::protocol::{Encryption, Front};
 
 pub use front::S3Gateway;
 
-use crate::gateway::Shared;
+use crate::bound_service::BoundService;
+use crate::shared::Shared;
 
 /// Handler of S3 requests.
 #[derive(Clone)]
@@ -53,7 +54,7 @@ braid_objects::s3_operations! { LakeS3:
 }
 
 /// Creates the gateway's S3 API.
-pub(crate) fn service(shared: &Arc<Shared>) -> S3Gateway {
+pub(crate) fn api(shared: &Arc<Shared>) -> S3Gateway {
     let mut builder = S3ServiceBuilder::new(LakeS3 { shared: Arc::clone(shared) });
     builder.set_auth(auth::UserKeys::new(Arc::clone(shared)));
     builder.set_access(auth::SignedOnly::new(Arc::clone(shared)));
@@ -68,11 +69,11 @@ pub(crate) fn service(shared: &Arc<Shared>) -> S3Gateway {
 }
 
 impl LakeS3 {
-    /// Returns a client that acts for the request's signer.
-    fn client<T>(&self, request: &S3Request<T>) -> Client {
+    /// Returns the service, bound to the request's signer.
+    fn service<T>(&self, request: &S3Request<T>) -> BoundService {
         let principal =
             request.extensions.get::<Principal>().expect("requests that nobody signed are refused");
         let warnings = request.extensions.get::<Warnings>().expect("every request passes the front");
-        self.shared.client_for(principal).collecting_warnings(warnings)
+        self.shared.service_for(principal.clone(), warnings)
     }
 }

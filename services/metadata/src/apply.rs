@@ -16,7 +16,7 @@ use md5::{Digest, Md5};
 
 use crate::copies::{answered, copying};
 use crate::namespaces::{Location, upload_address_type};
-use crate::service::Core;
+use crate::service::Service;
 use crate::store_error::store_error;
 use crate::uploads::{Checked, PARALLEL_HEADS, check_count, uploaded, write_condition};
 
@@ -30,7 +30,7 @@ enum Known {
     Ready(StagedOperation, Option<RepositoryId>),
 }
 
-impl Core {
+impl Service {
     /// Applies all operations or none. Results are in the order of the operations.
     pub(crate) async fn apply_all(
         &self,

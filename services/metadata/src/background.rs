@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::service::Core;
+use crate::service::Service;
 use crate::{clean_up, flattening};
 
 /// The tasks of one node. They end soon after their token is cancelled.
@@ -14,9 +14,9 @@ pub(crate) struct Background {
 }
 
 /// Starts all background tasks, which run until `stop`.
-pub(crate) fn start(core: &Arc<Core>, stop: &CancellationToken) -> Background {
-    let clean_up = tokio::spawn(clean_up::run(Arc::clone(core), stop.clone()));
-    let flattening = tokio::spawn(flattening::run(Arc::clone(core), stop.clone()));
+pub(crate) fn start(service: &Arc<Service>, stop: &CancellationToken) -> Background {
+    let clean_up = tokio::spawn(clean_up::run(Arc::clone(service), stop.clone()));
+    let flattening = tokio::spawn(flattening::run(Arc::clone(service), stop.clone()));
     Background { tasks: [clean_up, flattening] }
 }
 

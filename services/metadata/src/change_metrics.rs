@@ -113,7 +113,7 @@ mod tests {
     async fn changes_are_counted_when_they_are_asked_for_and_when_they_are_made() {
         let counts = Counts::default();
         let _guard = metrics::set_default_local_recorder(&counts);
-        let Metadata { core, .. } = metadata(&Installation::new(), Settings::default()).await;
+        let Metadata { service, .. } = metadata(&Installation::new(), Settings::default()).await;
         let (lake, main) = (RepositoryName::new("lake").unwrap(), BranchName::new("main").unwrap());
         let by =
             |id: &str| RequestContext { principal: "ada".to_owned(), request: RequestId::new(id).unwrap() };
@@ -122,14 +122,14 @@ mod tests {
             storage_namespace: "s3://lake".to_owned(),
             default_branch: main.clone(),
         };
-        core.catalog.create_repository(create, &by("r1")).await.unwrap();
+        service.catalog.create_repository(create, &by("r1")).await.unwrap();
         let commit =
             CommitRequest { branch: main.clone(), text: CommitText::new("ada", "m"), allow_empty: true };
         for id in ["r2", "r2", "r3"] {
-            core.catalog.commit(&lake, &commit, &by(id)).await.unwrap();
+            service.catalog.commit(&lake, &commit, &by(id)).await.unwrap();
         }
         let nothing = CommitRequest { allow_empty: false, ..commit };
-        core.catalog.commit(&lake, &nothing, &by("r4")).await.unwrap_err();
+        service.catalog.commit(&lake, &nothing, &by("r4")).await.unwrap_err();
         let merge = MergeRequest {
             source: RefExpression::parse("main~1").unwrap(),
             destination: main,
@@ -139,7 +139,7 @@ mod tests {
             squash: false,
             allow_empty: false,
         };
-        core.catalog.merge(&lake, &merge, &by("r5")).await.unwrap_err();
+        service.catalog.merge(&lake, &merge, &by("r5")).await.unwrap_err();
         let expected =
             [(format!("{ASKED} commit"), 3), (format!("{ASKED} merge"), 1), (format!("{MADE} commit"), 2)];
         assert_eq!(*counts.0.lock().unwrap(), BTreeMap::from(expected));

@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::blocking::may_block;
 use crate::imports;
-use crate::service::Core;
+use crate::service::Service;
 
 /// Timeout for releasing leases at shutdown.
 const RELEASE: Duration = Duration::from_secs(2);
@@ -27,28 +27,28 @@ enum Task {
 }
 
 impl Task {
-    fn interval(self, core: &Core) -> Duration {
+    fn interval(self, service: &Service) -> Duration {
         match self {
-            Self::CleanUp => core.settings.clean_up_interval,
-            Self::OldVersions => core.settings.garbage_interval,
-            Self::Imports => core.settings.import_interval,
-            Self::Copies => core.settings.copy_interval,
-            Self::Packs => core.settings.pack_interval,
-            Self::Events => core.settings.event_interval,
-            Self::Webhooks => core.settings.webhook_interval,
+            Self::CleanUp => service.settings.clean_up_interval,
+            Self::OldVersions => service.settings.garbage_interval,
+            Self::Imports => service.settings.import_interval,
+            Self::Copies => service.settings.copy_interval,
+            Self::Packs => service.settings.pack_interval,
+            Self::Events => service.settings.event_interval,
+            Self::Webhooks => service.settings.webhook_interval,
         }
     }
 
-    async fn run(self, core: &Core) {
+    async fn run(self, service: &Service) {
         match self {
-            Self::CleanUp => clean_up(core).await,
-            Self::OldVersions => collect_garbage(core).await,
-            Self::Imports => imports::take_over(core).await,
-            Self::Copies => copy_committed(core).await,
-            Self::Packs => pack_history(core).await,
-            Self::Events => seal_feeds(core).await,
+            Self::CleanUp => clean_up(service).await,
+            Self::OldVersions => collect_garbage(service).await,
+            Self::Imports => imports::take_over(service).await,
+            Self::Copies => copy_committed(service).await,
+            Self::Packs => pack_history(service).await,
+            Self::Events => seal_feeds(service).await,
             Self::Webhooks => {
-                if let Err(error) = core.resume_webhooks().await {
+                if let Err(error) = service.resume_webhooks().await {
                     tracing::warn!(%error, "cannot list webhooks; the next run tries again");
                 }
             }
@@ -57,7 +57,7 @@ impl Task {
 }
 
 /// Runs due tasks periodically until `stop`, then leaves them to the other nodes.
-pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
+pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let each = [
         Task::CleanUp,
         Task::OldVersions,
@@ -67,9 +67,10 @@ pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
         Task::Events,
         Task::Webhooks,
     ];
-    futures::future::join_all(each.map(|task| every(&core, task, &stop))).await;
-    core.webhooks.deliveries.close();
-    let release = async { tokio::join!(core.catalog.release_leases(), core.webhooks.deliveries.wait()).0 };
+    futures::future::join_all(each.map(|task| every(&service, task, &stop))).await;
+    service.webhooks.deliveries.close();
+    let release =
+        async { tokio::join!(service.catalog.release_leases(), service.webhooks.deliveries.wait()).0 };
     match tokio::time::timeout(RELEASE, release).await {
         Ok(Ok(())) => {}
         Ok(Err(error)) => tracing::debug!(%error, "leaving leases to expire"),
@@ -77,12 +78,12 @@ pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
     }
 }
 
-async fn every(core: &Core, task: Task, stop: &CancellationToken) {
+async fn every(service: &Service, task: Task, stop: &CancellationToken) {
     loop {
-        let pause = jittered(task.interval(core), u16::from_be_bytes(core.random.bytes()));
+        let pause = jittered(task.interval(service), u16::from_be_bytes(service.random.bytes()));
         let tick = async {
             tokio::time::sleep(pause).await;
-            may_block(Box::pin(task.run(core))).await;
+            may_block(Box::pin(task.run(service))).await;
         };
         tokio::select! {
             () = stop.cancelled() => return,
@@ -91,16 +92,16 @@ async fn every(core: &Core, task: Task, stop: &CancellationToken) {
     }
 }
 
-async fn clean_up(core: &Core) {
-    core.resume_collections().await;
-    let cleaned = core.catalog.clean_up().await;
+async fn clean_up(service: &Service) {
+    service.resume_collections().await;
+    let cleaned = service.catalog.clean_up().await;
     count("clean_up", cleaned.as_ref().map(Option::is_some));
     match cleaned {
         Ok(Some(report)) => tracing::debug!(?report, "cleaned up"),
         Ok(None) => tracing::trace!("another node is running the clean-up"),
         Err(error) => tracing::warn!(%error, "the clean-up failed; the next run resumes it"),
     }
-    let ended = core.end_old_multiparts().await;
+    let ended = service.end_old_multiparts().await;
     count("old_uploads", ended.as_ref().map(|_| true));
     match ended {
         Ok(uploads) => tracing::debug!(uploads, "aborted old multipart uploads"),
@@ -109,12 +110,12 @@ async fn clean_up(core: &Core) {
 }
 
 /// Makes committed data durable if it exists only in a fast copy.
-async fn copy_committed(core: &Core) {
-    let copied = core.catalog.copy_committed().await;
+async fn copy_committed(service: &Service) {
+    let copied = service.catalog.copy_committed().await;
     count("copies", copied.as_ref().map(Option::is_some));
     match copied {
         Ok(Some(report)) => {
-            let lag = report.oldest.map_or(Duration::ZERO, |oldest| core.clock.now().since(oldest));
+            let lag = report.oldest.map_or(Duration::ZERO, |oldest| service.clock.now().since(oldest));
             metrics::gauge!("express_files_pending").set(report.pending as f64);
             metrics::gauge!("express_copy_lag_seconds").set(lag.as_secs_f64());
             if let Some(error) = report.failure {
@@ -126,24 +127,24 @@ async fn copy_committed(core: &Core) {
     }
 }
 
-async fn pack_history(core: &Core) {
-    let packed = core.catalog.pack_due().await;
+async fn pack_history(service: &Service) {
+    let packed = service.catalog.pack_due().await;
     count("packs", packed.as_ref().copied());
     if let Err(error) = packed {
         tracing::warn!(%error, "history was not packed; the next run resumes packing");
     }
 }
 
-async fn seal_feeds(core: &Core) {
-    let sealed = Box::pin(core.catalog.seal_feeds()).await;
+async fn seal_feeds(service: &Service) {
+    let sealed = Box::pin(service.catalog.seal_feeds()).await;
     count("events", sealed.as_ref().copied());
     if let Err(error) = sealed {
         tracing::warn!(%error, "events were not sealed; the next run resumes sealing");
     }
 }
 
-async fn collect_garbage(core: &Core) {
-    let collected = core.catalog.collect_garbage().await;
+async fn collect_garbage(service: &Service) {
+    let collected = service.catalog.collect_garbage().await;
     count("old_versions", collected.as_ref().copied());
     match collected {
         Ok(true) => tracing::debug!("released old versions"),
@@ -185,7 +186,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn what_was_deleted_goes_within_two_minutes() {
         let installation = Installation::new();
-        let Metadata { core, .. } = metadata(&installation, Settings::default()).await;
+        let Metadata { service, .. } = metadata(&installation, Settings::default()).await;
         let name = RepositoryName::new("lake").unwrap();
         let create = CreateRepository {
             name: name.clone(),
@@ -194,11 +195,11 @@ mod tests {
         };
         let by =
             |id: &str| RequestContext { principal: "ada".to_owned(), request: RequestId::new(id).unwrap() };
-        core.catalog.create_repository(create, &by("r1")).await.unwrap();
-        core.catalog.delete_repository(&name, &by("r2")).await.unwrap();
+        service.catalog.create_repository(create, &by("r1")).await.unwrap();
+        service.catalog.delete_repository(&name, &by("r2")).await.unwrap();
         assert_eq!(commits(&*installation.kv).await, 1);
         let stop = CancellationToken::new();
-        let cleaning = tokio::spawn(run(core, stop.clone()));
+        let cleaning = tokio::spawn(run(service, stop.clone()));
         tokio::time::sleep(Duration::from_secs(120)).await;
         assert_eq!(commits(&*installation.kv).await, 0);
         stop.cancel();

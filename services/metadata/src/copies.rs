@@ -5,13 +5,13 @@ use braid_catalog::{
     StagedOperation,
 };
 use braid_types::{BranchName, Error, RepositoryName};
-use braid_wire::rpc::CopiedData;
 use braid_wire::{Copy, CopyObject, Object, SetObjectMetadata};
 
-use crate::service::Core;
-use crate::uploads::{staged, write_condition};
+use crate::service::Service;
+use crate::service::requests::CopyData;
+use crate::uploads::{check_new_path, staged, write_condition};
 
-impl Core {
+impl Service {
     /// Stages a copy of an object at another path. Both share the data and its modification time.
     pub(crate) async fn copy(&self, asked: CopyObject, by: &RequestContext) -> Result<Object, Error> {
         let CopyObject { repository, reference, source, branch, path, metadata, .. } = asked;
@@ -28,12 +28,9 @@ impl Core {
     }
 
     /// Stages a new object that has the data of another.
-    pub(crate) async fn share_data(
-        &self,
-        asked: CopyObject,
-        copied: CopiedData,
-        by: &RequestContext,
-    ) -> Result<Object, Error> {
+    pub(crate) async fn share_data(&self, request: CopyData, by: &RequestContext) -> Result<Object, Error> {
+        let CopyData { copy: asked, generation, content_type, checksums } = request;
+        check_new_path(&asked.path)?;
         let copy = StagedOperation::CopyData {
             condition: write_condition(
                 &asked.path,
@@ -42,11 +39,11 @@ impl Core {
                 asked.if_generation,
             )?,
             source: CopySource { reference: Some(asked.reference), path: asked.source },
-            generation: copied.generation,
+            generation,
             path: asked.path,
-            content_type: copied.content_type,
+            content_type,
             metadata: asked.metadata.unwrap_or_default().entries,
-            checksums: copied.checksums,
+            checksums,
             mtime: self.clock.now().whole_seconds(),
         };
         self.restage(asked.repository, asked.branch, copy, by).await
@@ -90,6 +87,7 @@ impl Core {
 /// Builds the operation for a copy.
 pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
     let Copy { reference, source, path, metadata, if_absent, if_etag, if_generation } = asked;
+    check_new_path(&path)?;
     let condition = write_condition(&path, if_absent, if_etag.as_deref(), if_generation)?;
     let source = CopySource { reference, path: source };
     let metadata = metadata.map(|metadata| metadata.entries);

@@ -1,10 +1,10 @@
-//! Call deadlines, from `grpc-timeout`.
+//! Call deadlines.
 
 use std::future::pending;
 use std::time::Duration;
 
+use http::HeaderMap;
 use tokio::time::{Instant, sleep_until};
-use tonic::metadata::MetadataMap;
 
 /// Upper bound on the margin subtracted from the caller's timeout, so that the timeout error still arrives in
 /// time. The margin is a twentieth of the timeout.
@@ -15,9 +15,15 @@ const MAX_DEADLINE_MARGIN: Duration = Duration::from_millis(100);
 pub(crate) struct Deadline(Option<Instant>);
 
 impl Deadline {
-    /// Returns the deadline of the call with this metadata, counted from now. A malformed timeout is ignored.
-    pub(crate) fn of(metadata: &MetadataMap) -> Self {
-        let text = metadata.get("grpc-timeout").and_then(|value| value.to_str().ok());
+    pub(crate) const NONE: Self = Self(None);
+
+    pub(crate) fn after(timeout: Duration) -> Self {
+        Self(Instant::now().checked_add(timeout))
+    }
+
+    /// Returns the deadline of the call with these headers, counted from now. A malformed timeout is ignored.
+    pub(crate) fn of(headers: &HeaderMap) -> Self {
+        let text = headers.get("grpc-timeout").and_then(|value| value.to_str().ok());
         let timeout = text.and_then(parse).map(|timeout| timeout - (timeout / 20).min(MAX_DEADLINE_MARGIN));
         Self(timeout.and_then(|timeout| Instant::now().checked_add(timeout)))
     }

@@ -12,7 +12,7 @@ use futures::{Stream, TryStreamExt};
 use crate::convert;
 use crate::inline_copies::InlineCopies;
 use crate::namespaces::Namespaces;
-use crate::service::Core;
+use crate::service::Service;
 use crate::store_error::store_error;
 
 /// Number of URLs signed before the first is sent. Signing is cheap and needs no request.
@@ -26,7 +26,7 @@ pub(crate) struct Downloads {
     copies: Option<InlineCopies>,
 }
 
-impl Core {
+impl Service {
     /// Returns a URL for one object.
     pub(crate) async fn download_url(
         &self,

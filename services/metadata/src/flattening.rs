@@ -9,17 +9,17 @@ use std::time::Duration;
 use braid_catalog::BranchAddress;
 use tokio_util::sync::CancellationToken;
 
-use crate::service::Core;
+use crate::service::Service;
 
 /// Pause after a failure, to relieve the stores.
 const AFTER_FAILURE: Duration = Duration::from_secs(1);
 
 /// Folds the branches that this node has seen, one at a time, until `stop`.
-pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
+pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let fold = async {
         loop {
-            let branch = core.catalog.next_to_flatten().await;
-            flatten(&core, &branch).await;
+            let branch = service.catalog.next_to_flatten().await;
+            flatten(&service, &branch).await;
         }
     };
     tokio::select! {
@@ -28,9 +28,9 @@ pub(crate) async fn run(core: Arc<Core>, stop: CancellationToken) {
     }
 }
 
-async fn flatten(core: &Core, at: &BranchAddress) {
+async fn flatten(service: &Service, at: &BranchAddress) {
     let BranchAddress { repository, branch } = at;
-    let folded = core.catalog.fold_if_needed(repository, branch).await;
+    let folded = service.catalog.fold_if_needed(repository, branch).await;
     let result = match folded {
         Ok(true) => "folded",
         Ok(false) => "needless",

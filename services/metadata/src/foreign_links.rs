@@ -7,12 +7,13 @@ use braid_catalog::{ImportSource, RequestContext, StagedOperation};
 use braid_types::{AddressType, Code, Entry, Error};
 use braid_wire::{LinkObject, Object};
 
-use crate::service::Core;
-use crate::uploads::{mismatch, staged, write_condition};
+use crate::service::Service;
+use crate::uploads::{check_new_path, mismatch, staged, write_condition};
 
-impl Core {
+impl Service {
     /// Stages an object from another bucket, or from elsewhere in the repository's bucket.
-    pub(crate) async fn link_object(&self, asked: LinkObject, by: &RequestContext) -> Result<Object, Error> {
+    pub(crate) async fn link_foreign(&self, asked: LinkObject, by: &RequestContext) -> Result<Object, Error> {
+        check_new_path(&asked.path)?;
         let record = self.catalog.writable_repository(&asked.repository).await?;
         let (path, uri) = (asked.path, asked.physical_address);
         let condition = write_condition(&path, asked.if_absent, asked.if_etag.as_deref(), None)?;

@@ -8,11 +8,11 @@ use braid_wire::{ExportGcRoots, GcExport};
 
 use crate::blocking::may_block;
 use crate::clean_up::count;
-use crate::service::Core;
+use crate::service::Service;
 use crate::store_error::store_error;
 use crate::uploads::whole_address;
 
-impl Core {
+impl Service {
     /// Runs a collection until it ends or the process stops, in which case another process resumes it.
     pub(crate) fn spawn_collection(&self, repository: RepositoryName) {
         let (catalog, store) = (self.catalog.clone(), Arc::clone(&self.namespaces));
@@ -31,9 +31,7 @@ impl Core {
                 tracing::warn!(%repository, %error, "garbage collection was interrupted; will resume later");
             }
         };
-        tokio::spawn(
-            self.calls.shutdown().draining.clone().run_until_cancelled_owned(may_block(Box::pin(run))),
-        );
+        tokio::spawn(self.shutdown.draining.clone().run_until_cancelled_owned(may_block(Box::pin(run))));
     }
 
     /// Takes over the collections whose process has stopped.

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::clean_up::count;
 use crate::namespaces::{Namespaces, parse, split_address};
-use crate::service::Core;
+use crate::service::Service;
 use crate::store_error::store_error;
 
 /// Number of imports that a node runs concurrently.
@@ -62,16 +62,16 @@ impl Imports {
 }
 
 /// Takes over abandoned imports, up to this node's capacity.
-pub(crate) async fn take_over(core: &Core) {
-    if core.imports.places.available_permits() == 0 {
+pub(crate) async fn take_over(service: &Service) {
+    if service.imports.places.available_permits() == 0 {
         return;
     }
-    let waiting = core.catalog.imports_to_run().await;
+    let waiting = service.catalog.imports_to_run().await;
     count("imports", waiting.as_ref().map(|_| true));
     match waiting {
         Ok(imports) => {
             for (repository, id) in imports.into_iter().take(AT_ONCE) {
-                core.imports.spawn(repository, id, core.calls.shutdown().draining.clone());
+                service.imports.spawn(repository, id, service.shutdown.draining.clone());
             }
         }
         Err(error) => tracing::warn!(%error, "cannot list imports; the next run tries again"),

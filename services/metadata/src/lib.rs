@@ -1,18 +1,16 @@
-//! The metadata service: Braid's gRPC contract over the catalog.
+//! The metadata service: one typed [`Service`] over the catalog, and gRPC over that.
 
 mod address;
 mod apply;
-mod authentication;
 mod background;
-mod batch_responses;
 mod blocking;
-mod call_handler;
 mod caller;
 mod change_metrics;
 mod clean_up;
 mod cluster;
 mod convert;
 mod copies;
+mod data;
 mod deadline;
 mod downloads;
 mod events;
@@ -20,18 +18,19 @@ mod flattening;
 mod folder_files;
 mod foreign_links;
 mod gc;
+mod grpc;
 mod imports;
-mod in_process;
 mod inline_copies;
 mod intent;
 mod list_options;
 mod metadata;
 mod multipart;
 mod namespaces;
+mod outcome;
 mod own_objects;
 mod part_workers;
+mod permissions;
 mod refs_dump;
-mod serve;
 mod service;
 mod store_error;
 mod stored_items;
@@ -39,14 +38,21 @@ mod stream;
 mod uploads;
 mod webhooks;
 mod weight;
-mod wrong_port;
 
 #[cfg(test)]
 mod tests;
 
 pub use braid_catalog::Settings as CatalogSettings;
+pub use caller::{Caller, Warnings};
 pub use cluster::Cluster;
-pub use in_process::InProcess;
+pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Staging, TreeFile};
+pub use grpc::{InProcess, ServeError};
 pub use metadata::{Metadata, Parts, Settings, TlsIdentity};
 pub use part_workers::PartComputer;
-pub use serve::ServeError;
+pub use permissions::{Action, AllowAll, Permission, Policy, Resource};
+pub use service::requests::{
+    BeginUpload, CopyData, GetServerInfo, ListCoordinators, ListDownloads, ListWorkers, ReadTreeFile,
+    UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+};
+pub use service::{ListedDownload, Reply, Service};
+pub use stream::{Batches, Messages};

@@ -1,11 +1,10 @@
-//! Work that a caller of a list or a diff can do without, as its headers say.
+//! Work that a caller of a list or a diff can do without.
 
 use braid_catalog::{Changed, DiffRequest, PageRequest, StoredListings};
 use braid_types::RepositoryName;
-use braid_wire::{self as wire, proto};
-use tonic::Request;
+use braid_wire as wire;
 
-use crate::caller::Caller;
+use crate::caller::{Caller, MessageSize};
 use crate::convert;
 use crate::stored_items::StoredItems;
 
@@ -14,17 +13,13 @@ use crate::stored_items::StoredItems;
 pub(crate) struct ListOptions {
     omits_generations: bool,
     pages_by_name: bool,
-    pub(crate) caller: Caller,
+    pub(crate) message_size: MessageSize,
 }
 
 impl ListOptions {
-    pub(crate) fn of<W>(request: &Request<W>) -> Self {
-        let has = |header| request.metadata().contains_key(header);
-        Self {
-            omits_generations: has(proto::OMIT_GENERATIONS),
-            pages_by_name: has(proto::PAGE_BY_NAME),
-            caller: Caller::of(request),
-        }
+    pub(crate) fn of(caller: &Caller) -> Self {
+        let Caller { omits_generations, pages_by_name, .. } = *caller;
+        Self { omits_generations, pages_by_name, message_size: caller.message_size() }
     }
 
     pub(crate) fn page_request(self, size: Option<u32>, token: Option<String>) -> PageRequest {

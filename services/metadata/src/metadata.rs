@@ -10,9 +10,9 @@ use braid_catalog::{Catalog, Components};
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
 use braid_types::{Clock, Code, Error, Random};
+use braid_wire::RequestIds;
 
 use crate::address::Addresses;
-use crate::call_handler::CallHandler;
 use crate::change_metrics::ChangeMetrics;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
@@ -20,7 +20,9 @@ use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
 use crate::namespaces::Namespaces;
 use crate::part_workers::RemoteParts;
-use crate::service::Core;
+use crate::permissions::{AllowAll, Policy};
+use crate::service::Service;
+use crate::service::call::Shutdown;
 use crate::webhooks::WebhookSender;
 
 /// Dependencies of the service.
@@ -85,6 +87,8 @@ pub struct Settings {
     pub drain: Duration,
     /// TLS identity of the server; without it, connections are not encrypted.
     pub tls: Option<TlsIdentity>,
+    /// Decides who may do what.
+    pub policy: Arc<dyn Policy>,
     /// Settings of the catalog.
     pub catalog: braid_catalog::Settings,
 }
@@ -109,6 +113,7 @@ impl Default for Settings {
             webhook_hosts: Vec::new(),
             drain: Duration::from_secs(30),
             tls: None,
+            policy: Arc::new(AllowAll),
             catalog: braid_catalog::Settings::default(),
         }
     }
@@ -131,7 +136,7 @@ impl fmt::Debug for TlsIdentity {
 
 /// The metadata service. Nodes with the same dependencies are interchangeable.
 pub struct Metadata {
-    pub(crate) core: Arc<Core>,
+    pub(crate) service: Arc<Service>,
     pub(crate) keys: Arc<Keys>,
 }
 
@@ -150,7 +155,7 @@ impl Metadata {
         ));
         let intents = Intents::new(parts.intent_key);
         let namespaces = Arc::new(Namespaces::new(
-            parts.stores,
+            Arc::clone(&parts.stores),
             parts.range_memory,
             parts.workers.clone(),
             parts.keys.installation(),
@@ -168,7 +173,7 @@ impl Metadata {
             catalog = catalog.with_part_workers(Arc::new(RemoteParts(workers)));
         }
         let catalog = catalog.with_hooks(vec![Arc::new(ChangeMetrics)]);
-        let core = Core {
+        let service = Service {
             keys: Arc::clone(&parts.keys),
             imports: Imports::new(catalog.clone(), namespaces.clone()),
             cluster: parts.cluster,
@@ -179,17 +184,24 @@ impl Metadata {
             inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),
             addresses: Addresses::new(Arc::clone(&parts.random)),
             default_prefix,
-            calls: CallHandler::new(Arc::clone(&parts.random)),
+            stores: parts.stores,
+            shutdown: Shutdown::default(),
+            request_ids: RequestIds::default(),
             clock: parts.clock,
             random: parts.random,
             settings,
         };
-        Ok(Self { core: Arc::new(core), keys: parts.keys })
+        Ok(Self { service: Arc::new(service), keys: parts.keys })
+    }
+
+    /// Returns the service, for the protocols of this process.
+    pub fn service(&self) -> Arc<Service> {
+        Arc::clone(&self.service)
     }
 
     /// Returns the service's catalog, for other services in this process.
     pub fn catalog(&self) -> &Catalog {
-        &self.core.catalog
+        &self.service.catalog
     }
 }
 

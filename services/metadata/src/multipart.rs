@@ -15,9 +15,9 @@ use braid_wire::{
 use bytes::Bytes;
 
 use crate::namespaces::{Location, upload_address_type};
-use crate::service::Core;
+use crate::service::Service;
 use crate::store_error::store_error;
-use crate::uploads::{check_count, staged, whole_address, write_condition};
+use crate::uploads::{check_count, check_new_path, staged, whole_address, write_condition};
 
 /// An upload and the location of its parts.
 struct Found {
@@ -27,13 +27,14 @@ struct Found {
     record: UploadRecord,
 }
 
-impl Core {
+impl Service {
     /// Creates an upload in the object store, then in the catalog.
     pub(crate) async fn create_multipart(
         &self,
         asked: CreateMultipartUpload,
         checksums: Bytes,
     ) -> Result<MultipartUpload, Error> {
+        check_new_path(&asked.path)?;
         let repository = self.catalog.check_upload(&asked.repository, &asked.branch).await?;
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let record = UploadRecord {
@@ -141,7 +142,7 @@ impl Core {
         Ok(MultipartUploads { uploads, more })
     }
 
-    pub(crate) async fn presign_parts(&self, asked: PresignParts) -> Result<Vec<PartUpload>, Error> {
+    pub(crate) async fn part_urls(&self, asked: PresignParts) -> Result<Vec<PartUpload>, Error> {
         check_count("parts", asked.parts.len(), limits::PAGE_ITEMS)?;
         let found = self.under_way(asked.upload).await?;
         let mut uploads = Vec::with_capacity(asked.parts.len());

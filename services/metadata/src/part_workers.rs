@@ -47,6 +47,6 @@ impl PartComputer {
 impl Metadata {
     /// Returns a computer of tree parts that uses this service's stores.
     pub fn part_computer(&self) -> PartComputer {
-        PartComputer(self.core.catalog.clone())
+        PartComputer(self.service.catalog.clone())
     }
 }

@@ -1,11 +1,14 @@
-//! The handlers: convert, call, convert.
+//! The service behind every protocol: one method for each request.
+//!
+//! Each method takes the [`Caller`](crate::Caller), and passes its request through [`call`], which checks the
+//! permissions that the request states.
 
 mod attributes;
 mod auth;
+pub(crate) mod call;
 mod cluster;
 mod commits;
-mod direct_checksums;
-mod direct_lists;
+mod data;
 mod feed;
 mod gc;
 mod history;
@@ -15,6 +18,7 @@ mod objects;
 mod pulls;
 mod references;
 mod repositories;
+pub(crate) mod requests;
 mod search;
 mod server;
 mod settings;
@@ -23,12 +27,15 @@ use std::sync::Arc;
 
 use braid_auth::Keys;
 use braid_catalog::{Catalog, ListRequest, Listing};
-use braid_objects::StorageUri;
+use braid_objects::{StorageUri, Stores};
 use braid_types::{Clock, Error, Random, RefExpression, RepositoryName};
+use braid_wire::RequestIds;
 use futures::{Stream, TryStreamExt, stream};
 
+pub use self::call::Reply;
+use self::call::Shutdown;
+pub use self::data::ListedDownload;
 use crate::address::Addresses;
-use crate::call_handler::CallHandler;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
 use crate::inline_copies::InlineCopies;
@@ -41,8 +48,9 @@ use crate::webhooks::WebhookSender;
 /// Number of items read from a listing at once.
 const READ_ITEMS: usize = 500;
 
-/// Shared state of the handlers.
-pub(crate) struct Core {
+/// All that callers can ask of a node. gRPC, REST and S3 parse a request, call its method here, and render the
+/// response.
+pub struct Service {
     pub(crate) catalog: Catalog,
     pub(crate) keys: Arc<Keys>,
     pub(crate) namespaces: Arc<Namespaces>,
@@ -53,13 +61,15 @@ pub(crate) struct Core {
     pub(crate) inline_copies: InlineCopies,
     pub(crate) addresses: Addresses,
     pub(crate) default_prefix: StorageUri,
-    pub(crate) calls: CallHandler,
+    pub(crate) stores: Arc<dyn Stores>,
+    pub(crate) shutdown: Shutdown,
+    pub(crate) request_ids: RequestIds,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) random: Arc<dyn Random>,
     pub(crate) settings: Settings,
 }
 
-impl Core {
+impl Service {
     /// Streams the items of a listing, from one snapshot.
     pub(crate) async fn listed(
         &self,

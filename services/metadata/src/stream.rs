@@ -4,22 +4,22 @@
 //! disconnects, the stream and its reads are dropped.
 
 use std::future::Future;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
 use braid_types::Error;
 use braid_wire::{Call, Page};
 use futures::future::{Either, OptionFuture, select};
+use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, stream};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
-use tonic::Status;
 use tracing::{Instrument, Span};
 
-use crate::call_handler::{interrupted, report, stopping, too_late};
-use crate::caller::Caller;
+use crate::caller::MessageSize;
 use crate::deadline::Deadline;
+use crate::outcome::{interrupted, report, stopping, too_late};
 use crate::weight::Weigh;
 
 /// Maximum number of items in one message.
@@ -31,22 +31,25 @@ pub(crate) const MESSAGE_BYTES: usize = 1 << 20;
 /// Time that a message waits for more items once it has one.
 const LINGER: Duration = Duration::from_millis(50);
 
-/// The response stream of a call.
-pub(crate) type Answers<B> = Pin<Box<dyn Stream<Item = Result<B, Status>> + Send>>;
+/// A streamed response. It ends after its first error.
+pub type Messages<M> = BoxStream<'static, Result<M, Error>>;
 
-/// Returns how many of the first items fit into a page for `caller`; at least one, if there are any.
-pub(crate) fn fitting<I: Weigh>(items: &[I], caller: Caller) -> usize {
+/// A streamed response whose items come in batches, none of them empty.
+pub type Batches<I> = Messages<Vec<I>>;
+
+/// Returns how many of the first items fit into a page of this size; at least one, if there are any.
+pub(crate) fn fitting<I: Weigh>(items: &[I], size: MessageSize) -> usize {
     let mut weight = 0;
     let first_beyond = items.iter().position(|item| {
         weight += item.weight();
-        weight > caller.page_bytes()
+        weight > size.page_bytes()
     });
     first_beyond.map_or(items.len(), |count| count.max(1))
 }
 
 /// Returns a page from `read`, shorter than requested if it would be too large.
 pub(crate) async fn size_limited_page<I, F>(
-    caller: Caller,
+    size: MessageSize,
     mut request: PageRequest,
     read: impl Fn(PageRequest) -> F,
 ) -> Result<Page<I>, Error>
@@ -56,7 +59,7 @@ where
 {
     loop {
         let page = read(request.clone()).await?;
-        request.size = fitting(&page.items, caller);
+        request.size = fitting(&page.items, size);
         if request.size == page.items.len() {
             return Ok(page);
         }
@@ -78,20 +81,15 @@ where
     stream::try_unfold(source, next)
 }
 
-/// Converts `batches` into a stream of messages.
-pub(crate) fn answers<I, B>(
-    batches: impl Stream<Item = Result<I, Error>> + Send + 'static,
+/// Ends a stream at the deadline or at shutdown, and records its result in `span`.
+pub(crate) fn limited<I: Send + 'static>(
+    mut batches: Messages<I>,
     kind: Call,
     deadline: Deadline,
     draining: CancellationToken,
     span: Span,
-) -> Answers<B>
-where
-    I: Send + 'static,
-    B: From<I> + Send + 'static,
-{
+) -> Messages<I> {
     Box::pin(async_stream::stream! {
-        let mut batches = pin!(batches);
         loop {
             let next = next_batch(&mut batches, kind, deadline, &draining).instrument(span.clone()).await;
             match next {
@@ -99,9 +97,10 @@ where
                     span.record("code", "ok");
                     return;
                 }
-                Some(Ok(batch)) => yield Ok(B::from(batch)),
+                Some(Ok(batch)) => yield Ok(batch),
                 Some(Err(error)) => {
-                    yield Err(report(&span, &error));
+                    report(&span, &error);
+                    yield Err(error);
                     return;
                 }
             }
@@ -220,27 +219,20 @@ mod tests {
     async fn a_stream_ends_when_the_service_does() {
         let draining = CancellationToken::new();
         let items = stream::iter([Ok(Item(1))]).chain(stream::pending());
-        let deadline = Deadline::of(&tonic::metadata::MetadataMap::new());
-        let mut answers: Answers<Item> =
-            answers(batches(items), Call::Read, deadline, draining.clone(), Span::none());
-        assert_eq!(answers.next().await.unwrap().unwrap(), Item(1));
+        let mut answers =
+            limited(batches(items).boxed(), Call::Read, Deadline::NONE, draining.clone(), Span::none());
+        assert_eq!(answers.next().await.unwrap().unwrap(), [Item(1)]);
         draining.cancel();
-        assert_eq!(answers.next().await.unwrap().unwrap_err().code(), tonic::Code::Unavailable);
+        assert_eq!(answers.next().await.unwrap().unwrap_err().code(), Code::Unavailable);
         assert!(answers.next().await.is_none());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_stream_ends_at_its_deadline() {
-        let mut metadata = tonic::metadata::MetadataMap::new();
-        metadata.insert("grpc-timeout", "3S".parse().unwrap());
-        let items = stream::pending::<Result<Item, Error>>();
-        let mut answers: Answers<Item> = answers(
-            batches(items),
-            Call::Read,
-            Deadline::of(&metadata),
-            CancellationToken::new(),
-            Span::none(),
-        );
-        assert_eq!(answers.next().await.unwrap().unwrap_err().code(), tonic::Code::DeadlineExceeded);
+        let (items, deadline) =
+            (stream::pending::<Result<Item, Error>>(), Deadline::after(Duration::from_secs(3)));
+        let mut answers =
+            limited(items.boxed(), Call::Read, deadline, CancellationToken::new(), Span::none());
+        assert_eq!(answers.next().await.unwrap().unwrap_err().code(), Code::DeadlineExceeded);
     }
 }

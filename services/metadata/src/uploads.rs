@@ -6,15 +6,14 @@ use std::sync::Arc;
 use braid_catalog::{Condition, RepositoryRecord, RequestContext, StagedChange, StagedOperation};
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits};
-use braid_wire::{DirectUpload, Link, LinkUpload, Object, Upload, UploadTarget};
+use braid_wire::{Link, LinkUpload, Object, Upload, UploadTarget};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
-use tonic::Request;
 
 use crate::intent::{Intent, Place};
 use crate::namespaces::{Location, Namespace, upload_address_type};
-use crate::service::Core;
+use crate::service::Service;
 use crate::store_error::store_error;
 
 /// Maximum number of concurrent HEAD requests to the object store for one call.
@@ -27,14 +26,8 @@ pub(crate) enum Route {
     Url,
     /// By a URL that requires no headers.
     BareUrl,
-    /// By this process: see [`DirectUpload`].
+    /// By this process, which needs no URL and has seen the data.
     Direct,
-}
-
-impl Route {
-    pub(crate) fn of<W>(request: &Request<W>) -> Self {
-        if request.extensions().get::<DirectUpload>().is_some() { Self::Direct } else { Self::Url }
-    }
 }
 
 /// A link with a verified intent.
@@ -53,9 +46,9 @@ enum Data {
     Inline(Time),
 }
 
-impl Core {
+impl Service {
     /// Returns upload addresses, in the order of `targets`. Stages nothing.
-    pub(crate) async fn create_uploads(
+    pub(crate) async fn new_uploads(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
@@ -74,14 +67,14 @@ impl Core {
             uploads.push(
                 match accepts_inline && target.size.is_some_and(|size| record.options.is_inline(size)) {
                     true => self.inline_upload(target.path),
-                    false => self.create_upload(&record, branch, &namespace, target, route).await?,
+                    false => self.new_upload(&record, branch, &namespace, target, route).await?,
                 },
             );
         }
         Ok(uploads)
     }
 
-    async fn create_upload(
+    async fn new_upload(
         &self,
         repository: &RepositoryRecord,
         branch: &BranchName,
@@ -154,6 +147,7 @@ impl Core {
     }
 
     fn check_target(&self, target: &UploadTarget) -> Result<(), Error> {
+        check_new_path(&target.path)?;
         let path = target.path.as_str();
         let over = |what: &str, is: u64, most: u64| {
             let message = format!("{what} of '{path}' is {is} bytes; the limit is {most}");
@@ -170,31 +164,29 @@ impl Core {
     }
 
     /// Stages uploads in one transaction: all or none. Results are in the order of `links`.
-    pub(crate) async fn link_uploads(
+    pub(crate) async fn link_all(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
         links: Vec<Link>,
-        route: Route,
         by: &RequestContext,
     ) -> Result<Vec<Object>, Error> {
         check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
         let (record, checked) = self.check_links(repository, branch, links).await?;
-        self.stage_links(&record, branch, checked, route, by).await
+        self.stage_links(&record, branch, checked, Route::Url, by).await
     }
 
-    /// Stages one upload with the checksums of its data.
-    pub(crate) async fn link_upload_with(
+    /// Stages data that this process has written, with its checksums.
+    pub(crate) async fn link_written(
         &self,
         asked: LinkUpload,
         checksums: Bytes,
-        route: Route,
         by: &RequestContext,
     ) -> Result<Object, Error> {
         let (record, mut checked) =
             self.check_links(&asked.repository, &asked.branch, vec![asked.link]).await?;
         checked[0].checksums = checksums;
-        Ok(self.stage_links(&record, &asked.branch, checked, route, by).await?.remove(0))
+        Ok(self.stage_links(&record, &asked.branch, checked, Route::Direct, by).await?.remove(0))
     }
 
     async fn stage_links(
@@ -223,7 +215,7 @@ impl Core {
     }
 
     /// Stages uploads independently. Results are in the same order.
-    pub(crate) async fn link_each(
+    pub(crate) async fn link_apart(
         &self,
         asked: Vec<Result<(LinkUpload, RequestContext), Error>>,
     ) -> Vec<Result<Object, Error>> {
@@ -282,6 +274,7 @@ impl Core {
         branch: &BranchName,
         link: Link,
     ) -> Result<Checked, Error> {
+        check_new_path(&link.path)?;
         let (address, data, expires) = match inline::data(&link.intent) {
             Some(data) => {
                 check_inline(repository, &link, &data)?;
@@ -434,6 +427,11 @@ pub(crate) fn staged(operation: StagedOperation, namespace: &str) -> Option<Obje
 
 pub(crate) fn whole_address(namespace: &str, address: &str) -> String {
     upload_address_type(address).resolve(namespace, address).concat()
+}
+
+/// Refuses a path that is too long for a new object. Existing objects may have longer ones.
+pub(crate) fn check_new_path(path: &ObjectPath) -> Result<(), Error> {
+    ObjectPath::new(path.as_str()).map(drop)
 }
 
 pub(crate) fn check_count(what: &str, count: usize, most: usize) -> Result<(), Error> {

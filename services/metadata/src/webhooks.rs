@@ -12,11 +12,11 @@ use braid_wire::ReadDeadLetters;
 use futures::{Stream, TryFutureExt};
 
 use self::delivery::Delivery;
-use crate::service::Core;
+use crate::service::Service;
 
 pub(crate) use sender::WebhookSender;
 
-impl Core {
+impl Service {
     /// Delivers a webhook in the background, unless another process does, or this one may not reach its host.
     pub(crate) fn spawn_delivery(&self, handle: WebhookHandle) {
         if self.webhooks.check(&handle.webhook.url).is_err() {
@@ -24,7 +24,7 @@ impl Core {
         }
         let (repository, webhook) = (handle.repository.name.clone(), handle.webhook.name.clone());
         let delivery = Delivery::new(handle, Arc::clone(&self.webhooks), Arc::clone(&self.random))
-            .run(self.catalog.clone(), self.calls.shutdown().draining.clone());
+            .run(self.catalog.clone(), self.shutdown.draining.clone());
         let delivery = Box::pin(delivery).map_err(move |error| {
             if !is_deleted(&error) {
                 tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it resumes in a minute");

@@ -66,7 +66,7 @@ async fn responses_of_grpc_and_rest_have_the_warning_in_a_header() {
     join_all(paths.iter().map(|at| Box::pin(client.upload(&repository, &main, at, &body, &options)))).await;
     assert!(matches!(&warnings.take()[..], [only] if only.contains(WARNING)));
     let commit = CommitBranch::new(lake(), branch("main"), "all but the hooks");
-    client.commit_paths(CommitPaths { commit, paths: vec![PathPrefix::new("a").unwrap()] }).await.unwrap();
+    client.commit_paths(CommitPaths::new(commit, vec![PathPrefix::new("a").unwrap()])).await.unwrap();
     assert!(warnings.take().is_empty() && listing(&client, "main@").await.into_keys().eq(["a"]));
 
     for (below, body, is_warned) in [

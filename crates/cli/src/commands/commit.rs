@@ -123,7 +123,7 @@ impl Commit {
                 let commit = CommitBranch { repository, branch, message, metadata, allow_empty, date };
                 match paths.is_empty() {
                     true => session.client.commit(commit).await?,
-                    false => session.client.commit_paths(CommitPaths { commit, paths }).await?,
+                    false => session.client.commit_paths(CommitPaths::new(commit, paths)).await?,
                 }
             }
         };

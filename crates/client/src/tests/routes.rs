@@ -265,9 +265,9 @@ async fn commits() {
             repository: repository(), branch: branch(), message: "m".into(), metadata: metadata.clone(),
             allow_empty: false, date: None,
         });
-        "CommitService/CommitPaths" <- client.commit_paths(CommitPaths {
-            commit: CommitBranch::new(repository(), branch(), "m"), paths: vec![prefix.clone()],
-        });
+        "CommitService/CommitPaths" <- client.commit_paths(CommitPaths::new(
+            CommitBranch::new(repository(), branch(), "m"), vec![prefix.clone()],
+        ));
         "CommitService/CommitTree" <- client.commit_tree(CommitTree {
             repository: repository(), branch: branch(), metarange_id: MetarangeId::from_bytes([1; 32]),
             message: "m".into(), metadata: metadata.clone(), date: None,

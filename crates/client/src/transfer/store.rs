@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use braid_types::{Code, Error, Time};
+use braid_wire::Retries;
 use http::{HeaderMap, StatusCode};
 use reqwest::{Certificate, Client, ClientBuilder, RequestBuilder, Response, redirect};
 use tokio::time::timeout;
@@ -11,7 +12,6 @@ use tracing::{Instrument, debug_span};
 
 use crate::client::Client as BraidClient;
 use crate::config::ClientConfig;
-use crate::retry::Retries;
 use crate::transfer::proxy::proxies;
 
 /// Maximum number of bytes read from an error response. S3's are shorter.

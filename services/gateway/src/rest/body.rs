@@ -5,8 +5,8 @@ use axum::extract::{FromRequest, Request};
 use http::StatusCode;
 use serde::de::DeserializeOwned;
 
-use super::BODY_BYTES;
 use super::error::ApiError;
+use crate::http::BODY_BYTES;
 
 /// A JSON body, regardless of its `Content-Type`: not all clients set it.
 pub(crate) struct JsonBody<T>(pub(crate) T);

@@ -2,8 +2,11 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::{CreateBranch, ListBranches, ResetScope};
+use braid_metadata::Service;
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryName};
+use braid_wire::{
+    CreateBranch, DeleteBranch, GetBranch, HardResetBranch, ListBranches, ResetBranch, ResetScope,
+};
 use http::StatusCode;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -12,12 +15,12 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
 use super::route::Names;
 use super::view::{Listed, RefList, RefView};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -33,7 +36,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, body = RefList), Reading),
 )]
 async fn list(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     query: Query,
 ) -> Result<Json<RefList>, ApiError> {
@@ -46,7 +49,7 @@ async fn list(
         after,
         include_hidden: query.flag("show_hidden")?,
     };
-    let page = caller.client.list_branches(request).await?;
+    let page = service.call(Service::list_branches, request).await?;
     let branches = page.items.into_iter().map(RefView::from).collect();
     Ok(Json(Listed::new(branches, page.next_page_token.is_some(), |branch: &RefView| branch.id.clone())))
 }
@@ -65,7 +68,7 @@ struct BranchCreation {
     request_body = BranchCreation, responses((status = 201, body = String), Writing, (status = 409)),
 )]
 async fn create(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<BranchCreation>,
 ) -> Result<(StatusCode, String), ApiError> {
@@ -75,7 +78,7 @@ async fn create(
         source: RefExpression::parse(&asked.source)?,
         hidden: asked.hidden,
     };
-    let made = caller.client.create_branch(request).await?;
+    let made = service.call(Service::create_branch, request).await?;
     Ok((StatusCode::CREATED, made.commit_id.to_hex()))
 }
 
@@ -85,10 +88,10 @@ async fn create(
     responses((status = 200, body = RefView), Reading),
 )]
 async fn one(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, branch)): Names<(RepositoryName, BranchName)>,
 ) -> Result<Json<RefView>, ApiError> {
-    Ok(Json(caller.client.get_branch(&repository, &branch).await?.into()))
+    Ok(Json(service.call(Service::get_branch, GetBranch { repository, branch }).await?.into()))
 }
 
 /// Delete a branch.
@@ -97,10 +100,10 @@ async fn one(
     params(("force" = Option<bool>, Query)), responses((status = 204), Writing),
 )]
 async fn delete(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, branch)): Names<(RepositoryName, BranchName)>,
 ) -> Result<StatusCode, ApiError> {
-    caller.client.delete_branch(&repository, &branch).await?;
+    service.call(Service::delete_branch, DeleteBranch { repository, branch }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -127,7 +130,7 @@ enum ResetKind {
     request_body = ResetCreation, responses((status = 204), Writing),
 )]
 async fn reset(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, branch)): Names<(RepositoryName, BranchName)>,
     JsonBody(asked): JsonBody<ResetCreation>,
 ) -> Result<StatusCode, ApiError> {
@@ -136,7 +139,7 @@ async fn reset(
         ResetKind::Object => ResetScope::Path(ObjectPath::existing(asked.path)?),
         ResetKind::CommonPrefix => ResetScope::Prefix(PathPrefix::new(asked.path)?),
     };
-    caller.client.reset_branch(&repository, &branch, scope).await?;
+    service.call(Service::reset_branch, ResetBranch { repository, branch, scope }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -146,11 +149,11 @@ async fn reset(
     params(("ref" = String, Query), ("force" = Option<bool>, Query)), responses((status = 204), Writing),
 )]
 async fn hard_reset(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, branch)): Names<(RepositoryName, BranchName)>,
     query: Query,
 ) -> Result<StatusCode, ApiError> {
     let to = RefExpression::parse(query.required("ref")?)?;
-    caller.client.hard_reset_branch(&repository, &branch, &to).await?;
+    service.call(Service::hard_reset_branch, HardResetBranch { repository, branch, reference: to }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

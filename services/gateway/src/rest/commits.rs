@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::{CommitBranch, CommitTree, Log};
+use braid_metadata::Service;
 use braid_types::{CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Time};
+use braid_wire::{CommitBranch, CommitTree, GetCommit, Log};
 use futures::{StreamExt, TryStreamExt};
 use http::StatusCode;
 use serde::Deserialize;
@@ -15,13 +16,13 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::names::{branch_on, ref_at};
 use super::openapi::{Reading, Writing};
 use super::query::Query;
 use super::route::Segments;
 use super::view::{CommitList, CommitView, Listed};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(commit)).routes(routes!(one)).routes(routes!(log))
@@ -44,7 +45,7 @@ struct CommitCreation {
     responses((status = 201, body = CommitView), Writing, (status = 409)),
 )]
 async fn commit(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     JsonBody(asked): JsonBody<CommitCreation>,
@@ -55,11 +56,11 @@ async fn commit(
     let made = match query.parsed("source_metarange")? {
         Some(metarange_id) => {
             let request = CommitTree { repository, branch, metarange_id, message, metadata, date };
-            caller.client.commit_tree(request).await?
+            service.call(Service::commit_tree, request).await?
         }
         None => {
             let request = CommitBranch { repository, branch, message, metadata, allow_empty, date };
-            caller.client.commit(request).await?
+            service.call(Service::commit, request).await?
         }
     };
     Ok((StatusCode::CREATED, Json(made.into())))
@@ -71,11 +72,11 @@ async fn commit(
     responses((status = 200, body = CommitView), Reading),
 )]
 async fn one(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
 ) -> Result<Json<CommitView>, ApiError> {
     let (repository, reference) = ref_at(segments)?;
-    Ok(Json(caller.client.get_commit(&repository, &reference).await?.into()))
+    Ok(Json(service.call(Service::get_commit, GetCommit { repository, reference }).await?.into()))
 }
 
 /// List commits, newest first.
@@ -90,14 +91,14 @@ async fn one(
     responses((status = 200, body = CommitList), Reading),
 )]
 async fn log(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<CommitList>, ApiError> {
     let (repository, reference) = ref_at(segments)?;
     let amount = query.amount()?;
     let request = Log {
-        after: after(&caller, &repository, &query).await?,
+        after: after(&service, &repository, &query).await?,
         repository,
         reference,
         limit: Some(amount + 1),
@@ -109,7 +110,8 @@ async fn log(
     };
     // Clients that set `limit` want only the first page, but keep reading while more are reported.
     let first_only = query.flag("limit")?;
-    let found: Vec<_> = caller.client.log(request).take(amount as usize + 1).try_collect().await?;
+    let found: Vec<_> =
+        service.stream(Service::log, request).await?.take(amount as usize + 1).try_collect().await?;
     let more = found.len() > amount as usize && !first_only;
     let shown = found.into_iter().take(amount as usize).map(CommitView::from).collect();
     Ok(Json(Listed::new(shown, more, |commit: &CommitView| commit.id.clone())))
@@ -126,7 +128,7 @@ fn time(text: &str) -> Result<Time, ApiError> {
 
 /// Resolves the commit that the page begins after: the last id of the previous page, or any other ref.
 async fn after(
-    caller: &Caller,
+    service: &BoundService,
     repository: &RepositoryName,
     query: &Query,
 ) -> Result<Option<CommitId>, ApiError> {
@@ -134,5 +136,13 @@ async fn after(
     if let Ok(id) = text.parse() {
         return Ok(Some(id));
     }
-    Ok(Some(caller.client.get_commit(repository, &RefExpression::parse(text)?).await?.id))
+    Ok(Some(
+        service
+            .call(
+                Service::get_commit,
+                GetCommit { repository: repository.clone(), reference: RefExpression::parse(text)? },
+            )
+            .await?
+            .id,
+    ))
 }

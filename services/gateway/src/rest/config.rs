@@ -1,14 +1,17 @@
 //! The installation's configuration, as reported to callers.
 
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{Extension, State};
+use braid_metadata::{GetServerInfo, Service};
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
+use super::error::ApiError;
 use super::openapi::Reading;
+use crate::bound_service::BoundService;
 
 /// The version reported to clients: the newest lakeFS version whose behaviour is followed.
 pub(crate) const API_VERSION: &str = "1.84.0";
@@ -29,14 +32,18 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     get, path = "/config", operation_id = "getConfig",
     responses((status = 200, body = Config), Reading),
 )]
-async fn config(State(app): State<App>) -> Json<Config> {
-    Json(Config {
+async fn config(
+    State(app): State<App>,
+    Extension(service): Extension<BoundService>,
+) -> Result<Json<Config>, ApiError> {
+    service.call(Service::get_server_info, GetServerInfo).await?;
+    Ok(Json(Config {
         version_config: version(&app),
         storage_config: storage(&app),
         storage_config_list: [],
         ui_config: Empty {},
         capabilities_config: Empty {},
-    })
+    }))
 }
 
 /// Get the server version.
@@ -44,8 +51,12 @@ async fn config(State(app): State<App>) -> Json<Config> {
     get, path = "/config/version", operation_id = "getVersionConfig",
     responses((status = 200, body = Version), Reading),
 )]
-async fn version_config(State(app): State<App>) -> Json<Version> {
-    Json(version(&app))
+async fn version_config(
+    State(app): State<App>,
+    Extension(service): Extension<BoundService>,
+) -> Result<Json<Version>, ApiError> {
+    service.call(Service::get_server_info, GetServerInfo).await?;
+    Ok(Json(version(&app)))
 }
 
 /// Get the storage configuration.
@@ -53,8 +64,12 @@ async fn version_config(State(app): State<App>) -> Json<Version> {
     get, path = "/config/storage", operation_id = "getStorageConfig",
     responses((status = 200, body = Storage), Reading),
 )]
-async fn storage_config(State(app): State<App>) -> Json<Storage> {
-    Json(storage(&app))
+async fn storage_config(
+    State(app): State<App>,
+    Extension(service): Extension<BoundService>,
+) -> Result<Json<Storage>, ApiError> {
+    service.call(Service::get_server_info, GetServerInfo).await?;
+    Ok(Json(storage(&app)))
 }
 
 /// Get the minimum retention of unreferenced objects.
@@ -62,8 +77,11 @@ async fn storage_config(State(app): State<App>) -> Json<Storage> {
     get, path = "/config/garbage-collection", operation_id = "getGarbageCollectionConfig",
     responses((status = 200, body = Collection), Reading),
 )]
-async fn collection_config() -> Json<Collection> {
-    Json(Collection { grace_period: GRACE_SECONDS })
+async fn collection_config(
+    Extension(service): Extension<BoundService>,
+) -> Result<Json<Collection>, ApiError> {
+    service.call(Service::get_server_info, GetServerInfo).await?;
+    Ok(Json(Collection { grace_period: GRACE_SECONDS }))
 }
 
 #[derive(Serialize, ToSchema)]
@@ -120,7 +138,7 @@ fn storage(app: &App) -> Storage {
     let settings = &app.settings;
     let local = settings.is_local();
     // lakeFS's clients send no headers with a presigned upload.
-    let presigns = !app.parts.stores.uploads_need_headers();
+    let presigns = !app.settings.uploads_need_headers;
     Storage {
         blockstore_type: if local { "local" } else { "s3" },
         blockstore_namespace_example: format!("{}example", settings.default_storage_prefix),

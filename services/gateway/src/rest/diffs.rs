@@ -1,21 +1,22 @@
 //! Diffs.
 
 use axum::extract::Extension;
-use braid_client::{DiffMode, ListDiff, gather_pages};
+use braid_metadata::Service;
 use braid_types::{BranchName, RefExpression, RepositoryName};
+use braid_wire::{DiffMode, GetBranch, ListDiff, gather_pages};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::names::{PathsQuery, branch_on};
 use super::openapi::Reading;
 use super::query::Query;
 use super::route::Segments;
 use super::view::{DiffList, DiffView, Listed};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(staged)).routes(routes!(between))
@@ -27,16 +28,18 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     params(PathsQuery), responses((status = 200, body = DiffList), Reading),
 )]
 async fn staged(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<DiffList, ApiError> {
     let (repository, branch) = branch_on(segments)?;
     // An unknown name must be reported as a missing branch.
-    caller.client.get_branch(&repository, &branch).await?;
+    service
+        .call(Service::get_branch, GetBranch { repository: repository.clone(), branch: branch.clone() })
+        .await?;
     let (left, right) = (of(&branch, '@')?, of(&branch, '$')?);
     let sides = Sides { repository, left, right, mode: DiffMode::TwoDot };
-    let (changes, more) = page(&caller, sides, query.paths()?, false).await?;
+    let (changes, more) = page(&service, sides, query.paths()?, false).await?;
     Ok(list(changes.into_iter().map(DiffView::into_staged).collect(), more))
 }
 
@@ -60,7 +63,7 @@ enum DiffType {
     responses((status = 200, body = DiffList), Reading),
 )]
 async fn between(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, left, right)): Segments<(String, String, String)>,
     query: Query,
 ) -> Result<DiffList, ApiError> {
@@ -72,7 +75,7 @@ async fn between(
     };
     let right_stats = query.flag("include_right_stats")?;
     let (differences, more) =
-        page(&caller, Sides { repository, left, right, mode }, query.paths()?, right_stats).await?;
+        page(&service, Sides { repository, left, right, mode }, query.paths()?, right_stats).await?;
     Ok(list(differences, more))
 }
 
@@ -90,7 +93,7 @@ struct Sides {
 
 /// Returns a page of differences, and whether more follow.
 async fn page(
-    caller: &Caller,
+    service: &BoundService,
     sides: Sides,
     paths: PathsQuery,
     right_stats: bool,
@@ -108,14 +111,16 @@ async fn page(
         page_size: None,
         page_token: None,
     };
-    let client = &caller.client.without_generations().paging_by_name();
+    let service = &service.for_listing();
     let page = |size, page_token| ListDiff { page_size: Some(size), page_token, ..request.clone() };
     Ok(if right_stats {
-        let (found, more) = gather_pages(amount, |size, token| client.list_diff(page(size, token))).await?;
+        let (found, more) =
+            gather_pages(amount, |size, token| service.call(Service::list_diff, page(size, token))).await?;
         (found.into_iter().map(DiffView::with_right).collect(), more)
     } else {
         let (found, more) =
-            gather_pages(amount, |size, token| client.list_diff_summaries(page(size, token))).await?;
+            gather_pages(amount, |size, token| service.call(Service::list_diff_summaries, page(size, token)))
+                .await?;
         (found.into_iter().map(DiffView::of).collect(), more)
     })
 }

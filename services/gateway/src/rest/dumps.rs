@@ -2,8 +2,9 @@
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_client::{DumpEvent, RefsManifest, RestoreEvent, RestoreRefs};
+use braid_metadata::Service;
 use braid_types::{Error, MetarangeId, RepositoryName, Time};
+use braid_wire::{DumpEvent, DumpRefs, GetRepository, RefsManifest, RestoreEvent, RestoreRefs};
 use futures::TryStreamExt;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -13,12 +14,12 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::{ApiError, Message};
 use super::openapi::{Reading, Writing, again};
 use super::query::Query;
 use super::route::Segments;
 use super::tasks::{Task, TaskResult};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -94,10 +95,10 @@ struct TaskStatus {
     responses((status = 201, body = Refs), Reading),
 )]
 async fn dump_now(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
 ) -> Result<(StatusCode, Json<Refs>), ApiError> {
-    let refs = dumped(&caller, &RepositoryName::new(repository)?).await?;
+    let refs = dumped(&service, &RepositoryName::new(repository)?).await?;
     Ok((StatusCode::CREATED, Json(refs)))
 }
 
@@ -108,17 +109,17 @@ async fn dump_now(
 )]
 async fn dump(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
 ) -> Result<(StatusCode, Json<Task>), ApiError> {
     let repository = RepositoryName::new(repository)?;
-    caller.client.get_repository(&repository).await?;
-    let ended = dumped(&caller, &repository).await;
+    service.call(Service::get_repository, GetRepository { repository: repository.clone() }).await?;
+    let ended = dumped(&service, &repository).await;
     Ok(submitted(&app, ended.map(Some)))
 }
 
-async fn dumped(caller: &Caller, repository: &RepositoryName) -> Result<Refs, ApiError> {
-    let mut events = caller.client.dump_refs(repository);
+async fn dumped(service: &BoundService, repository: &RepositoryName) -> Result<Refs, ApiError> {
+    let mut events = service.stream(Service::dump_refs, DumpRefs { repository: repository.clone() }).await?;
     while let Some(event) = events.try_next().await? {
         if let DumpEvent::Done(dumped) = event {
             return Ok(dumped.manifest.into());
@@ -133,11 +134,11 @@ async fn dumped(caller: &Caller, repository: &RepositoryName) -> Result<Refs, Ap
     request_body = Refs, responses((status = 200), Writing, (status = 409)),
 )]
 async fn restore_now(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
     JsonBody(refs): JsonBody<Refs>,
 ) -> Result<StatusCode, ApiError> {
-    restored(&caller, RepositoryName::new(repository)?, refs.manifest()?).await?;
+    restored(&service, RepositoryName::new(repository)?, refs.manifest()?).await?;
     Ok(StatusCode::OK)
 }
 
@@ -148,18 +149,18 @@ async fn restore_now(
 )]
 async fn restore(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
     JsonBody(refs): JsonBody<Refs>,
 ) -> Result<(StatusCode, Json<Task>), ApiError> {
     let (repository, manifest) = (RepositoryName::new(repository)?, refs.manifest()?);
-    caller.client.get_repository(&repository).await?;
-    let ended = restored(&caller, repository, manifest).await;
+    service.call(Service::get_repository, GetRepository { repository: repository.clone() }).await?;
+    let ended = restored(&service, repository, manifest).await;
     Ok(submitted(&app, ended.map(|()| None)))
 }
 
 async fn restored(
-    caller: &Caller,
+    service: &BoundService,
     repository: RepositoryName,
     manifest: RefsManifest,
 ) -> Result<(), ApiError> {
@@ -170,7 +171,7 @@ async fn restored(
         default_branch: None,
         take_over: false,
     };
-    let mut events = caller.client.restore_refs(request);
+    let mut events = service.stream(Service::restore_refs, request).await?;
     while let Some(event) = events.try_next().await? {
         if let RestoreEvent::Done(_) = event {
             return Ok(());
@@ -195,11 +196,13 @@ fn submitted(app: &App, ended: Result<Option<Refs>, ApiError>) -> (StatusCode, J
     responses((status = 200, body = TaskStatus), Reading),
 )]
 async fn status(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
     query: Query,
 ) -> Result<Json<TaskStatus>, ApiError> {
-    caller.client.get_repository(&RepositoryName::new(repository)?).await?;
+    service
+        .call(Service::get_repository, GetRepository { repository: RepositoryName::new(repository)? })
+        .await?;
     let id = query.required("task_id")?;
     let done = Done::parse(id)?;
     Ok(Json(TaskStatus {

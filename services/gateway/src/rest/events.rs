@@ -5,8 +5,9 @@ use std::convert::Infallible;
 use axum::extract::Extension;
 use axum::response::sse::{self, Sse};
 use axum::response::{IntoResponse, Response};
-use braid_client::{Event, Watch, cloud_event};
+use braid_metadata::Service;
 use braid_types::{Error, EventFilter, EventKind, RepositoryName};
+use braid_wire::{Event, Watch, cloud_event};
 use futures::{StreamExt, TryStreamExt, stream};
 use http::HeaderMap;
 use serde_json::json;
@@ -14,9 +15,9 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::query::Query;
+use crate::bound_service::BoundService;
 use crate::rest::openapi::Reading;
 use crate::rest::route::Names;
 
@@ -40,7 +41,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, content_type = "text/event-stream", body = String), Reading),
 )]
 async fn watch(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     query: Query,
     headers: HeaderMap,
@@ -55,13 +56,9 @@ async fn watch(
         list_branches: query.flag("list_branches")?,
     };
     let until_now = query.flag("until_now")?;
-    let mut events = caller.client.watch(Watch {
-        repository: repository.clone(),
-        filter: Some(filter),
-        from,
-        consumer: None,
-        until_now,
-    });
+    let request =
+        Watch { repository: repository.clone(), filter: Some(filter), from, consumer: None, until_now };
+    let mut events = service.stream(Service::watch, request).await?;
     // An error arrives instead of the first event, and sets the response status.
     let first = events.try_next().await?;
     let mut has_failed = false;

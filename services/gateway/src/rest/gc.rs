@@ -2,8 +2,9 @@
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_client::{ExportGcRoots, GcExport};
+use braid_metadata::Service;
 use braid_types::RepositoryName;
+use braid_wire::{ExportGcRoots, GcExport, GetRepository};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -11,12 +12,12 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::Query;
 use super::route::Names;
 use super::tasks::{Task, TaskResult};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -53,9 +54,9 @@ struct Uncommitted {
     gc_uncommitted_location: String,
 }
 
-async fn export_commits(caller: &Caller, repository: RepositoryName) -> Result<Commits, ApiError> {
+async fn export_commits(service: &BoundService, repository: RepositoryName) -> Result<Commits, ApiError> {
     let GcExport { run_id, location, url } =
-        caller.client.export_gc_roots(ExportGcRoots { repository, uncommitted: false }).await?;
+        service.call(Service::export_gc_roots, ExportGcRoots { repository, uncommitted: false }).await?;
     let (folder, _) = location.rsplit_once("commits/").unwrap_or_default();
     Ok(Commits {
         run_id,
@@ -71,10 +72,10 @@ async fn export_commits(caller: &Caller, repository: RepositoryName) -> Result<C
     responses((status = 201, body = Commits), Writing),
 )]
 async fn commits(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<(StatusCode, Json<Commits>), ApiError> {
-    Ok((StatusCode::CREATED, Json(export_commits(&caller, repository).await?)))
+    Ok((StatusCode::CREATED, Json(export_commits(&service, repository).await?)))
 }
 
 /// Write a list of the retained commits; responds when done.
@@ -84,10 +85,10 @@ async fn commits(
 )]
 async fn commits_task(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<(StatusCode, Json<Task>), ApiError> {
-    let result = export_commits(&caller, repository).await?;
+    let result = export_commits(&service, repository).await?;
     let done = Status {
         task_id: String::new(),
         completed: true,
@@ -103,7 +104,12 @@ async fn commits_task(
     operation_id = "prepareGarbageCollectionCommitsStatus",
     params(("id" = String, Query, description = "The task's id.")), responses((status = 200, body = Status), Reading),
 )]
-async fn status(query: Query) -> Result<Json<Status>, ApiError> {
+async fn status(
+    Extension(service): Extension<BoundService>,
+    Names(repository): Names<RepositoryName>,
+    query: Query,
+) -> Result<Json<Status>, ApiError> {
+    service.call(Service::get_repository, GetRepository { repository }).await?;
     let id = query.required("id")?;
     Ok(Json(Status { task_id: id.to_owned(), ..Status::parse(id)? }))
 }
@@ -114,10 +120,11 @@ async fn status(query: Query) -> Result<Json<Status>, ApiError> {
     responses((status = 201, body = Uncommitted), Writing),
 )]
 async fn uncommitted(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<(StatusCode, Json<Uncommitted>), ApiError> {
-    let export = caller.client.export_gc_roots(ExportGcRoots { repository, uncommitted: true }).await?;
+    let export =
+        service.call(Service::export_gc_roots, ExportGcRoots { repository, uncommitted: true }).await?;
     let gc_uncommitted_location = export.location.trim_end_matches(&export.run_id).to_owned();
     Ok((StatusCode::CREATED, Json(Uncommitted { run_id: export.run_id, gc_uncommitted_location })))
 }

@@ -4,8 +4,12 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_client::{Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport};
+use braid_metadata::Service;
 use braid_types::{BranchName, ImportId, RefExpression, RepositoryName};
+use braid_wire::{
+    CancelImport, GetCommit, GetImport, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus,
+    StartImport,
+};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -14,13 +18,13 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::{ApiError, Message};
 use super::names::branch_on;
 use super::openapi::{Reading, Writing};
 use super::query::Query;
 use super::route::Segments;
 use super::view::CommitView;
+use crate::bound_service::BoundService;
 
 /// Default commit message.
 const MESSAGE: &str = "Import objects";
@@ -81,7 +85,7 @@ struct Started {
 )]
 async fn start(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     JsonBody(asked): JsonBody<ImportCreation>,
 ) -> Result<(StatusCode, Json<Started>), ApiError> {
@@ -93,13 +97,13 @@ async fn start(
     let commit = Some(ImportCommit { message, metadata: commit.metadata.unwrap_or_default() });
     let start = StartImport { repository, branch, sources, commit };
     let import = if allow_empty { start.allowing_empty() } else { start.into() };
-    let started = caller.client.start_import(import).await?;
+    let started = service.call(Service::start_import, import).await?;
     Ok((StatusCode::ACCEPTED, Json(Started { id: started.id.to_hex() })))
 }
 
 impl Place {
     /// Converts to an import source. A destination directory may lack its trailing slash.
-    fn source(self, settings: &crate::gateway::Settings) -> ImportSource {
+    fn source(self, settings: &crate::shared::Settings) -> ImportSource {
         let Self { kind, path, mut destination } = self;
         let uri = settings.address(&path);
         let kind = match kind {
@@ -139,16 +143,16 @@ struct Status {
     params(("id" = String, Query)), responses((status = 200, body = Status), Reading),
 )]
 async fn status(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<Status>, ApiError> {
-    let (repository, import) = find(&caller, segments, &query).await?;
+    let (repository, import) = find(&service, segments, &query).await?;
     let commit = match import.commit_id {
         None => None,
         Some(id) => {
             let reference = RefExpression::parse(&id.to_hex())?;
-            Some(caller.client.get_commit(&repository, &reference).await?.into())
+            Some(service.call(Service::get_commit, GetCommit { repository, reference }).await?.into())
         }
     };
     let error = match import.status {
@@ -172,25 +176,25 @@ async fn status(
     params(("id" = String, Query)), responses((status = 204), Reading, (status = 409)),
 )]
 async fn cancel(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<StatusCode, ApiError> {
-    let (repository, import) = find(&caller, segments, &query).await?;
-    caller.client.cancel_import(&repository, import.id).await?;
+    let (repository, import) = find(&service, segments, &query).await?;
+    service.call(Service::cancel_import, CancelImport { repository, id: import.id }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Finds the branch's import that the query names.
 async fn find(
-    caller: &Caller,
+    service: &BoundService,
     segments: (String, String),
     query: &Query,
 ) -> Result<(RepositoryName, Import), ApiError> {
     let (repository, branch) = branch_on(segments)?;
     let text = query.required("id")?;
     let id: ImportId = text.parse().map_err(|_| not_found(text, &branch))?;
-    let found = caller.client.get_import(&repository, id).await?;
+    let found = service.call(Service::get_import, GetImport { repository: repository.clone(), id }).await?;
     if found.branch != branch {
         return Err(not_found(text, &branch));
     }

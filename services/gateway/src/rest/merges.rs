@@ -6,8 +6,12 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
-use braid_client::{CherryPick, Merge, MergeStrategy, Revert};
+use braid_metadata::Service;
 use braid_types::{BranchName, Code, Error, RefExpression, RepositoryName};
+use braid_wire::{
+    CherryPick, CherryPickWithOptions, FindMergeBase, Merge, MergeStrategy, MergeWithChoices, PickOptions,
+    Revert, RevertWithOptions,
+};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -17,12 +21,12 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::{self, JsonBody};
-use super::caller::Caller;
 use super::error::ApiError;
 use super::names::branch_on;
 use super::openapi::{Reading, Writing};
 use super::route::Segments;
 use super::view::{CommitView, MergeResult};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(base, merge)).routes(routes!(revert)).routes(routes!(cherry_pick))
@@ -52,7 +56,7 @@ struct Merging {
     ),
 )]
 async fn merge(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, source, destination)): Segments<(String, String, String)>,
     body: Bytes,
 ) -> Result<Response, ApiError> {
@@ -67,7 +71,7 @@ async fn merge(
         squash: asked.squash_merge,
         allow_empty: asked.allow_empty,
     };
-    match caller.client.merge(request).await {
+    match service.call(Service::merge, MergeWithChoices { merge: request, choices: Vec::new() }).await {
         Ok(commit) => Ok(Json(MergeResult { reference: commit.id.to_hex() }).into_response()),
         Err(error) => refused(error),
     }
@@ -110,12 +114,14 @@ struct FindMergeBaseResult {
     responses((status = 200, body = FindMergeBaseResult), Reading),
 )]
 async fn base(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, source, destination)): Segments<(String, String, String)>,
 ) -> Result<Json<FindMergeBaseResult>, ApiError> {
     let repository = RepositoryName::new(repository)?;
     let (source, destination) = (RefExpression::parse(&source)?, RefExpression::parse(&destination)?);
-    let found = caller.client.find_merge_base(&repository, &source, &destination).await?;
+    let found = service
+        .call(Service::find_merge_base, FindMergeBase { repository, left: source, right: destination })
+        .await?;
     Ok(Json(FindMergeBaseResult {
         source_commit_id: found.left_commit_id.to_hex(),
         destination_commit_id: found.right_commit_id.to_hex(),
@@ -164,7 +170,7 @@ impl CherryPickCreation {
     request_body = RevertCreation, responses((status = 204), Writing, (status = 409)),
 )]
 async fn revert(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     JsonBody(RevertCreation { picked: asked, allow_empty }): JsonBody<RevertCreation>,
 ) -> Result<StatusCode, ApiError> {
@@ -180,7 +186,15 @@ async fn revert(
         message: overrides.message.filter(|message| !message.is_empty()),
         metadata: overrides.metadata.unwrap_or_default(),
     };
-    caller.client.revert(request).await?;
+    service
+        .call(
+            Service::revert,
+            RevertWithOptions {
+                revert: request,
+                options: PickOptions { allow_empty, ..PickOptions::default() },
+            },
+        )
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -191,7 +205,7 @@ async fn revert(
     responses((status = 201, body = CommitView), Writing, (status = 409)),
 )]
 async fn cherry_pick(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     JsonBody(asked): JsonBody<CherryPickCreation>,
 ) -> Result<(StatusCode, Json<CommitView>), ApiError> {
@@ -206,9 +220,12 @@ async fn cherry_pick(
         message: overrides.message.filter(|message| !message.is_empty()),
         metadata: overrides.metadata.unwrap_or_default(),
     };
-    let picked = caller.client.cherry_pick(request).await.map_err(|error| match error.code() {
-        Code::ParentRequired => ApiError::bad_request(error.message()),
-        _ => error.into(),
-    })?;
+    let picked = service
+        .call(Service::cherry_pick, CherryPickWithOptions { pick: request, options: PickOptions::default() })
+        .await
+        .map_err(|error| match error.code() {
+            Code::ParentRequired => ApiError::bad_request(error.message()),
+            _ => error.into(),
+        })?;
     Ok((StatusCode::CREATED, Json(picked.into())))
 }

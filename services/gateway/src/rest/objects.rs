@@ -15,7 +15,6 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
-pub(crate) use upload::{target, unconditional};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()

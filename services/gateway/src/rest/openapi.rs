@@ -26,9 +26,9 @@ use utoipa::{PartialSchema, ToSchema};
 pub(crate) use answers::{Data, Reading, Writing};
 pub(crate) use operations::{again, operations};
 
-use super::caller::SESSION_COOKIE;
 use super::config::API_VERSION;
 use super::error::Message;
+use crate::http::SESSION_COOKIE;
 use complete::{Access, completed};
 
 /// Builds the whole description from the public and the authenticated operations.

@@ -2,11 +2,12 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::{
-    CreatePullRequest, ListPullRequests, MergePullRequest, MergeStrategy, PullRequestFilter,
-    PullRequestStatus, UpdatePullRequest,
-};
+use braid_metadata::Service;
 use braid_types::{BranchName, PullId, RepositoryName};
+use braid_wire::{
+    CreatePullRequest, GetPullRequest, ListPullRequests, MergePullRequest, MergePullRequestWithChoices,
+    MergeStrategy, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
+};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -15,12 +16,12 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
 use super::route::Names;
 use super::view::{Listed, MergeResult, PullList, PullView};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, update)).routes(routes!(merge))
@@ -33,7 +34,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, body = PullList), Reading),
 )]
 async fn list(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     query: Query,
 ) -> Result<Json<PullList>, ApiError> {
@@ -41,7 +42,7 @@ async fn list(
     let filter = query.word::<Shown>("status")?.unwrap_or_default().into();
     let request =
         ListPullRequests { repository, filter, prefix, after, page_size: Some(amount), page_token: None };
-    let page = caller.client.list_pull_requests(request).await?;
+    let page = service.call(Service::list_pull_requests, request).await?;
     let pulls = page.items.into_iter().map(PullView::from).collect();
     Ok(Json(Listed::new(pulls, page.next_page_token.is_some(), |pull: &PullView| pull.id.clone())))
 }
@@ -87,7 +88,7 @@ struct PullRequestCreationResponse {
     responses((status = 201, body = PullRequestCreationResponse), Writing),
 )]
 async fn create(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<PullRequestCreation>,
 ) -> Result<(StatusCode, Json<PullRequestCreationResponse>), ApiError> {
@@ -98,7 +99,7 @@ async fn create(
         source: BranchName::new(asked.source_branch)?,
         destination: BranchName::new(asked.destination_branch)?,
     };
-    let made = caller.client.create_pull_request(request).await?;
+    let made = service.call(Service::create_pull_request, request).await?;
     Ok((StatusCode::CREATED, Json(PullRequestCreationResponse { id: made.id.to_string() })))
 }
 
@@ -108,10 +109,10 @@ async fn create(
     responses((status = 200, body = PullView), Reading),
 )]
 async fn one(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, id)): Names<(RepositoryName, PullId)>,
 ) -> Result<Json<PullView>, ApiError> {
-    Ok(Json(caller.client.get_pull_request(&repository, id).await?.into()))
+    Ok(Json(service.call(Service::get_pull_request, GetPullRequest { repository, id }).await?.into()))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -145,14 +146,14 @@ impl From<NewStatus> for PullRequestStatus {
     request_body = Update, responses((status = 204), Writing),
 )]
 async fn update(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, id)): Names<(RepositoryName, PullId)>,
     JsonBody(asked): JsonBody<Update>,
 ) -> Result<StatusCode, ApiError> {
     let status = asked.status.map(Into::into);
     let request =
         UpdatePullRequest { repository, id, title: asked.title, description: asked.description, status };
-    caller.client.update_pull_request(request).await?;
+    service.call(Service::update_pull_request, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -164,7 +165,7 @@ async fn update(
     responses((status = 200, body = MergeResult), Writing, (status = 409)),
 )]
 async fn merge(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names((repository, id)): Names<(RepositoryName, PullId)>,
 ) -> Result<Json<MergeResult>, ApiError> {
     let request = MergePullRequest {
@@ -175,7 +176,12 @@ async fn merge(
         metadata: [].into(),
         squash: false,
     };
-    let merged = caller.client.merge_pull_request(request).await?;
+    let merged = service
+        .call(
+            Service::merge_pull_request,
+            MergePullRequestWithChoices { merge: request, choices: Vec::new() },
+        )
+        .await?;
     let reference = merged.merged_commit_id.map(|id| id.to_hex()).unwrap_or_default();
     Ok(Json(MergeResult { reference }))
 }

@@ -2,8 +2,11 @@
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_client::{CreateRepository, ListRepositories, Repository};
+use braid_metadata::Service;
 use braid_types::{BranchName, RepositoryName};
+use braid_wire::{
+    CreateRepository, DeleteRepository, GetRepository, ListRepositories, Repository, SetReadOnly,
+};
 use http::StatusCode;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -12,13 +15,13 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
 use super::route::Segments;
 use super::samples;
 use super::view::{Listed, RepositoryList, RepositoryView};
+use crate::bound_service::BoundService;
 
 /// lakeFS's scheme for namespaces in the local store.
 const LOCAL_SCHEME: &str = "local://";
@@ -33,7 +36,10 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     params(PageQuery, ("search" = Option<String>, Query)),
     responses((status = 200, body = RepositoryList), Reading),
 )]
-async fn list(Extension(caller): Extension<Caller>, query: Query) -> Result<Json<RepositoryList>, ApiError> {
+async fn list(
+    Extension(service): Extension<BoundService>,
+    query: Query,
+) -> Result<Json<RepositoryList>, ApiError> {
     let PageQuery { prefix, after, amount } = query.page()?;
     let search = query.text("search")?.unwrap_or_default();
     let mut found: Vec<Repository> = Vec::new();
@@ -45,7 +51,7 @@ async fn list(Extension(caller): Extension<Caller>, query: Query) -> Result<Json
     };
     let wanted = amount as usize + 1;
     loop {
-        let page = caller.client.list_repositories(request.clone()).await?;
+        let page = service.call(Service::list_repositories, request.clone()).await?;
         found.extend(page.items.into_iter().filter(|item| item.name.as_str().contains(search)));
         request.page_token = page.next_page_token;
         if found.len() >= wanted || request.page_token.is_none() {
@@ -80,7 +86,7 @@ struct RepositoryCreation {
 )]
 async fn create(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     JsonBody(asked): JsonBody<RepositoryCreation>,
 ) -> Result<(StatusCode, Json<RepositoryView>), ApiError> {
     if let Some(id) = asked.storage_id.filter(|id| !id.is_empty()) {
@@ -93,17 +99,19 @@ async fn create(
         storage_namespace: Some(app.settings.storage_namespace(&asked.storage_namespace)?),
         default_branch: default_branch.map(BranchName::new).transpose()?,
     };
-    let mut made = caller.client.create_repository(create).await?;
+    let mut made = service.call(Service::create_repository, create).await?;
     if asked.sample_data {
-        samples::fill(&app, &caller, &made).await?;
+        samples::fill(&service, &made).await?;
     }
     if asked.read_only {
-        made = caller.client.set_read_only(&made.name, true).await?;
+        made = service
+            .call(Service::set_read_only, SetReadOnly { repository: made.name, read_only: true })
+            .await?;
     }
     Ok((StatusCode::CREATED, Json(made.into())))
 }
 
-impl crate::gateway::Settings {
+impl crate::shared::Settings {
     /// Resolves a requested namespace. With the local store, lakeFS's `local://` form is also accepted.
     fn storage_namespace(&self, asked: &str) -> Result<String, ApiError> {
         if asked.is_empty() {
@@ -127,11 +135,11 @@ impl crate::gateway::Settings {
     responses((status = 200, body = RepositoryView), Reading),
 )]
 async fn one(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
 ) -> Result<Json<RepositoryView>, ApiError> {
     let repository = RepositoryName::new(repository)?;
-    Ok(Json(caller.client.get_repository(&repository).await?.into()))
+    Ok(Json(service.call(Service::get_repository, GetRepository { repository }).await?.into()))
 }
 
 /// Delete a repository; its data stays.
@@ -140,14 +148,19 @@ async fn one(
     params(("force" = Option<bool>, Query)), responses((status = 204), Writing),
 )]
 async fn delete(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
     query: Query,
 ) -> Result<StatusCode, ApiError> {
     let repository = RepositoryName::new(repository)?;
-    if !query.flag("force")? && caller.client.get_repository(&repository).await?.read_only {
+    if !query.flag("force")?
+        && service
+            .call(Service::get_repository, GetRepository { repository: repository.clone() })
+            .await?
+            .read_only
+    {
         return Err(ApiError::new(StatusCode::FORBIDDEN, "read-only repository"));
     }
-    caller.client.delete_repository(&repository).await?;
+    service.call(Service::delete_repository, DeleteRepository { repository }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,14 +1,12 @@
 //! Sample data for a repository to try things on.
 
-use braid_client::{CommitBranch, Link, Repository};
+use braid_metadata::{BeginUpload, Service, Staging};
 use braid_types::ObjectPath;
+use braid_wire::{CommitBranch, Repository, UploadTarget};
 use bytes::Bytes;
 
-use super::App;
-use super::caller::Caller;
 use super::error::ApiError;
-use super::objects::{target, unconditional};
-use crate::data::Place;
+use crate::bound_service::BoundService;
 
 /// The commit message that lakeFS uses for its samples.
 const MESSAGE: &str = "Add sample data";
@@ -42,12 +40,10 @@ const SAMPLES: [Sample; 5] = [
 ];
 
 /// Puts the samples onto the default branch of a fresh repository, and commits them.
-pub(crate) async fn fill(app: &App, caller: &Caller, repository: &Repository) -> Result<(), ApiError> {
-    let mut links = Vec::with_capacity(SAMPLES.len());
+pub(crate) async fn fill(service: &BoundService, repository: &Repository) -> Result<(), ApiError> {
     for sample in &SAMPLES {
-        links.push(write(app, caller, repository, sample).await?);
+        write(service, repository, sample).await?;
     }
-    caller.client.link_uploads(&repository.name, &repository.default_branch, links).await?;
     let commit = CommitBranch {
         repository: repository.name.clone(),
         branch: repository.default_branch.clone(),
@@ -56,27 +52,19 @@ pub(crate) async fn fill(app: &App, caller: &Caller, repository: &Repository) ->
         allow_empty: false,
         date: None,
     };
-    caller.client.commit(commit).await?;
+    service.call(Service::commit, commit).await?;
     Ok(())
 }
 
-async fn write(
-    app: &App,
-    caller: &Caller,
-    repository: &Repository,
-    sample: &Sample,
-) -> Result<Link, ApiError> {
-    let path = ObjectPath::new(sample.path)?;
-    let (name, branch) = (&repository.name, &repository.default_branch);
-    let upload = caller.client.create_upload(name, branch, target(path)).await?;
-    let place = Place::at(&*app.parts.stores, &upload.physical_address)?;
-    let data = Bytes::from_static(sample.data);
-    let size = data.len() as u64;
-    let content_type = sample.content_type.to_owned();
-    let written = place
-        .store
-        .write(&place.key, data.into(), Some(content_type.clone()))
-        .await
-        .map_err(|error| error.about(sample.path))?;
-    Ok(Link { checksum: written.etag, size, content_type, ..unconditional(upload) })
+async fn write(service: &BoundService, repository: &Repository, sample: &Sample) -> Result<(), ApiError> {
+    let target = UploadTarget {
+        path: ObjectPath::new(sample.path)?,
+        content_type: sample.content_type.to_owned(),
+        size: None,
+    };
+    let (repository, branch) = (repository.name.clone(), repository.default_branch.clone());
+    let mut upload = service.call(Service::begin_upload, BeginUpload { repository, branch, target }).await?;
+    upload.write(Bytes::from_static(sample.data).into()).await.map_err(|error| error.about(sample.path))?;
+    service.finish_upload(upload, Staging::default()).await?;
+    Ok(())
 }

@@ -2,19 +2,20 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::{Search, SearchHit};
+use braid_metadata::Service;
+use braid_wire::{Search, SearchHit};
 use serde::Serialize;
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::names::{PathsQuery, ref_at};
 use super::query::Query;
 use super::route::Segments;
 use super::view::{ObjectStats, Shown};
+use crate::bound_service::BoundService;
 use crate::rest::openapi::Reading;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -46,7 +47,7 @@ struct SearchResults {
     responses((status = 200, body = SearchResults), Reading, (status = 410)),
 )]
 async fn search(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<SearchResults>, ApiError> {
@@ -61,7 +62,7 @@ async fn search(
         page_size: Some(amount),
         page_token: query.parsed("page_token")?,
     };
-    let page = caller.client.search(request).await?;
+    let page = service.call(Service::search, request).await?;
     Ok(Json(SearchResults {
         results: page.hits.into_iter().map(stats).collect(),
         total: page.total,

@@ -5,10 +5,13 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
-use braid_client::{
-    BranchProtection, BranchRetention, Retention, SetBranchProtection, UpdateRepositoryMetadata,
-};
+use braid_metadata::Service;
 use braid_types::{BranchName, RepositoryName};
+use braid_wire::{
+    BranchProtection, BranchRetention, DeleteRetention, GetBranchProtection, GetRepository,
+    GetRepositoryMetadata, GetRetention, Retention, SetBranchProtection, SetRetention,
+    UpdateRepositoryMetadata,
+};
 use http::header::{ETAG, IF_MATCH};
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
@@ -18,10 +21,10 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing, again};
 use super::route::Names;
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -57,10 +60,12 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     responses((status = 200, body = BTreeMap<String, String>), Reading),
 )]
 async fn metadata(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<Json<BTreeMap<String, String>>, ApiError> {
-    Ok(Json(caller.client.get_repository_metadata(&repository).await?))
+    Ok(Json(
+        service.call(Service::get_repository_metadata, GetRepositoryMetadata { repository }).await?.metadata,
+    ))
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -74,11 +79,11 @@ struct RepositoryMetadataSet {
     request_body = RepositoryMetadataSet, responses((status = 204), Writing),
 )]
 async fn set_metadata(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<RepositoryMetadataSet>,
 ) -> Result<StatusCode, ApiError> {
-    update(&caller, UpdateRepositoryMetadata { repository, set: asked.metadata, remove: Vec::new() }).await
+    update(&service, UpdateRepositoryMetadata { repository, set: asked.metadata, remove: Vec::new() }).await
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -92,15 +97,15 @@ struct RepositoryMetadataKeys {
     request_body = RepositoryMetadataKeys, responses((status = 204), Writing),
 )]
 async fn delete_metadata(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<RepositoryMetadataKeys>,
 ) -> Result<StatusCode, ApiError> {
-    update(&caller, UpdateRepositoryMetadata { repository, set: BTreeMap::new(), remove: asked.keys }).await
+    update(&service, UpdateRepositoryMetadata { repository, set: BTreeMap::new(), remove: asked.keys }).await
 }
 
-async fn update(caller: &Caller, request: UpdateRepositoryMetadata) -> Result<StatusCode, ApiError> {
-    caller.client.update_repository_metadata(request).await?;
+async fn update(service: &BoundService, request: UpdateRepositoryMetadata) -> Result<StatusCode, ApiError> {
+    service.call(Service::update_repository_metadata, request).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -124,10 +129,10 @@ struct Rule {
     responses((status = 200, body = Rules), Reading),
 )]
 async fn retention(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<Json<Rules>, ApiError> {
-    let found = caller.client.get_retention(&repository).await?;
+    let found = service.call(Service::get_retention, GetRetention { repository }).await?;
     let shown =
         |rule: BranchRetention| Rule { branch_id: rule.branch.to_string(), retention_days: rule.days };
     let branches = found.branches.into_iter().map(shown).collect();
@@ -140,7 +145,7 @@ async fn retention(
     request_body = Rules, responses((status = 204), Writing),
 )]
 async fn set_retention(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<Rules>,
 ) -> Result<StatusCode, ApiError> {
@@ -150,7 +155,7 @@ async fn set_retention(
             .push(BranchRetention { branch: BranchName::new(rule.branch_id)?, days: rule.retention_days });
     }
     let retention = Retention { default_days: asked.default_retention_days, branches };
-    caller.client.set_retention(&repository, retention).await?;
+    service.call(Service::set_retention, SetRetention { repository, retention }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -160,11 +165,11 @@ async fn set_retention(
     request_body = Rules, responses((status = 204), Writing),
 )]
 async fn post_retention(
-    caller: Extension<Caller>,
+    service: Extension<BoundService>,
     repository: Names<RepositoryName>,
     rules: JsonBody<Rules>,
 ) -> Result<StatusCode, ApiError> {
-    set_retention(caller, repository, rules).await
+    set_retention(service, repository, rules).await
 }
 
 /// Delete the retention rules.
@@ -173,10 +178,10 @@ async fn post_retention(
     responses((status = 204), Writing),
 )]
 async fn delete_retention(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<StatusCode, ApiError> {
-    caller.client.delete_retention(&repository).await?;
+    service.call(Service::delete_retention, DeleteRetention { repository }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -187,10 +192,10 @@ async fn delete_retention(
     responses((status = 204), Reading),
 )]
 async fn allowed(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<StatusCode, ApiError> {
-    caller.client.get_repository(&repository).await?;
+    service.call(Service::get_repository, GetRepository { repository }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -207,10 +212,10 @@ struct Pattern {
     responses((status = 200, body = Vec<Pattern>), Reading),
 )]
 async fn protection(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
 ) -> Result<Response, ApiError> {
-    let found = caller.client.get_branch_protection(&repository).await?;
+    let found = service.call(Service::get_branch_protection, GetBranchProtection { repository }).await?;
     let revision = found.revision.clone();
     let patterns: Vec<Pattern> = found.patterns.into_iter().map(|pattern| Pattern { pattern }).collect();
     Ok(([(ETAG, revision)], Json(patterns)).into_response())
@@ -224,7 +229,7 @@ async fn protection(
     responses((status = 204), Writing, (status = 412)),
 )]
 async fn set_protection(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     headers: HeaderMap,
     JsonBody(asked): JsonBody<Vec<Pattern>>,
@@ -237,7 +242,7 @@ async fn set_protection(
             .map(|value| value.trim_matches('"').to_owned())
             .filter(|value| !value.is_empty()),
     };
-    set(&caller, request).await
+    set(&service, request).await
 }
 
 /// Add a rule.
@@ -247,7 +252,7 @@ async fn set_protection(
     request_body = Pattern, responses((status = 204), Writing, (status = 409), (status = 412)),
 )]
 async fn add_protection(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<Pattern>,
 ) -> Result<StatusCode, ApiError> {
@@ -258,7 +263,7 @@ async fn add_protection(
         patterns.push(asked.pattern);
         Ok(())
     };
-    change_protection(&caller, repository, add).await
+    change_protection(&service, repository, add).await
 }
 
 /// Remove a rule.
@@ -268,7 +273,7 @@ async fn add_protection(
     request_body = Pattern, responses((status = 204), Writing, (status = 412)),
 )]
 async fn remove_protection(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Names(repository): Names<RepositoryName>,
     JsonBody(asked): JsonBody<Pattern>,
 ) -> Result<StatusCode, ApiError> {
@@ -280,23 +285,24 @@ async fn remove_protection(
             false => Err(ApiError::new(StatusCode::NOT_FOUND, "rule not found")),
         }
     };
-    change_protection(&caller, repository, remove).await
+    change_protection(&service, repository, remove).await
 }
 
 /// Changes the rules, unless they were changed concurrently.
 async fn change_protection(
-    caller: &Caller,
+    service: &BoundService,
     repository: RepositoryName,
     change: impl FnOnce(&mut Vec<String>) -> Result<(), ApiError>,
 ) -> Result<StatusCode, ApiError> {
-    let BranchProtection { mut patterns, revision } =
-        caller.client.get_branch_protection(&repository).await?;
+    let BranchProtection { mut patterns, revision } = service
+        .call(Service::get_branch_protection, GetBranchProtection { repository: repository.clone() })
+        .await?;
     change(&mut patterns)?;
-    set(caller, SetBranchProtection { repository, patterns, if_revision: Some(revision) }).await
+    set(service, SetBranchProtection { repository, patterns, if_revision: Some(revision) }).await
 }
 
-async fn set(caller: &Caller, request: SetBranchProtection) -> Result<StatusCode, ApiError> {
-    let set = caller.client.set_branch_protection(request).await;
+async fn set(service: &BoundService, request: SetBranchProtection) -> Result<StatusCode, ApiError> {
+    let set = service.call(Service::set_branch_protection, request).await;
     set.map_err(|error| match error.code() {
         braid_types::Code::PreconditionFailed => {
             ApiError::new(StatusCode::PRECONDITION_FAILED, "Precondition failed")

@@ -15,9 +15,9 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::SESSION_COOKIE;
 use super::error::ApiError;
 use super::view::NewKeyView;
+use crate::http::SESSION_COOKIE;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()

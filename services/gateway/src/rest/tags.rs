@@ -2,8 +2,9 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::{CreateTag, ListTags};
+use braid_metadata::Service;
 use braid_types::{RefExpression, RepositoryName, TagName};
+use braid_wire::{CreateTag, DeleteTag, GetTag, ListTags};
 use http::StatusCode;
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -12,12 +13,12 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
 use super::route::Segments;
 use super::view::{Listed, RefList, RefView};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, delete))
@@ -29,14 +30,14 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
     params(PageQuery), responses((status = 200, body = RefList), Reading),
 )]
 async fn list(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
     query: Query,
 ) -> Result<Json<RefList>, ApiError> {
     let repository = RepositoryName::new(repository)?;
     let PageQuery { prefix, after, amount } = query.page()?;
     let request = ListTags { repository, prefix, page_size: Some(amount), page_token: None, after };
-    let page = caller.client.list_tags(request).await?;
+    let page = service.call(Service::list_tags, request).await?;
     let tags = page.items.into_iter().map(RefView::from).collect();
     Ok(Json(Listed::new(tags, page.next_page_token.is_some(), |tag: &RefView| tag.id.clone())))
 }
@@ -54,7 +55,7 @@ struct TagCreation {
     request_body = TagCreation, responses((status = 201, body = RefView), Writing, (status = 409)),
 )]
 async fn create(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(repository): Segments<String>,
     JsonBody(asked): JsonBody<TagCreation>,
 ) -> Result<(StatusCode, Json<RefView>), ApiError> {
@@ -63,7 +64,7 @@ async fn create(
         name: TagName::new(asked.id)?,
         reference: RefExpression::parse(&asked.reference)?,
     };
-    Ok((StatusCode::CREATED, Json(caller.client.create_tag(request).await?.into())))
+    Ok((StatusCode::CREATED, Json(service.call(Service::create_tag, request).await?.into())))
 }
 
 /// Get a tag.
@@ -72,11 +73,11 @@ async fn create(
     responses((status = 200, body = RefView), Reading),
 )]
 async fn one(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, tag)): Segments<(String, String)>,
 ) -> Result<Json<RefView>, ApiError> {
     let (repository, tag) = (RepositoryName::new(repository)?, TagName::new(tag)?);
-    Ok(Json(caller.client.get_tag(&repository, &tag).await?.into()))
+    Ok(Json(service.call(Service::get_tag, GetTag { repository, tag }).await?.into()))
 }
 
 /// Delete a tag.
@@ -85,10 +86,10 @@ async fn one(
     responses((status = 204), Writing),
 )]
 async fn delete(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, tag)): Segments<(String, String)>,
 ) -> Result<StatusCode, ApiError> {
     let (repository, tag) = (RepositoryName::new(repository)?, TagName::new(tag)?);
-    caller.client.delete_tag(&repository, &tag).await?;
+    service.call(Service::delete_tag, DeleteTag { repository, tag }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

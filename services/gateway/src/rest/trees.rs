@@ -2,9 +2,9 @@
 
 use axum::Json;
 use axum::body::Body;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
-use braid_objects::PresignGetOptions;
+use braid_metadata::{ReadTreeFile, Service, TreeFile};
 use braid_types::{Code, Error, RepositoryName};
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE, LOCATION};
 use http::{HeaderName, StatusCode};
@@ -14,12 +14,11 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::{Data, Reading, again};
 use super::query::Query;
 use super::route::Segments;
-use crate::data::{Place, URL_LIFETIME};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(file)).routes(routes!(location)).routes(again(
@@ -41,13 +40,12 @@ struct StorageUri {
     responses((status = 200, body = StorageUri), Reading),
 )]
 async fn location(
-    State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, id)): Segments<(String, String)>,
 ) -> Result<([(HeaderName, String); 1], Json<StorageUri>), ApiError> {
-    let location = address(&caller, repository, &id).await?;
-    let place = Place::at(&*app.parts.stores, &location)?;
-    place.store.head(&place.key).await.map_err(|error| missing(&id, &error.about(&id)))?;
+    let file = tree_file(&service, repository, &id).await?;
+    file.check().await.map_err(|error| missing(&id, &error))?;
+    let location = file.address;
     Ok(([(LOCATION, location.clone())], Json(StorageUri { location })))
 }
 
@@ -59,8 +57,7 @@ async fn location(
     responses((status = 200, body = inline(Data), content_type = "application/octet-stream"), (status = 302), Reading),
 )]
 async fn file(
-    State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, kind, id)): Segments<(String, String, String)>,
     query: Query,
 ) -> Result<Response, ApiError> {
@@ -69,13 +66,11 @@ async fn file(
             "invalid type '{kind}': it must be 'range' or 'meta_range'"
         )));
     }
-    let place = Place::at(&*app.parts.stores, &address(&caller, repository, &id).await?)?;
+    let file = tree_file(&service, repository, &id).await?;
     if query.flag("presign")? {
-        let signed = place.store.presign_get(&place.key, URL_LIFETIME, PresignGetOptions::default()).await;
-        let url = signed.map_err(|error| error.about(&id))?.url;
-        return Ok((StatusCode::FOUND, [(LOCATION, url)]).into_response());
+        return Ok((StatusCode::FOUND, [(LOCATION, file.presign().await?)]).into_response());
     }
-    let reading = place.read(None, &id).await.map_err(|error| missing(&id, &error))?;
+    let reading = file.read().await.map_err(|error| missing(&id, &error))?;
     let headers = [
         (CONTENT_TYPE, "application/octet-stream".to_owned()),
         (CONTENT_LENGTH, reading.meta.size.to_string()),
@@ -83,14 +78,9 @@ async fn file(
     Ok((headers, Body::from_stream(reading.body)).into_response())
 }
 
-/// Returns the address of a tree's file. Only ids are accepted, so that other objects in the namespace are
-/// not exposed.
-async fn address(caller: &Caller, repository: String, id: &str) -> Result<String, ApiError> {
-    let repository = caller.client.get_repository(&RepositoryName::new(repository)?).await?;
-    if id.len() != 64 || !id.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
-        return Err(ApiError::new(StatusCode::NOT_FOUND, format!("'{id}' not found")));
-    }
-    Ok(format!("{}/_lakefs/{id}", repository.storage_namespace.trim_end_matches('/')))
+async fn tree_file(service: &BoundService, repository: String, id: &str) -> Result<TreeFile, ApiError> {
+    let request = ReadTreeFile { repository: RepositoryName::new(repository)?, id: id.to_owned() };
+    service.call(Service::read_tree_file, request).await.map_err(|error| missing(id, &error))
 }
 
 fn missing(id: &str, error: &Error) -> ApiError {

@@ -2,7 +2,11 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::{ListAccessKeys, ListUsers, User};
+use braid_metadata::Service;
+use braid_wire::{
+    CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser, ListAccessKeys,
+    ListUsers, User,
+};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -11,12 +15,12 @@ use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
-use super::caller::Caller;
 use super::error::ApiError;
 use super::openapi::Reading;
 use super::query::{PageQuery, Query};
 use super::route::Segments;
 use super::view::{KeyList, KeyView, Listed, NewKeyView};
+use crate::bound_service::BoundService;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -55,8 +59,11 @@ struct CurrentUser {
     get, path = "/user", operation_id = "getCurrentUser",
     responses((status = 200, body = CurrentUser), Reading),
 )]
-async fn current(Extension(caller): Extension<Caller>) -> Result<Json<CurrentUser>, ApiError> {
-    let user = caller.client.get_user(&caller.principal.user).await?.into();
+async fn current(Extension(service): Extension<BoundService>) -> Result<Json<CurrentUser>, ApiError> {
+    let user = service
+        .call(Service::get_user, GetUser { name: service.caller.principal.user.clone() })
+        .await?
+        .into();
     Ok(Json(CurrentUser { user }))
 }
 
@@ -65,10 +72,10 @@ async fn current(Extension(caller): Extension<Caller>) -> Result<Json<CurrentUse
     get, path = "/auth/users", operation_id = "listUsers",
     params(PageQuery), responses((status = 200, body = UserList), Reading),
 )]
-async fn list(Extension(caller): Extension<Caller>, query: Query) -> Result<Json<UserList>, ApiError> {
+async fn list(Extension(service): Extension<BoundService>, query: Query) -> Result<Json<UserList>, ApiError> {
     let PageQuery { prefix, after, amount } = query.page()?;
     let request = ListUsers { prefix, after: after.unwrap_or_default(), page_size: Some(amount) };
-    let found = caller.client.list_users(request).await?;
+    let found = service.call(Service::list_users, request).await?;
     let users = found.users.into_iter().map(UserView::from).collect();
     Ok(Json(Listed::new(users, found.more, |user: &UserView| user.id.clone())))
 }
@@ -84,10 +91,13 @@ struct UserCreation {
     request_body = UserCreation, responses((status = 201, body = UserView), (status = 400), (status = 409)),
 )]
 async fn create(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     JsonBody(asked): JsonBody<UserCreation>,
 ) -> Result<(StatusCode, Json<UserView>), ApiError> {
-    Ok((StatusCode::CREATED, Json(caller.client.create_user(&asked.id).await?.into())))
+    Ok((
+        StatusCode::CREATED,
+        Json(service.call(Service::create_user, CreateUser { name: asked.id }).await?.into()),
+    ))
 }
 
 /// Get a user.
@@ -96,10 +106,10 @@ async fn create(
     responses((status = 200, body = UserView), Reading),
 )]
 async fn one(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(user): Segments<String>,
 ) -> Result<Json<UserView>, ApiError> {
-    Ok(Json(caller.client.get_user(&user).await?.into()))
+    Ok(Json(service.call(Service::get_user, GetUser { name: user }).await?.into()))
 }
 
 /// Delete a user and their keys.
@@ -108,10 +118,10 @@ async fn one(
     responses((status = 204), Reading),
 )]
 async fn delete(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(user): Segments<String>,
 ) -> Result<StatusCode, ApiError> {
-    caller.client.delete_user(&user).await?;
+    service.call(Service::delete_user, DeleteUser { name: user }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -121,13 +131,13 @@ async fn delete(
     params(PageQuery), responses((status = 200, body = KeyList), Reading),
 )]
 async fn list_keys(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(user): Segments<String>,
     query: Query,
 ) -> Result<Json<KeyList>, ApiError> {
     let PageQuery { prefix, after, amount } = query.page()?;
     let request = ListAccessKeys { user, prefix, after: after.unwrap_or_default(), page_size: Some(amount) };
-    let found = caller.client.list_access_keys(request).await?;
+    let found = service.call(Service::list_access_keys, request).await?;
     let keys = found.keys.into_iter().map(KeyView::from).collect();
     Ok(Json(Listed::new(keys, found.more, |key: &KeyView| key.access_key_id.clone())))
 }
@@ -138,10 +148,13 @@ async fn list_keys(
     responses((status = 201, body = NewKeyView), Reading),
 )]
 async fn create_key(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(user): Segments<String>,
 ) -> Result<(StatusCode, Json<NewKeyView>), ApiError> {
-    Ok((StatusCode::CREATED, Json(caller.client.create_access_key(&user).await?.into())))
+    Ok((
+        StatusCode::CREATED,
+        Json(service.call(Service::create_access_key, CreateAccessKey { user }).await?.into()),
+    ))
 }
 
 /// Get a key.
@@ -150,10 +163,10 @@ async fn create_key(
     responses((status = 200, body = KeyView), Reading),
 )]
 async fn one_key(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((user, key)): Segments<(String, String)>,
 ) -> Result<Json<KeyView>, ApiError> {
-    Ok(Json(caller.client.get_access_key(&user, &key).await?.into()))
+    Ok(Json(service.call(Service::get_access_key, GetAccessKey { user, id: key }).await?.into()))
 }
 
 /// Delete a key.
@@ -162,9 +175,9 @@ async fn one_key(
     responses((status = 204), Reading),
 )]
 async fn delete_key(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((user, key)): Segments<(String, String)>,
 ) -> Result<StatusCode, ApiError> {
-    caller.client.delete_access_key(&user, &key).await?;
+    service.call(Service::delete_access_key, DeleteAccessKey { user, id: key }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

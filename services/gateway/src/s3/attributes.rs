@@ -18,9 +18,9 @@ impl LakeS3 {
         &self,
         request: S3Request<GetObjectAttributesInput>,
     ) -> S3Result<S3Response<GetObjectAttributesOutput>> {
-        let (client, input) = (self.client(&request), request.input);
-        let found = find(&client, &input.bucket, &input.key).await?;
-        let (entry, kept) = (&found.object.entry, found.kept()?);
+        let (service, input) = (self.service(&request), request.input);
+        let found = find(&service, &input.bucket, &input.key).await?;
+        let (entry, kept) = (&found.data.object.entry, found.kept()?);
         let last_modified = Some(timestamp(entry.mtime.seconds));
         let mut output = GetObjectAttributesOutput { last_modified, ..GetObjectAttributesOutput::default() };
         // The protocol library does not split the header at its commas.

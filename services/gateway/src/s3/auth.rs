@@ -8,7 +8,7 @@ use s3s::auth::{S3Auth, SecretKey};
 use s3s::{S3Result, s3_error as refuse};
 
 use super::counting::Found;
-use crate::gateway::Shared;
+use crate::shared::Shared;
 
 /// Finds the secrets that signatures are checked with.
 pub(super) struct UserKeys {

@@ -1,7 +1,9 @@
 //! Buckets: the repositories.
 
+use braid_metadata::Service;
 use braid_objects::protocol::{from_token, page_limit, timestamp, token};
 use braid_types::{Code, RepositoryName};
+use braid_wire::GetRepository;
 use futures::{StreamExt, TryStreamExt};
 use s3s::dto::{
     Bucket, CreateBucketInput, CreateBucketOutput, GetBucketLocationInput, GetBucketLocationOutput,
@@ -22,11 +24,11 @@ impl LakeS3 {
         &self,
         request: S3Request<ListBucketsInput>,
     ) -> S3Result<S3Response<ListBucketsOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let ListBucketsInput { prefix, max_buckets, continuation_token, bucket_region } = request.input;
         let limit = page_limit(max_buckets)?;
         let after = continuation_token.as_deref().map(from_token).transpose()?.unwrap_or_default();
-        let later = client.repositories(prefix.as_deref().unwrap_or_default());
+        let later = service.repositories(prefix.as_deref().unwrap_or_default());
         let is_here = bucket_region.is_none_or(|region| region == REGION);
         let later =
             later.try_filter(|found| std::future::ready(is_here && found.name.as_str() > after.as_str()));
@@ -39,7 +41,7 @@ impl LakeS3 {
             found.truncate(limit);
         }
         let next = found.last().filter(|_| more).map(|last| token(last.name.as_str()));
-        let bucket = |found: braid_client::Repository| Bucket {
+        let bucket = |found: braid_wire::Repository| Bucket {
             name: Some(found.name.to_string()),
             creation_date: Some(timestamp(found.created_at.seconds)),
             bucket_region: Some(REGION.to_owned()),
@@ -85,9 +87,11 @@ impl LakeS3 {
         request: S3Request<CreateBucketInput>,
     ) -> S3Result<S3Response<CreateBucketOutput>> {
         let name = request.input.bucket.clone();
-        let client = self.client(&request);
+        let service = self.service(&request);
         let found = match RepositoryName::new(name.as_str()) {
-            Ok(repository) => client.get_repository(&repository).await,
+            Ok(repository) => {
+                service.call(Service::get_repository, GetRepository { repository: repository.clone() }).await
+            }
             Err(_) => return Err(refuse!(InvalidBucketName, "\"{name}\" is not a valid repository name")),
         };
         match found {
@@ -101,7 +105,8 @@ impl LakeS3 {
 
     async fn check_bucket<T>(&self, request: &S3Request<T>, bucket: &str) -> S3Result<()> {
         let repository = repository(bucket)?;
-        let found = self.client(request).get_repository(&repository).await;
+        let service = self.service(request);
+        let found = service.call(Service::get_repository, GetRepository { repository }).await;
         found.map(drop).map_err(|error| s3_error(&error))
     }
 }

@@ -9,6 +9,7 @@ use std::ops::Range;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_metadata::ObjectData;
 use braid_objects::protocol::Algorithm;
 use futures::TryStreamExt;
 use s3s::dto::{Checksum, ChecksumAlgorithm, ChecksumType};
@@ -17,7 +18,6 @@ use s3s::{S3Result, s3_error as refuse};
 pub(super) use completion::{Stated, of_completion};
 
 use super::error::{data_error, store_error};
-use crate::stored::Stored;
 
 /// Sets the checksums of a response. A macro, because responses share these fields but no trait.
 macro_rules! set_checksums {
@@ -165,7 +165,7 @@ impl Kept {
 
 /// Computes a checksum of an object's data, or of a range of it.
 pub(super) async fn compute(
-    data: &Stored,
+    data: &ObjectData,
     range: Option<Range<u64>>,
     algorithm: Algorithm,
     key: &str,

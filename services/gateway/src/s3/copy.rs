@@ -1,8 +1,9 @@
 //! Copying objects. Within a repository a copy shares the data of its source; between two, the data is copied.
 
-use braid_client::{Client, CopyObject, ObjectMetadata};
+use braid_metadata::{CopyData, Service};
 use braid_objects::protocol::{ReadConditions, copied_output};
 use braid_types::{Code, Entry, Error};
+use braid_wire::{CopyObject, ObjectMetadata};
 use http::HeaderMap;
 use s3s::dto::{CopyObjectInput, CopyObjectOutput, CopySource, MetadataDirective, TaggingDirective};
 use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error as refuse};
@@ -11,8 +12,9 @@ use super::address::{WriteAddress, write_address};
 use super::checksums::{self, Kept, Method, set_checksums};
 use super::error::{data_error, write_error};
 use super::read::{Found, find};
-use super::write::{Described, check_condition, condition_in, condition_of, stage};
+use super::write::{Described, begin, check_condition, condition_in, condition_of, stage};
 use super::{LakeS3, metadata, tags};
+use crate::bound_service::BoundService;
 
 /// Maximum number of attempts to copy a source that is being replaced.
 const ATTEMPTS: usize = 8;
@@ -22,20 +24,20 @@ impl LakeS3 {
         &self,
         request: S3Request<CopyObjectInput>,
     ) -> S3Result<S3Response<CopyObjectOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let S3Request { input, headers, .. } = request;
         let at = write_address(&input.bucket, &input.key)?;
         for _ in 0..ATTEMPTS {
-            let source = source(&client, &input.copy_source, &ReadConditions::from(&input)).await?;
-            let described = described(&input, &headers, &source.object.entry)?;
-            check_condition(&client, &at, &described.condition).await?;
-            let kept = self.checksums_of_copy(&input, &source).await?;
+            let source = source(&service, &input.copy_source, &ReadConditions::from(&input)).await?;
+            let described = described(&input, &headers, &source.data.object.entry)?;
+            check_condition(&service, &at, &described.condition).await?;
+            let kept = checksums_of_copy(&input, &source).await?;
             if source.repository != at.repository {
-                let tag = self.copy_data(client, at, &source, described, &kept).await?;
+                let tag = copy_data(&service, &at, &source, described, &kept).await?;
                 return Ok(response(&tag, self.shared.parts.clock.now().seconds, &kept));
             }
-            self.stored(&source)?.check_source().await.map_err(|error| data_error(&error, &source.key))?;
-            match share_data(&client, &at, &source, described, &kept).await {
+            source.data.check_source().await.map_err(|error| data_error(&error, &source.key))?;
+            match share_data(&service, &at, &source, described, &kept).await {
                 Ok(entry) => return Ok(response(&entry.checksum, entry.mtime.seconds, &kept)),
                 // The source or the destination was replaced. The next attempt checks the conditions of both.
                 Err(error) if error.code() == Code::PreconditionFailed => {}
@@ -44,51 +46,45 @@ impl LakeS3 {
         }
         Err(refuse!(SlowDown, "the source or the destination of the copy keeps being replaced: try again"))
     }
+}
 
-    /// Returns the checksums of the source, unless the request asks for another: then its data is read.
-    async fn checksums_of_copy(&self, input: &CopyObjectInput, source: &Found) -> S3Result<Kept> {
-        let kept = source.kept()?;
-        match checksums::algorithm(input.checksum_algorithm.as_ref()) {
-            Some(algorithm) if kept.method != Some(Method { algorithm, is_composite: false }) => Ok(kept
-                .with_checksum(
-                    &checksums::compute(&self.stored(source)?, None, algorithm, &source.key).await?,
-                )),
-            _ => Ok(kept),
+/// Returns the checksums of the source, unless the request asks for another: then its data is read.
+async fn checksums_of_copy(input: &CopyObjectInput, source: &Found) -> S3Result<Kept> {
+    let kept = source.kept()?;
+    match checksums::algorithm(input.checksum_algorithm.as_ref()) {
+        Some(algorithm) if kept.method != Some(Method { algorithm, is_composite: false }) => {
+            Ok(kept.with_checksum(&checksums::compute(&source.data, None, algorithm, &source.key).await?))
         }
+        _ => Ok(kept),
     }
+}
 
-    /// Stages a copy of the source's data, and returns its entity tag.
-    async fn copy_data(
-        &self,
-        client: Client,
-        at: WriteAddress,
-        source: &Found,
-        described: Described,
-        kept: &Kept,
-    ) -> S3Result<String> {
-        let size = source.object.entry.size;
-        let mut fresh = self.fresh(&client, &at, &described.content_type, Some(size)).await?;
-        let typed = Some(described.content_type.clone()).filter(|content_type| !content_type.is_empty());
-        let copied = fresh.copy(&self.stored(source)?, typed).await;
-        let copied = copied.map_err(|error| data_error(&error, &source.key))?;
-        stage(client, at, fresh, described, size, copied.clone(), kept).await?;
-        Ok(copied)
-    }
+/// Stages a copy of the source's data, and returns its entity tag.
+async fn copy_data(
+    service: &BoundService,
+    at: &WriteAddress,
+    source: &Found,
+    described: Described,
+    kept: &Kept,
+) -> S3Result<String> {
+    let mut upload = begin(service, at, &described.content_type, Some(source.data.object.entry.size)).await?;
+    upload.copy(&source.data).await.map_err(|error| data_error(&error, &source.key))?;
+    stage(service, at, upload, described, kept).await
 }
 
 /// Stages an object with the data of exactly this version of the source.
 async fn share_data(
-    client: &Client,
+    service: &BoundService,
     at: &WriteAddress,
     source: &Found,
     described: Described,
     kept: &Kept,
 ) -> Result<Entry, Error> {
-    let (if_absent, if_etag) = condition_of(client, at, described.condition).await?;
-    let request = CopyObject {
+    let (if_absent, if_etag) = condition_of(service, at, described.condition).await?;
+    let copy = CopyObject {
         repository: at.repository.clone(),
         reference: source.reference.clone(),
-        source: source.object.path.clone(),
+        source: source.data.object.path.clone(),
         branch: at.branch.clone(),
         path: at.path.clone(),
         metadata: Some(ObjectMetadata { entries: described.metadata }),
@@ -96,8 +92,9 @@ async fn share_data(
         if_etag,
         if_generation: None,
     };
-    Ok(client
-        .copy_data(request, source.object.generation, described.content_type, kept.encode())
+    let (generation, content_type) = (source.data.object.generation, described.content_type);
+    Ok(service
+        .call(Service::copy_data, CopyData { copy, generation, content_type, checksums: kept.encode() })
         .await?
         .entry)
 }
@@ -136,7 +133,7 @@ fn response(tag: &str, modified: i64, kept: &Kept) -> S3Response<CopyObjectOutpu
 
 /// Finds the source object and checks its conditions.
 pub(super) async fn source(
-    client: &Client,
+    service: &BoundService,
     source: &CopySource,
     conditions: &ReadConditions,
 ) -> S3Result<Found> {
@@ -153,7 +150,7 @@ pub(super) async fn source(
             ));
         }
     };
-    let found = find(client, bucket, key).await?;
+    let found = find(service, bucket, key).await?;
     let other = |_: S3Error| refuse!(PreconditionFailed, "the copy source does not match the precondition");
     // A copy has no "not modified" response, so any unmet condition is a failed precondition.
     found.check(conditions).map_err(other)?;

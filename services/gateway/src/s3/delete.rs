@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::Client;
+use braid_metadata::Service;
 use braid_objects::protocol::{WriteCondition, write_condition};
-use braid_types::{BranchName, Code, Error, ObjectPath, RepositoryName};
+use braid_types::{BranchName, Code, ObjectPath, RepositoryName};
+use braid_wire::{DeleteObject, DeleteObjects, GetRepository};
 use s3s::dto::{
     DeleteObjectInput, DeleteObjectOutput, DeleteObjectsInput, DeleteObjectsOutput, DeletedObject,
     Error as Failed, ObjectIdentifier,
@@ -17,6 +18,7 @@ use super::address::{WriteAddress, repository, write_address};
 use super::error::{s3_error, write_error};
 use super::read::find;
 use super::write::{check_condition, condition_of};
+use crate::bound_service::BoundService;
 
 /// Maximum number of objects that one request deletes, as in S3.
 const MOST: usize = 1000;
@@ -29,13 +31,13 @@ impl LakeS3 {
         &self,
         request: S3Request<DeleteObjectInput>,
     ) -> S3Result<S3Response<DeleteObjectOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         if input.if_match_size.is_some() || input.if_match_last_modified_time.is_some() {
             return Err(refuse!(NotImplemented, "a delete supports only the If-Match condition"));
         }
         let condition = write_condition(input.if_match, None)?;
-        remove(&client, &input.bucket, &input.key, condition).await?;
+        remove(&service, &input.bucket, &input.key, condition).await?;
         Ok(S3Response::new(DeleteObjectOutput::default()))
     }
 
@@ -43,7 +45,7 @@ impl LakeS3 {
         &self,
         request: S3Request<DeleteObjectsInput>,
     ) -> S3Result<S3Response<DeleteObjectsOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let objects = input.delete.objects;
         if objects.is_empty() || objects.len() > MOST {
@@ -57,7 +59,7 @@ impl LakeS3 {
         let mut plain = OfBranch::new();
         for object in objects {
             let key = object.key.clone();
-            match self.sort(&client, &input.bucket, object, &mut plain).await {
+            match self.sort(&service, &input.bucket, object, &mut plain).await {
                 Ok(true) => deleted.push(key),
                 Ok(false) => {}
                 Err(error) => errors.push(listed_error(key, &error)),
@@ -65,7 +67,9 @@ impl LakeS3 {
         }
         for ((repository, branch), named) in plain {
             let (keys, paths): (Vec<_>, Vec<_>) = named.into_iter().unzip();
-            let Err(error) = client.delete_objects(&repository, &branch, paths).await else {
+            let Err(error) =
+                service.call(Service::delete_objects, DeleteObjects { repository, branch, paths }).await
+            else {
                 deleted.extend(keys);
                 continue;
             };
@@ -73,7 +77,7 @@ impl LakeS3 {
                 return Err(s3_error(&error));
             }
             for key in keys {
-                match unless_absent(&client, &input.bucket, &key, write_error(&error)).await {
+                match unless_absent(&service, &input.bucket, &key, write_error(&error)).await {
                     Ok(()) => deleted.push(key),
                     Err(error) => errors.push(listed_error(key, &error)),
                 }
@@ -92,7 +96,7 @@ impl LakeS3 {
     /// branch's batch. Returns whether it was deleted.
     async fn sort(
         &self,
-        client: &Client,
+        service: &BoundService,
         bucket: &str,
         object: ObjectIdentifier,
         plain: &mut OfBranch,
@@ -111,48 +115,47 @@ impl LakeS3 {
             }
             (_, condition) => {
                 let condition = condition.unwrap_or(WriteCondition::None);
-                remove(client, bucket, &object.key, condition).await.map(|()| true)
+                remove(service, bucket, &object.key, condition).await.map(|()| true)
             }
         }
     }
 }
 
 /// Removes the object at a key, if the condition holds.
-async fn remove(client: &Client, bucket: &str, key: &str, condition: WriteCondition) -> S3Result<()> {
+async fn remove(service: &BoundService, bucket: &str, key: &str, condition: WriteCondition) -> S3Result<()> {
     let is_plain = condition == WriteCondition::None;
     let removed = match write_address(bucket, key) {
-        Ok(at) => remove_at(client, &at, condition).await,
+        Ok(at) => remove_at(service, &at, condition).await,
         Err(error) => Err(error),
     };
     match removed {
-        Err(error) if is_plain => unless_absent(client, bucket, key, error).await,
+        Err(error) if is_plain => unless_absent(service, bucket, key, error).await,
         other => other,
     }
 }
 
-async fn remove_at(client: &Client, at: &WriteAddress, condition: WriteCondition) -> S3Result<()> {
-    check_condition(client, at, &condition).await?;
-    let removed: Result<(), Error> = match condition_of(client, at, condition).await {
-        Ok((_, None)) => client.delete_object(&at.repository, &at.branch, &at.path).await.map(drop),
-        Ok((_, Some(etag))) => {
-            client.delete_object_if_etag(&at.repository, &at.branch, &at.path, &etag).await
-        }
-        Err(error) => Err(error),
-    };
+async fn remove_at(service: &BoundService, at: &WriteAddress, condition: WriteCondition) -> S3Result<()> {
+    check_condition(service, at, &condition).await?;
+    let (_, if_etag) = condition_of(service, at, condition).await.map_err(|error| write_error(&error))?;
+    let (repository, branch, path) = (at.repository.clone(), at.branch.clone(), at.path.clone());
+    let request = DeleteObject { repository, branch, path, if_etag, if_generation: None };
+    let removed = service.call(Service::delete_object, request).await.map(drop);
     removed.map_err(|error| write_error(&error))
 }
 
 /// Ignores the `error` of a failed delete if the object does not exist: a key may name the root of a branch,
 /// or no branch at all. An object that exists at a ref other than a branch is not deleted, and the error is
 /// returned.
-async fn unless_absent(client: &Client, bucket: &str, key: &str, error: S3Error) -> S3Result<()> {
+async fn unless_absent(service: &BoundService, bucket: &str, key: &str, error: S3Error) -> S3Result<()> {
     if !matches!(error.code(), S3ErrorCode::NoSuchBucket | S3ErrorCode::NoSuchKey) {
         return Err(error);
     }
-    match find(client, bucket, key).await {
+    match find(service, bucket, key).await {
         Ok(_) => Err(error),
         Err(missing) if *missing.code() == S3ErrorCode::NoSuchKey => {
-            let found = client.get_repository(&repository(bucket)?).await;
+            let found = service
+                .call(Service::get_repository, GetRepository { repository: repository(bucket)? })
+                .await;
             found.map(drop).map_err(|error| s3_error(&error))
         }
         Err(other) => Err(other),

@@ -1,11 +1,10 @@
 //! Mapping of service and object store errors to S3 errors.
 
+use braid_metadata::DataError;
 use braid_objects::ObjectError;
 use braid_types::{Code, Error};
 use http::StatusCode;
 use s3s::{S3Error, S3ErrorCode};
-
-use crate::stored::DataError;
 
 /// Converts the error of a read.
 pub(super) fn s3_error(error: &Error) -> S3Error {

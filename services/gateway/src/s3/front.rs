@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::task::{Context, Poll};
 
 use axum::body::Body;
-use braid_client::Warnings;
+use braid_metadata::Warnings;
 use braid_meters::Operations;
 use braid_objects::protocol::Front;
 use futures::future::BoxFuture;

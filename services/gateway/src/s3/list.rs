@@ -1,8 +1,9 @@
 //! Listing, in both versions of the protocol: branches as the directories of a bucket, and paths below them.
 
-use braid_client::{Client, ListItemView, ListObjects, ListPage};
+use braid_metadata::Service;
 use braid_objects::protocol::{Lines, ListEntry, Names, from_token, page_limit};
 use braid_types::{Code, PathPrefix, RefExpression, RepositoryName};
+use braid_wire::{GetRepository, ListItemView, ListObjects, ListPage};
 use futures::{StreamExt, TryStreamExt};
 use s3s::dto::{ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output};
 use s3s::{S3Request, S3Response, S3Result};
@@ -11,6 +12,7 @@ use super::LakeS3;
 use super::address::{ListAddress, list_address, repository};
 use super::error::s3_error;
 use super::read::signed;
+use crate::bound_service::BoundService;
 
 /// A list request of either version.
 struct Query {
@@ -26,7 +28,7 @@ impl LakeS3 {
         &self,
         request: S3Request<ListObjectsInput>,
     ) -> S3Result<S3Response<ListObjectsOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let names = Names::asked(input.encoding_type.as_ref())?;
         let query = Query {
@@ -36,7 +38,7 @@ impl LakeS3 {
             after: input.marker.clone(),
             limit: page_limit(input.max_keys)?,
         };
-        let lines = lines(&client, query, input.max_keys, names).await?;
+        let lines = lines(&service, query, input.max_keys, names).await?;
         // The next marker is set even without a delimiter, because branches are always common prefixes.
         Ok(lines.into_v1(input, names))
     }
@@ -45,7 +47,7 @@ impl LakeS3 {
         &self,
         request: S3Request<ListObjectsV2Input>,
     ) -> S3Result<S3Response<ListObjectsV2Output>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let names = Names::asked(input.encoding_type.as_ref())?;
         let continued = input.continuation_token.as_deref().map(from_token).transpose()?;
@@ -56,25 +58,31 @@ impl LakeS3 {
             after: continued.or_else(|| input.start_after.clone()),
             limit: page_limit(input.max_keys)?,
         };
-        let lines = lines(&client, query, input.max_keys, names).await?;
+        let lines = lines(&service, query, input.max_keys, names).await?;
         Ok(lines.into_v2(input, names))
     }
 }
 
-async fn lines(client: &Client, query: Query, asked: Option<i32>, names: Names) -> S3Result<Lines> {
+async fn lines(service: &BoundService, query: Query, asked: Option<i32>, names: Names) -> S3Result<Lines> {
     let repository = repository(&query.bucket)?;
     let address = list_address(&query.prefix)?;
     if asked == Some(0) {
-        client.get_repository(&repository).await.map_err(|error| s3_error(&error))?;
+        service
+            .call(Service::get_repository, GetRepository { repository: repository.clone() })
+            .await
+            .map_err(|error| s3_error(&error))?;
         return Ok(Lines::default());
     }
     match address {
-        ListAddress::Refs(prefix) => branches(client, &repository, &prefix, &query, names).await,
+        ListAddress::Refs(prefix) => branches(service, &repository, &prefix, &query, names).await,
         ListAddress::Paths(Some(reference), prefix) => {
-            paths(client, &repository, reference, prefix, &query, names).await
+            paths(service, &repository, reference, prefix, &query, names).await
         }
         ListAddress::Paths(None, _) => {
-            client.get_repository(&repository).await.map_err(|error| s3_error(&error))?;
+            service
+                .call(Service::get_repository, GetRepository { repository })
+                .await
+                .map_err(|error| s3_error(&error))?;
             Ok(Lines::default())
         }
     }
@@ -83,14 +91,14 @@ async fn lines(client: &Client, query: Query, asked: Option<i32>, names: Names) 
 /// Lists branches as common prefixes, regardless of the delimiter: a listing of all paths of all branches
 /// would be useless.
 async fn branches(
-    client: &Client,
+    service: &BoundService,
     repository: &RepositoryName,
     prefix: &str,
     query: &Query,
     names: Names,
 ) -> S3Result<Lines> {
     let after = query.after.clone().unwrap_or_default();
-    let later = client.branches(repository, prefix).try_filter_map(|branch| {
+    let later = service.branches(repository, prefix).try_filter_map(|branch| {
         let name = format!("{}/", branch.name);
         std::future::ready(Ok((name > after).then_some(name)))
     });
@@ -112,7 +120,7 @@ enum Start {
 }
 
 async fn paths(
-    client: &Client,
+    service: &BoundService,
     repository: &RepositoryName,
     reference: RefExpression,
     prefix: PathPrefix,
@@ -134,7 +142,7 @@ async fn paths(
         page_size: u32::try_from(query.limit).ok(),
         page_token: None,
     };
-    let page = match client.without_generations().list_objects_in_place(request).await {
+    let page = match service.for_listing().call(Service::list_objects_in_place, request).await {
         Ok(page) => page,
         // In S3, a prefix that matches nothing is an empty listing.
         Err(error) if is_no_ref(error.code()) => return Ok(Lines::default()),

@@ -1,8 +1,11 @@
 //! Multipart uploads: creating, completing and aborting.
 
-use braid_client::{Client, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress};
+use braid_metadata::{Service, UploadedParts, WithChecksums};
 use braid_objects::protocol::{asked_parts, etag, write_condition, xml_text};
 use braid_types::{IdentityHasher, RequestId};
+use braid_wire::{
+    AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress,
+};
 use s3s::dto::{
     AbortMultipartUploadInput, AbortMultipartUploadOutput, Checksum, CompleteMultipartUploadInput,
     CompleteMultipartUploadOutput, CreateMultipartUploadInput, CreateMultipartUploadOutput,
@@ -15,13 +18,14 @@ use super::checksums::{self, Kept, Method, SentPart, Stated, set_checksums, stat
 use super::error::write_error;
 use super::metadata;
 use super::write::condition_of;
+use crate::bound_service::BoundService;
 
 impl LakeS3 {
     pub(super) async fn start_upload(
         &self,
         request: S3Request<CreateMultipartUploadInput>,
     ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let S3Request { input, headers, .. } = request;
         let at = write_address(&input.bucket, &input.key)?;
         let method = Method::asked(
@@ -35,7 +39,8 @@ impl LakeS3 {
             content_type: input.content_type.unwrap_or_default(),
             metadata: metadata::kept(input.metadata, &headers)?,
         };
-        let upload = client.start_with_checksums(create, Kept::of_upload(method).encode()).await;
+        let create = WithChecksums(create, Kept::of_upload(method).encode());
+        let upload = service.call(Service::create_multipart_upload_with_checksums, create).await;
         let upload = upload.map_err(|error| write_error(&error))?;
         Ok(S3Response::new(CreateMultipartUploadOutput {
             bucket: Some(input.bucket),
@@ -51,16 +56,15 @@ impl LakeS3 {
         &self,
         request: S3Request<CompleteMultipartUploadInput>,
     ) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let at = write_address(&input.bucket, &input.key)?;
         let upload = upload_address(&input.bucket, &input.key, &input.upload_id)?;
         let parts = ascending_parts(&input)?;
-        let kept = checksums_of(&client, &upload, &parts, &input).await?;
+        let kept = checksums_of(&service, &upload, &parts, &input).await?;
         let condition = write_condition(input.if_match, input.if_none_match)?;
         let (if_absent, if_etag) =
-            condition_of(&client, &at, condition).await.map_err(|error| write_error(&error))?;
-        let (id, checksums) = (completion_id(&input.upload_id), kept.encode());
+            condition_of(&service, &at, condition).await.map_err(|error| write_error(&error))?;
         let complete = CompleteMultipartUpload {
             upload,
             parts,
@@ -70,9 +74,12 @@ impl LakeS3 {
             if_etag,
             if_generation: None,
         };
+        let (mut service, complete) = (service, WithChecksums(complete, kept.encode()));
+        service.caller.request_id = Some(completion_id(&input.upload_id));
         // A fully received request runs to completion, even if the caller disconnects.
-        let completing =
-            tokio::spawn(async move { client.complete_with_checksums(&id, complete, checksums).await });
+        let completing = tokio::spawn(async move {
+            service.call(Service::complete_multipart_upload_with_checksums, complete).await
+        });
         let ended = completing.await.map_err(|_| refuse!(InternalError, "the upload was not completed"))?;
         let object = ended.map_err(|error| write_error(&error))?;
         let mut output = CompleteMultipartUploadOutput {
@@ -91,10 +98,13 @@ impl LakeS3 {
         &self,
         request: S3Request<AbortMultipartUploadInput>,
     ) -> S3Result<S3Response<AbortMultipartUploadOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let upload = upload_address(&input.bucket, &input.key, &input.upload_id)?;
-        client.abort_multipart_upload(upload).await.map_err(|error| write_error(&error))?;
+        service
+            .call(Service::abort_multipart_upload, AbortMultipartUpload { upload })
+            .await
+            .map_err(|error| write_error(&error))?;
         Ok(S3Response::new(AbortMultipartUploadOutput::default()))
     }
 }
@@ -109,12 +119,13 @@ fn ascending_parts(input: &CompleteMultipartUploadInput) -> S3Result<Vec<Complet
 
 /// Returns the checksums of the object that these parts make, if the request says nothing else of them.
 async fn checksums_of(
-    client: &Client,
+    service: &BoundService,
     upload: &UploadAddress,
     parts: &[CompletedPart],
     input: &CompleteMultipartUploadInput,
 ) -> S3Result<Kept> {
-    let found = client.part_checksums(upload.clone(), parts).await;
+    let request = UploadedParts { upload: upload.clone(), parts: parts.to_vec() };
+    let found = service.call(Service::get_part_checksums, request).await;
     let (started, sent) = found.map_err(|error| write_error(&error))?;
     let sent = sent.iter().map(|part| SentPart::decode(part)).collect::<S3Result<_>>()?;
     let listed = input.multipart_upload.iter().flat_map(|upload| upload.parts.iter().flatten());

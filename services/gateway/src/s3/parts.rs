@@ -1,11 +1,11 @@
 //! Parts of uploads: writing, copying, listing.
 
-use braid_client::{Client, CompletedPart, ListParts, Part as Found, UploadAddress};
-use braid_objects::PartPlace;
+use braid_metadata::{OpenMultipartUpload, Service, UploadedPart, UploadedParts, WithChecksums};
 use braid_objects::protocol::{
     Algorithm, ReadConditions, copied_part_output, copied_range, listed_part, page_limit, part_marker,
     part_number, part_output, parts_output,
 };
+use braid_wire::{CompletedPart, ListParts, Part as Found, UploadAddress};
 use s3s::dto::{
     Checksum, ListPartsInput, ListPartsOutput, Part, UploadPartCopyInput, UploadPartCopyOutput,
     UploadPartInput, UploadPartOutput,
@@ -19,13 +19,12 @@ use super::error::{data_error, s3_error, store_error, write_error};
 use super::incoming::{Incoming, Received};
 use super::multipart::upload_address;
 use super::read::signed;
-use crate::data::Place;
+use crate::bound_service::BoundService;
 
 /// An upload in progress.
 struct Upload {
     address: UploadAddress,
-    /// The location of its data.
-    place: Place,
+    data: OpenMultipartUpload,
     /// The algorithm of the checksum that it is to have.
     algorithm: Option<Algorithm>,
 }
@@ -35,43 +34,44 @@ impl LakeS3 {
         &self,
         request: S3Request<UploadPartInput>,
     ) -> S3Result<S3Response<UploadPartOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let S3Request { input, headers, trailing_headers: trailers, .. } = request;
         let number = part_number(input.part_number)?;
         let incoming = Incoming::new(input.body, input.content_length, headers, trailers);
         if !incoming.has_length() {
             return Err(refuse!(MissingContentLength, "the length of a part must be declared"));
         }
-        let upload = self.upload(&client, &input.bucket, &input.key, &input.upload_id).await?;
+        let upload = Upload::open(&service, &input.bucket, &input.key, &input.upload_id).await?;
         let (content, outcome) = incoming.into_source(upload.algorithm)?;
-        let put = upload.place.store.put_part(upload.part(number), content).await;
-        let put = put.map_err(|error| outcome.or(store_error(&error, &input.key)))?;
+        let put = upload.data.write_part(number, content).await;
+        let etag = put.map_err(|error| outcome.or(store_error(&error, &input.key)))?;
         let Received { size, checksum } = outcome.received()?;
-        upload.keep(&client, number, &put.etag, &SentPart { size, checksums: checksum.clone() }).await?;
-        Ok(S3Response::new(part_output(&put.etag, checksum)))
+        upload.keep(&service, number, &etag, &SentPart { size, checksums: checksum.clone() }).await?;
+        Ok(S3Response::new(part_output(&etag, checksum)))
     }
 
     pub(super) async fn copy_part(
         &self,
         request: S3Request<UploadPartCopyInput>,
     ) -> S3Result<S3Response<UploadPartCopyOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let number = part_number(input.part_number)?;
-        let source = source(&client, &input.copy_source, &ReadConditions::from(&input)).await?;
-        let range = copied_range(input.copy_source_range.as_deref(), source.object.entry.size)?;
-        let upload = self.upload(&client, &input.bucket, &input.key, &input.upload_id).await?;
-        let data = self.stored(&source)?;
-        let size = range.as_ref().map_or(source.object.entry.size, |range| range.end - range.start);
+        let source = source(&service, &input.copy_source, &ReadConditions::from(&input)).await?;
+        let range = copied_range(input.copy_source_range.as_deref(), source.data.object.entry.size)?;
+        let upload = Upload::open(&service, &input.bucket, &input.key, &input.upload_id).await?;
+        let size = range.as_ref().map_or(source.data.object.entry.size, |range| range.end - range.start);
         let checksums = match upload.algorithm {
-            Some(algorithm) => checksums::compute(&data, range.clone(), algorithm, &source.key).await?,
+            Some(algorithm) => {
+                checksums::compute(&source.data, range.clone(), algorithm, &source.key).await?
+            }
             None => Checksum::default(),
         };
-        let put = data.copy_to_part(range, &upload.place, upload.part(number)).await;
-        let put = put.map_err(|error| data_error(&error, &input.key))?;
+        let put = upload.data.copy_part(number, &source.data, range).await;
+        let etag = put.map_err(|error| data_error(&error, &input.key))?;
         let sent = SentPart { size, checksums };
-        upload.keep(&client, number, &put.etag, &sent).await?;
-        let mut output = copied_part_output(&put.etag, self.shared.parts.clock.now().seconds);
+        upload.keep(&service, number, &etag, &sent).await?;
+        let mut output = copied_part_output(&etag, self.shared.parts.clock.now().seconds);
         let result = output.copy_part_result.get_or_insert_default();
         set_checksums!(result, sent.checksums);
         Ok(S3Response::new(output))
@@ -81,20 +81,22 @@ impl LakeS3 {
         &self,
         request: S3Request<ListPartsInput>,
     ) -> S3Result<S3Response<ListPartsOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         let (limit, after) = (page_limit(input.max_parts)?, part_marker(&input)?);
         let upload = upload_address(&input.bucket, &input.key, &input.upload_id)?;
         let list =
             ListParts { upload: upload.clone(), after: after.into(), page_size: u32::try_from(limit).ok() };
-        let found = client.list_parts(list).await.map_err(|error| s3_error(&error))?;
+        let found = service.call(Service::list_parts, list).await.map_err(|error| s3_error(&error))?;
         let tagged: Vec<_> = found
             .parts
             .iter()
             .map(|part| CompletedPart { number: part.number, etag: part.etag.clone() })
             .collect();
-        let (started, sent) =
-            client.part_checksums(upload, &tagged).await.map_err(|error| s3_error(&error))?;
+        let (started, sent) = service
+            .call(Service::get_part_checksums, UploadedParts { upload, parts: tagged })
+            .await
+            .map_err(|error| s3_error(&error))?;
         let method = Kept::decode(&started)?.method;
         let parts =
             found.parts.iter().zip(&sent).map(|(part, sent)| listed(part, sent)).collect::<S3Result<_>>()?;
@@ -104,30 +106,22 @@ impl LakeS3 {
             ..parts_output(input, parts, found.more)?
         }))
     }
-
-    async fn upload(&self, client: &Client, bucket: &str, key: &str, id: &str) -> S3Result<Upload> {
-        let address = upload_address(bucket, key, id)?;
-        let found = client.upload_with_checksums(address.clone()).await;
-        let (upload, started) = found.map_err(|error| write_error(&error))?;
-        let place = Place::at(&*self.shared.parts.stores, &upload.physical_address)
-            .map_err(|error| s3_error(&error))?;
-        Ok(Upload {
-            address,
-            place,
-            algorithm: Kept::decode(&started)?.method.map(|method| method.algorithm),
-        })
-    }
 }
 
 impl Upload {
-    fn part(&self, number: u16) -> PartPlace<'_> {
-        PartPlace { key: &self.place.key, upload: &self.address.upload_id, number }
+    async fn open(service: &BoundService, bucket: &str, key: &str, id: &str) -> S3Result<Self> {
+        let address = upload_address(bucket, key, id)?;
+        let data = service.call(Service::open_multipart_upload, address.clone()).await;
+        let data = data.map_err(|error| write_error(&error))?;
+        let algorithm = Kept::decode(&data.checksums)?.method.map(|method| method.algorithm);
+        Ok(Self { address, data, algorithm })
     }
 
     /// Keeps the size and the checksums of a part for the completion.
-    async fn keep(&self, client: &Client, number: u16, etag: &str, sent: &SentPart) -> S3Result<()> {
+    async fn keep(&self, service: &BoundService, number: u16, etag: &str, sent: &SentPart) -> S3Result<()> {
         let part = CompletedPart { number: number.into(), etag: etag.to_owned() };
-        let kept = client.put_part_checksums(self.address.clone(), part, sent.encode()).await;
+        let request = WithChecksums(UploadedPart { upload: self.address.clone(), part }, sent.encode());
+        let kept = service.call(Service::put_part_checksums, request).await;
         kept.map_err(|error| write_error(&error))
     }
 }

@@ -1,12 +1,12 @@
 //! Reading objects.
 
-use braid_client::{Client, Object};
+use braid_metadata::{ObjectData, Service};
+use braid_objects::ObjectError;
 use braid_objects::protocol::{
     ReadConditions, asked_range, content_range, etag, no_such_part, overridden, part_number, timestamp,
 };
-use braid_objects::{ByteStream, ObjectError};
 use braid_types::{RefExpression, RepositoryName};
-use bytes::Bytes;
+use braid_wire::StatObject;
 use http::HeaderValue;
 use s3s::dto::{
     Checksum, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput, Range, StreamingBlob,
@@ -19,19 +19,17 @@ use super::address::read_address;
 use super::checksums::{Kept, set_checksums};
 use super::error::{data_error, s3_error, store_error};
 use super::metadata;
-use crate::stored::Stored;
+use crate::bound_service::BoundService;
 
 /// The media type of objects that have none, as in S3.
 const UNKNOWN_TYPE: &str = "binary/octet-stream";
 
 /// An object that was found.
 pub(super) struct Found {
-    pub(super) object: Object,
+    pub(super) data: ObjectData,
     pub(super) key: String,
     pub(super) repository: RepositoryName,
     pub(super) reference: RefExpression,
-    checksums: Bytes,
-    client: Client,
 }
 
 /// What a read asks for of an object.
@@ -49,7 +47,7 @@ struct Selected {
 macro_rules! described {
     ($output:ident, $found:expr, $selected:expr) => {{
         let (found, Selected { range, checksum, parts }): (&Found, Selected) = ($found, $selected);
-        let entry = &found.object.entry;
+        let entry = &found.data.object.entry;
         let header = |name| metadata::header(&entry.metadata, name);
         let mut output = $output {
             accept_ranges: Some("bytes".to_owned()),
@@ -82,16 +80,17 @@ impl LakeS3 {
         &self,
         request: S3Request<GetObjectInput>,
     ) -> S3Result<S3Response<GetObjectOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
-        let found = find(&client, &input.bucket, &input.key).await?;
+        let found = find(&service, &input.bucket, &input.key).await?;
         found.check(&ReadConditions::from(&input))?;
         let selected = found.select(input.range, input.part_number, input.checksum_mode.is_some())?;
-        let body = self.body(&found, selected.range.clone()).await?;
+        let body = found.data.read(selected.range.clone()).await;
+        let body = body.map_err(|error| data_error(&error, &found.key))?;
         let described = described!(GetObjectOutput, &found, selected);
         Ok(S3Response::new(GetObjectOutput {
             body: Some(StreamingBlob::wrap(body)),
-            tag_count: super::tags::count(&found.object.entry.metadata),
+            tag_count: super::tags::count(&found.data.object.entry.metadata),
             ..described
         }))
     }
@@ -100,53 +99,42 @@ impl LakeS3 {
         &self,
         request: S3Request<HeadObjectInput>,
     ) -> S3Result<S3Response<HeadObjectOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
-        let found = find(&client, &input.bucket, &input.key).await?;
+        let found = find(&service, &input.bucket, &input.key).await?;
         found.check(&ReadConditions::from(&input))?;
         let selected = found.select(input.range, input.part_number, input.checksum_mode.is_some())?;
         let mut response =
             S3Response::new(overridden(described!(HeadObjectOutput, &found, selected), input)?);
-        if let Some(count) = super::tags::count(&found.object.entry.metadata) {
+        if let Some(count) = super::tags::count(&found.data.object.entry.metadata) {
             response.headers.insert("x-amz-tagging-count", count.into());
         }
         Ok(response)
     }
-
-    /// Streams an object's data, or a range of it, from the object store.
-    async fn body(
-        &self,
-        found: &Found,
-        range: Option<std::ops::Range<u64>>,
-    ) -> S3Result<ByteStream<ObjectError>> {
-        let body = self.stored(found)?.read(range).await;
-        body.map_err(|error| data_error(&error, &found.key))
-    }
-
-    /// Returns a handle to an object's data.
-    pub(super) fn stored(&self, found: &Found) -> S3Result<Stored> {
-        let stored = Stored::of(&*self.shared.parts.stores, &found.client, &found.repository, &found.object);
-        stored.map_err(|error| s3_error(&error))
-    }
 }
 
 /// Finds the object that a key names.
-pub(super) async fn find(client: &Client, bucket: &str, key: &str) -> S3Result<Found> {
+pub(super) async fn find(service: &BoundService, bucket: &str, key: &str) -> S3Result<Found> {
     let at = read_address(bucket, key)?;
-    let found = client.stat_with_checksums(&at.repository, &at.reference, &at.path).await;
-    let (object, checksums) = found.map_err(|error| s3_error(&error))?;
-    let (repository, reference) = (at.repository, at.reference);
-    Ok(Found { object, key: key.to_owned(), repository, reference, checksums, client: client.clone() })
+    let (repository, reference) = (at.repository.clone(), at.reference.clone());
+    let data = service
+        .call(
+            Service::read_object,
+            StatObject { repository: at.repository, reference: at.reference, path: at.path },
+        )
+        .await
+        .map_err(|error| s3_error(&error))?;
+    Ok(Found { data, key: key.to_owned(), repository, reference })
 }
 
 impl Found {
     pub(super) fn check(&self, conditions: &ReadConditions) -> S3Result<()> {
-        conditions.check(&self.object.entry.checksum, self.object.entry.mtime.seconds)
+        conditions.check(&self.data.object.entry.checksum, self.data.object.entry.mtime.seconds)
     }
 
     /// Returns the object's checksums and parts.
     pub(super) fn kept(&self) -> S3Result<Kept> {
-        Kept::decode(&self.checksums)
+        Kept::decode(&self.data.checksums)
     }
 
     fn select(&self, range: Option<Range>, part: Option<i32>, with_checksum: bool) -> S3Result<Selected> {
@@ -157,7 +145,7 @@ impl Found {
             }
             _ => {
                 let range = self.range(range, part)?;
-                let is_all = range.as_ref().is_none_or(|range| *range == (0..self.object.entry.size));
+                let is_all = range.as_ref().is_none_or(|range| *range == (0..self.data.object.entry.size));
                 Selected {
                     range,
                     checksum: if is_all { kept.checksum() } else { Checksum::default() },
@@ -172,7 +160,7 @@ impl Found {
     }
 
     fn range(&self, range: Option<Range>, part: Option<i32>) -> S3Result<Option<std::ops::Range<u64>>> {
-        let size = self.object.entry.size;
+        let size = self.data.object.entry.size;
         let Some(range) = asked_range(range, part, size)? else { return Ok(None) };
         let within = range.within(size);
         let invalid = || ObjectError::InvalidRange { key: self.key.clone() };
@@ -180,7 +168,7 @@ impl Found {
     }
 
     fn content_type(&self) -> String {
-        let known = &self.object.entry.content_type;
+        let known = &self.data.object.entry.content_type;
         let is_header = !known.is_empty() && HeaderValue::from_str(known).is_ok();
         if is_header { known.clone() } else { UNKNOWN_TYPE.to_owned() }
     }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::{Client, EditAttributes};
+use braid_metadata::Service;
 use braid_objects::protocol::xml_text;
 use braid_types::AttributeEdit;
+use braid_wire::{ApplyStep, ApplyWithAttributes, EditAttributes};
 use http::{HeaderMap, HeaderValue};
 use s3s::dto::{
     DeleteObjectTaggingInput, DeleteObjectTaggingOutput, GetObjectTaggingInput, GetObjectTaggingOutput,
@@ -16,6 +17,7 @@ use super::LakeS3;
 use super::address::{WriteAddress, write_address};
 use super::error::write_error;
 use super::read::find;
+use crate::bound_service::BoundService;
 
 const PREFIX: &str = "tag.";
 /// S3's limits.
@@ -30,13 +32,13 @@ impl LakeS3 {
         &self,
         request: S3Request<GetObjectTaggingInput>,
     ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
-        let found = find(&self.client(&request), &request.input.bucket, &request.input.key).await?;
+        let found = find(&self.service(&request), &request.input.bucket, &request.input.key).await?;
         // Other protocols can set any text.
         let tag = |(key, value): (String, String)| {
             Some(Tag { key: Some(xml_text(key.strip_prefix(PREFIX)?)), value: Some(xml_text(&value)) })
         };
         Ok(S3Response::new(GetObjectTaggingOutput {
-            tag_set: found.object.entry.metadata.into_iter().filter_map(tag).collect(),
+            tag_set: found.data.object.entry.metadata.into_iter().filter_map(tag).collect(),
             version_id: None,
         }))
     }
@@ -45,25 +47,25 @@ impl LakeS3 {
         &self,
         request: S3Request<PutObjectTaggingInput>,
     ) -> S3Result<S3Response<PutObjectTaggingOutput>> {
-        let (client, input) = (self.client(&request), request.input);
+        let (service, input) = (self.service(&request), request.input);
         let tags = input
             .tagging
             .tag_set
             .into_iter()
             .map(|tag| (tag.key.unwrap_or_default(), tag.value.unwrap_or_default()));
-        replace(&client, &input.bucket, &input.key, checked(tags)?).await
+        replace(&service, &input.bucket, &input.key, checked(tags)?).await
     }
 
     pub(super) async fn delete_tags(
         &self,
         request: S3Request<DeleteObjectTaggingInput>,
     ) -> S3Result<S3Response<DeleteObjectTaggingOutput>> {
-        replace(&self.client(&request), &request.input.bucket, &request.input.key, Metadata::new()).await
+        replace(&self.service(&request), &request.input.bucket, &request.input.key, Metadata::new()).await
     }
 }
 
 async fn replace<T: Default>(
-    client: &Client,
+    service: &BoundService,
     bucket: &str,
     key: &str,
     set: Metadata,
@@ -71,13 +73,13 @@ async fn replace<T: Default>(
     let WriteAddress { repository, branch, path } = write_address(bucket, key)?;
     // In S3, a directory is not an object unless it has a marker.
     if key.ends_with('/') {
-        find(client, bucket, key).await?;
+        find(service, bucket, key).await?;
     }
     let edit = AttributeEdit { set, remove: vec![format!("{PREFIX}*")] };
-    client
-        .edit_attributes(EditAttributes { repository, branch, path, edit, if_matches: None })
-        .await
-        .map_err(|error| write_error(&error))?;
+    let steps =
+        vec![ApplyStep::Attributes(EditAttributes { repository, branch, path, edit, if_matches: None })];
+    let request = ApplyWithAttributes { preconditions: Vec::new(), conditions: Vec::new(), steps };
+    service.call(Service::apply_with_attributes, request).await.map_err(|error| write_error(&error))?;
     Ok(S3Response::new(T::default()))
 }
 

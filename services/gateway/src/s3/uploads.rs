@@ -1,8 +1,9 @@
 //! Listing multipart uploads in progress.
 
-use braid_client::{Client, ListMultipartUploads, MultipartUpload as Found};
+use braid_metadata::Service;
 use braid_objects::protocol::{Names, listed_upload, page_limit, uploads_output};
 use braid_types::{BranchName, Code, PathPrefix, RepositoryName};
+use braid_wire::{ListMultipartUploads, MultipartUpload as Found};
 use futures::TryStreamExt;
 use s3s::dto::{ListMultipartUploadsInput, ListMultipartUploadsOutput};
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
@@ -10,6 +11,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 use super::LakeS3;
 use super::address::repository;
 use super::error::s3_error;
+use crate::bound_service::BoundService;
 
 /// Position at which a listing resumes.
 struct Marker {
@@ -22,7 +24,7 @@ impl LakeS3 {
         &self,
         request: S3Request<ListMultipartUploadsInput>,
     ) -> S3Result<S3Response<ListMultipartUploadsOutput>> {
-        let client = self.client(&request);
+        let service = self.service(&request);
         let input = request.input;
         if input.delimiter.as_ref().is_some_and(|delimiter| !delimiter.is_empty()) {
             return Err(refuse!(NotImplemented, "listing uploads with a delimiter is not supported"));
@@ -33,7 +35,7 @@ impl LakeS3 {
         let prefix = input.prefix.as_deref().unwrap_or_default();
         let upload = input.upload_id_marker.clone().filter(|id| !id.is_empty());
         let marker = input.key_marker.clone().map(|key| Marker { key, upload });
-        let mut uploads = under_way(&client, &repository, prefix, marker.as_ref(), limit + 1).await?;
+        let mut uploads = under_way(&service, &repository, prefix, marker.as_ref(), limit + 1).await?;
         let more = uploads.len() > limit;
         uploads.truncate(limit);
         let last = uploads.last().filter(|_| more).map(|last| (key(last), last.upload_id.clone()));
@@ -46,7 +48,7 @@ impl LakeS3 {
 
 /// Returns up to `limit` uploads to keys that begin with `prefix`, branch by branch.
 async fn under_way(
-    client: &Client,
+    service: &BoundService,
     repository: &RepositoryName,
     prefix: &str,
     marker: Option<&Marker>,
@@ -54,7 +56,7 @@ async fn under_way(
 ) -> S3Result<Vec<Found>> {
     let (branches, path_prefix) = match prefix.split_once('/') {
         None => {
-            let named = client.branches(repository, prefix).map_ok(|branch| branch.name);
+            let named = service.branches(repository, prefix).map_ok(|branch| branch.name);
             (named.try_collect().await.map_err(|error| s3_error(&error))?, "")
         }
         Some((branch, path)) => (BranchName::new(branch).ok().into_iter().collect::<Vec<_>>(), path),
@@ -70,7 +72,7 @@ async fn under_way(
             after_upload_id,
             page_size: u32::try_from(limit - found.len()).ok(),
         };
-        match client.list_multipart_uploads(list).await {
+        match service.call(Service::list_multipart_uploads, list).await {
             Ok(page) => found.extend(page.uploads),
             // In S3, a prefix that matches nothing is an empty listing.
             Err(error) if error.code() == Code::BranchNotFound => {}

@@ -1,53 +1,54 @@
 //! Attributes of objects, directories, branches and commits. Those of an object are its metadata.
 
-use async_trait::async_trait;
 use braid_wire as wire;
-use braid_wire::proto;
-use braid_wire::proto::attribute_service_server::AttributeService;
-use tonic::Request;
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
 use crate::caller::Caller;
 
-#[async_trait]
-impl AttributeService for Core {
-    async fn apply_with_attributes(
-        &self,
-        request: Request<proto::ApplyWithAttributesRequest>,
-    ) -> Answer<proto::ApplyResponse> {
-        let span = span!("grpc.attribute.apply_with_attributes");
-        let handle = |asked: wire::ApplyWithAttributes, by| async move { self.apply_all(asked, &by).await };
-        let caller = Caller::of(&request);
-        Ok(caller.fit(self.calls.write(span, request, handle).await?))
+impl Service {
+    /// Runs a transaction that may also change attributes and depend on them.
+    pub fn apply_with_attributes<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ApplyWithAttributes,
+    ) -> Reply<'a, Vec<wire::ApplyResult>> {
+        let call = call!("grpc.attribute.apply_with_attributes");
+        let handle =
+            move |request: wire::ApplyWithAttributes, by| async move { self.apply_all(request, &by).await };
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_ref_attributes(
-        &self,
-        request: Request<proto::GetRefAttributesRequest>,
-    ) -> Answer<proto::ObjectMetadata> {
-        let span = span!("grpc.attribute.get_ref_attributes", request.get_ref().repository);
-        let handle = |asked: wire::GetRefAttributes| async move {
+    /// Returns the attributes of a branch or a commit.
+    pub fn get_ref_attributes<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetRefAttributes,
+    ) -> Reply<'a, wire::ObjectMetadata> {
+        let call = call!("grpc.attribute.get_ref_attributes", request.repository);
+        let handle = move |request: wire::GetRefAttributes| async move {
             Ok(wire::ObjectMetadata {
-                entries: self.catalog.ref_attributes(&asked.repository, &asked.reference).await?,
+                entries: self.catalog.ref_attributes(&request.repository, &request.reference).await?,
             })
         };
-        self.calls.read(span, request, handle).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn edit_ref_attributes(
-        &self,
-        request: Request<proto::EditRefAttributesRequest>,
-    ) -> Answer<proto::ObjectMetadata> {
-        let span = span!("grpc.attribute.edit_ref_attributes", request.get_ref().repository);
-        let handle = |asked: wire::EditRefAttributes, by| async move {
+    /// Changes the attributes of a branch or a commit.
+    pub fn edit_ref_attributes<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::EditRefAttributes,
+    ) -> Reply<'a, wire::ObjectMetadata> {
+        let call = call!("grpc.attribute.edit_ref_attributes", request.repository);
+        let handle = move |request: wire::EditRefAttributes, by| async move {
             Ok(wire::ObjectMetadata {
                 entries: self
                     .catalog
-                    .edit_ref_attributes(&asked.repository, &asked.reference, &asked.edit, &by)
+                    .edit_ref_attributes(&request.repository, &request.reference, &request.edit, &by)
                     .await?,
             })
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 }

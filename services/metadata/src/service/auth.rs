@@ -2,91 +2,101 @@
 
 use braid_auth::{KeyInfo, Span, User};
 use braid_types::Error;
-use braid_wire::proto::auth_service_server::AuthService;
-use braid_wire::{self as wire, proto};
-use tonic::{Request, async_trait};
+use braid_wire as wire;
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
 
-#[async_trait]
-impl AuthService for Core {
-    async fn create_user(&self, request: Request<proto::CreateUserRequest>) -> Answer<proto::User> {
-        let answer =
-            |asked: wire::CreateUser| async move { Ok(user(self.keys.create_user(&asked.name).await?)) };
-        self.calls.change(span!("grpc.auth.create_user"), request, answer).await
+impl Service {
+    /// Creates a user.
+    pub fn create_user<'a>(&'a self, caller: &'a Caller, request: wire::CreateUser) -> Reply<'a, wire::User> {
+        let handle = move |request: wire::CreateUser| async move {
+            Ok(user(self.keys.create_user(&request.name).await?))
+        };
+        self.change(caller, call!("grpc.auth.create_user"), request, handle)
     }
 
-    async fn get_user(&self, request: Request<proto::GetUserRequest>) -> Answer<proto::User> {
-        let answer = |asked: wire::GetUser| async move { Ok(user(self.keys.user(&asked.name).await?)) };
-        self.calls.read(span!("grpc.auth.get_user"), request, answer).await
+    /// Returns a user.
+    pub fn get_user<'a>(&'a self, caller: &'a Caller, request: wire::GetUser) -> Reply<'a, wire::User> {
+        let handle =
+            move |request: wire::GetUser| async move { Ok(user(self.keys.user(&request.name).await?)) };
+        self.read(caller, call!("grpc.auth.get_user"), request, handle)
     }
 
-    async fn list_users(
-        &self,
-        request: Request<proto::ListUsersRequest>,
-    ) -> Answer<proto::ListUsersResponse> {
-        let answer = |asked: wire::ListUsers| async move {
-            let limit = wire::page_items(asked.page_size);
-            let part = self.keys.users(Span { prefix: &asked.prefix, after: &asked.after, limit }).await?;
+    /// Lists a page of users.
+    pub fn list_users<'a>(&'a self, caller: &'a Caller, request: wire::ListUsers) -> Reply<'a, wire::Users> {
+        let handle = move |request: wire::ListUsers| async move {
+            let limit = wire::page_items(request.page_size);
+            let part =
+                self.keys.users(Span { prefix: &request.prefix, after: &request.after, limit }).await?;
             Ok(wire::Users { users: part.items.into_iter().map(user).collect(), more: part.more })
         };
-        self.calls.read(span!("grpc.auth.list_users"), request, answer).await
+        self.read(caller, call!("grpc.auth.list_users"), request, handle)
     }
 
-    async fn delete_user(
-        &self,
-        request: Request<proto::DeleteUserRequest>,
-    ) -> Answer<proto::DeleteUserResponse> {
-        let answer = |asked: wire::DeleteUser| async move {
-            self.keys.delete_user(&asked.name).await?;
-            Ok(proto::DeleteUserResponse {})
+    /// Deletes a user with all access keys.
+    pub fn delete_user<'a>(&'a self, caller: &'a Caller, request: wire::DeleteUser) -> Reply<'a, ()> {
+        let handle = move |request: wire::DeleteUser| async move {
+            self.keys.delete_user(&request.name).await?;
+            Ok(())
         };
-        self.calls.change(span!("grpc.auth.delete_user"), request, answer).await
+        self.change(caller, call!("grpc.auth.delete_user"), request, handle)
     }
 
-    async fn create_access_key(
-        &self,
-        request: Request<proto::CreateAccessKeyRequest>,
-    ) -> Answer<proto::NewAccessKey> {
-        let answer = |asked: wire::CreateAccessKey| async move {
-            let made = self.keys.create_key_of(&asked.user).await?;
-            let info = self.keys.key_of(&asked.user, &made.id).await;
+    /// Creates an access key.
+    pub fn create_access_key<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateAccessKey,
+    ) -> Reply<'a, wire::NewAccessKey> {
+        let handle = move |request: wire::CreateAccessKey| async move {
+            let made = self.keys.create_key_of(&request.user).await?;
+            let info = self.keys.key_of(&request.user, &made.id).await;
             let info = info.map_err(|error| Error::from(error).that_may_have_happened())?;
             Ok(wire::NewAccessKey { key: key(info), secret: made.secret.expose().to_owned() })
         };
-        self.calls.change(span!("grpc.auth.create_access_key"), request, answer).await
+        self.change(caller, call!("grpc.auth.create_access_key"), request, handle)
     }
 
-    async fn get_access_key(&self, request: Request<proto::GetAccessKeyRequest>) -> Answer<proto::AccessKey> {
-        let answer = |asked: wire::GetAccessKey| async move {
-            Ok(key(self.keys.key_of(&asked.user, &asked.id).await?))
+    /// Returns an access key, without its secret.
+    pub fn get_access_key<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetAccessKey,
+    ) -> Reply<'a, wire::AccessKey> {
+        let handle = move |request: wire::GetAccessKey| async move {
+            Ok(key(self.keys.key_of(&request.user, &request.id).await?))
         };
-        self.calls.read(span!("grpc.auth.get_access_key"), request, answer).await
+        self.read(caller, call!("grpc.auth.get_access_key"), request, handle)
     }
 
-    async fn list_access_keys(
-        &self,
-        request: Request<proto::ListAccessKeysRequest>,
-    ) -> Answer<proto::ListAccessKeysResponse> {
-        let answer = |asked: wire::ListAccessKeys| async move {
-            let limit = wire::page_items(asked.page_size);
-            let span = Span { prefix: &asked.prefix, after: &asked.after, limit };
-            let part = self.keys.keys_of(&asked.user, span).await?;
+    /// Lists a page of a user's access keys.
+    pub fn list_access_keys<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListAccessKeys,
+    ) -> Reply<'a, wire::AccessKeys> {
+        let handle = move |request: wire::ListAccessKeys| async move {
+            let limit = wire::page_items(request.page_size);
+            let span = Span { prefix: &request.prefix, after: &request.after, limit };
+            let part = self.keys.keys_of(&request.user, span).await?;
             Ok(wire::AccessKeys { keys: part.items.into_iter().map(key).collect(), more: part.more })
         };
-        self.calls.read(span!("grpc.auth.list_access_keys"), request, answer).await
+        self.read(caller, call!("grpc.auth.list_access_keys"), request, handle)
     }
 
-    async fn delete_access_key(
-        &self,
-        request: Request<proto::DeleteAccessKeyRequest>,
-    ) -> Answer<proto::DeleteAccessKeyResponse> {
-        let answer = |asked: wire::DeleteAccessKey| async move {
-            self.keys.delete_key(&asked.user, &asked.id).await?;
-            Ok(proto::DeleteAccessKeyResponse {})
+    /// Deletes an access key.
+    pub fn delete_access_key<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteAccessKey,
+    ) -> Reply<'a, ()> {
+        let handle = move |request: wire::DeleteAccessKey| async move {
+            self.keys.delete_key(&request.user, &request.id).await?;
+            Ok(())
         };
-        self.calls.change(span!("grpc.auth.delete_access_key"), request, answer).await
+        self.change(caller, call!("grpc.auth.delete_access_key"), request, handle)
     }
 }
 

@@ -1,88 +1,92 @@
 //! The processes of the cluster.
 
 use braid_types::{Code, Error};
-use braid_wire::proto::cluster_service_server::ClusterService;
-use braid_wire::{
-    AddCoordinator, ClusterWorkers, RemoveCoordinator, SetWorkerDraining, TransferLeadership, proto,
-};
-use tonic::{Request, async_trait};
+use braid_wire as wire;
 
-use super::Core;
-use super::server::Nothing;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
+use super::requests::{ListCoordinators, ListWorkers};
+use crate::caller::Caller;
 use crate::cluster::Cluster;
 
-impl Core {
+impl Service {
     fn cluster(&self) -> Result<&dyn Cluster, Error> {
         let message = "this server is standalone: it was started with neither --workers nor --coordinators";
         self.cluster.as_deref().ok_or_else(|| Error::new(Code::PreconditionFailed, "cluster", message))
     }
 }
 
-#[async_trait]
-impl ClusterService for Core {
-    async fn list_workers(
-        &self,
-        request: Request<proto::ListWorkersRequest>,
-    ) -> Answer<proto::ListWorkersResponse> {
-        let answer = |_: Nothing| async {
+impl Service {
+    /// Lists the workers.
+    pub fn list_workers<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: ListWorkers,
+    ) -> Reply<'a, wire::ClusterWorkers> {
+        let handle = move |_| async move {
             match &self.cluster {
                 Some(cluster) => Ok(cluster.workers().await),
-                None => Ok(ClusterWorkers::default()),
+                None => Ok(wire::ClusterWorkers::default()),
             }
         };
-        self.calls.read(span!("grpc.cluster.list_workers"), request, answer).await
+        self.read(caller, call!("grpc.cluster.list_workers"), request, handle)
     }
 
-    async fn set_worker_draining(
-        &self,
-        request: Request<proto::SetWorkerDrainingRequest>,
-    ) -> Answer<proto::SetWorkerDrainingResponse> {
-        let answer = |asked: SetWorkerDraining| async move {
-            self.cluster()?.set_draining(&asked.address, asked.is_draining).await?;
-            Ok(proto::SetWorkerDrainingResponse {})
+    /// Drains a worker, or ends that.
+    pub fn set_worker_draining<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SetWorkerDraining,
+    ) -> Reply<'a, ()> {
+        let handle = move |request: wire::SetWorkerDraining| async move {
+            self.cluster()?.set_draining(&request.address, request.is_draining).await?;
+            Ok(())
         };
-        self.calls.change(span!("grpc.cluster.set_worker_draining"), request, answer).await
+        self.change(caller, call!("grpc.cluster.set_worker_draining"), request, handle)
     }
 
-    async fn list_coordinators(
-        &self,
-        request: Request<proto::ListCoordinatorsRequest>,
-    ) -> Answer<proto::ListCoordinatorsResponse> {
-        let answer = |_: Nothing| async { self.cluster()?.coordinators().await };
-        self.calls.read(span!("grpc.cluster.list_coordinators"), request, answer).await
+    /// Lists the coordinators.
+    pub fn list_coordinators<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: ListCoordinators,
+    ) -> Reply<'a, wire::ClusterCoordinators> {
+        let handle = move |_| async move { self.cluster()?.coordinators().await };
+        self.read(caller, call!("grpc.cluster.list_coordinators"), request, handle)
     }
 
-    async fn add_coordinator(
-        &self,
-        request: Request<proto::AddCoordinatorRequest>,
-    ) -> Answer<proto::AddCoordinatorResponse> {
-        let answer = |asked: AddCoordinator| async move {
-            self.cluster()?.add_coordinator(&asked.address).await?;
-            Ok(proto::AddCoordinatorResponse {})
+    /// Adds a coordinator to the Raft group.
+    pub fn add_coordinator<'a>(&'a self, caller: &'a Caller, request: wire::AddCoordinator) -> Reply<'a, ()> {
+        let handle = move |request: wire::AddCoordinator| async move {
+            self.cluster()?.add_coordinator(&request.address).await?;
+            Ok(())
         };
-        self.calls.change(span!("grpc.cluster.add_coordinator"), request, answer).await
+        self.change(caller, call!("grpc.cluster.add_coordinator"), request, handle)
     }
 
-    async fn remove_coordinator(
-        &self,
-        request: Request<proto::RemoveCoordinatorRequest>,
-    ) -> Answer<proto::RemoveCoordinatorResponse> {
-        let answer = |asked: RemoveCoordinator| async move {
-            self.cluster()?.remove_coordinator(&asked.address).await?;
-            Ok(proto::RemoveCoordinatorResponse {})
+    /// Removes a coordinator from the Raft group.
+    pub fn remove_coordinator<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::RemoveCoordinator,
+    ) -> Reply<'a, ()> {
+        let handle = move |request: wire::RemoveCoordinator| async move {
+            self.cluster()?.remove_coordinator(&request.address).await?;
+            Ok(())
         };
-        self.calls.change(span!("grpc.cluster.remove_coordinator"), request, answer).await
+        self.change(caller, call!("grpc.cluster.remove_coordinator"), request, handle)
     }
 
-    async fn transfer_leadership(
-        &self,
-        request: Request<proto::TransferLeadershipRequest>,
-    ) -> Answer<proto::TransferLeadershipResponse> {
-        let answer = |asked: TransferLeadership| async move {
-            self.cluster()?.transfer_leadership(&asked.address).await?;
-            Ok(proto::TransferLeadershipResponse {})
+    /// Makes another coordinator the leader.
+    pub fn transfer_leadership<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::TransferLeadership,
+    ) -> Reply<'a, ()> {
+        let handle = move |request: wire::TransferLeadership| async move {
+            self.cluster()?.transfer_leadership(&request.address).await?;
+            Ok(())
         };
-        self.calls.change(span!("grpc.cluster.transfer_leadership"), request, answer).await
+        self.change(caller, call!("grpc.cluster.transfer_leadership"), request, handle)
     }
 }

@@ -1,223 +1,283 @@
 //! Commits: history, differences, merges.
 
 use braid_catalog::{
-    CommitPaths, CommitTree, DiffRequest, Differences, LogRequest, MergeConflicts, RequestContext, SetMember,
+    ChangeSummary, CommitPaths, CommitTree, DiffRequest, Differences, LogRequest, MergeConflicts,
+    RequestContext, SetMember,
 };
 use braid_types::{CommitId, Error, RefExpression, RepositoryName};
-use braid_wire::proto::commit_service_server::CommitService;
-use braid_wire::{self as wire, proto};
+use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt};
-use tonic::{Request, Response, Status, async_trait};
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
-use crate::stream::{Answers, items_of, size_limited_page};
+use crate::permissions::Permissions;
+use crate::stream::Batches;
+use crate::stream::{items_of, size_limited_page};
 
-#[async_trait]
-impl CommitService for Core {
-    type LogStream = Answers<proto::LogResponse>;
-    type DiffStream = Answers<proto::DiffResponse>;
-    type DiffBranchStream = Answers<proto::DiffResponse>;
-    type ListMergeConflictsStream = Answers<proto::ListMergeConflictsResponse>;
-    type ListConflictsStream = Answers<proto::ListMergeConflictsResponse>;
-
-    async fn commit(&self, request: Request<proto::CommitRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.commit", request.get_ref().repository);
-        let answer = |asked: wire::CommitBranch, by: RequestContext| async move {
-            let repository = asked.repository.clone();
-            let id = self.catalog.commit(&repository, &convert::commit_request(asked, &by), &by).await?;
+impl Service {
+    /// Commits a branch's uncommitted changes.
+    pub fn commit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CommitBranch,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.commit", request.repository).long();
+        let handle = move |request: wire::CommitBranch, by: RequestContext| async move {
+            let repository = request.repository.clone();
+            let id = self.catalog.commit(&repository, &convert::commit_request(request, &by), &by).await?;
             self.made(&repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn commit_paths(&self, request: Request<proto::CommitPathsRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.commit_paths", request.get_ref().repository);
-        let answer = |asked: wire::CommitPaths, by: RequestContext| async move {
-            let repository = asked.commit.repository.clone();
+    /// Commits the uncommitted changes at some paths.
+    pub fn commit_paths<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CommitPaths,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.commit_paths", request.repository()).long();
+        let handle = move |request: wire::CommitPaths, by: RequestContext| async move {
+            let repository = request.commit.repository.clone();
             let commit =
-                CommitPaths { commit: convert::commit_request(asked.commit, &by), paths: asked.paths };
+                CommitPaths { commit: convert::commit_request(request.commit, &by), paths: request.paths };
             let id = self.catalog.commit_paths(&repository, &commit, &by).await?;
             self.made(&repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn commit_tree(&self, request: Request<proto::CommitTreeRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.commit_tree", request.get_ref().repository);
-        let answer = |asked: wire::CommitTree, by: RequestContext| async move {
+    /// Commits an existing tree.
+    pub fn commit_tree<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CommitTree,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.commit_tree", request.repository).long();
+        let handle = move |request: wire::CommitTree, by: RequestContext| async move {
             let commit = CommitTree {
-                branch: asked.branch,
-                tree: asked.metarange_id,
-                text: convert::commit_text(&by.principal, asked.message, asked.metadata, asked.date),
+                branch: request.branch,
+                tree: request.metarange_id,
+                text: convert::commit_text(&by.principal, request.message, request.metadata, request.date),
             };
-            let id = self.catalog.commit_tree(&asked.repository, &commit, &by).await?;
-            self.made(&asked.repository, id).await
+            let id = self.catalog.commit_tree(&request.repository, &commit, &by).await?;
+            self.made(&request.repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_commit(&self, request: Request<proto::GetCommitRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.get_commit", request.get_ref().repository);
-        let answer = |asked: wire::GetCommit| async move {
-            let (id, commit) = self.catalog.commit_at(&asked.repository, &asked.reference).await?;
+    /// Returns a commit.
+    pub fn get_commit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetCommit,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.get_commit", request.repository);
+        let handle = move |request: wire::GetCommit| async move {
+            let (id, commit) = self.catalog.commit_at(&request.repository, &request.reference).await?;
             Ok(convert::commit(id, &commit))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn get_durability(&self, request: Request<proto::GetCommitRequest>) -> Answer<proto::Durability> {
-        let span = span!("grpc.commit.get_durability", request.get_ref().repository);
-        let answer = |asked: wire::GetCommit| async move {
-            let durable = self.catalog.is_durable(&asked.repository, &asked.reference).await?;
-            Ok(proto::Durability { durable })
+    /// Returns whether all files of a commit are in durable storage.
+    pub fn get_durability<'a>(&'a self, caller: &'a Caller, request: wire::GetCommit) -> Reply<'a, bool> {
+        let call = call!("grpc.commit.get_durability", request.repository);
+        let handle = move |request: wire::GetCommit| async move {
+            self.catalog.is_durable(&request.repository, &request.reference).await
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn log(&self, request: Request<proto::LogRequest>) -> Result<Response<Self::LogStream>, Status> {
-        let span = span!("grpc.commit.log", request.get_ref().repository);
-        let open = |asked: wire::Log| async move {
-            let limit = asked.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
+    /// Streams a history, the newest commit first.
+    pub fn log<'a>(&'a self, caller: &'a Caller, request: wire::Log) -> Reply<'a, Batches<wire::CommitInfo>> {
+        let call = call!("grpc.commit.log", request.repository);
+        let open = move |request: wire::Log| async move {
+            let limit = request.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
             let log = LogRequest {
-                start: asked.reference,
-                first_parent: asked.first_parent,
-                since: asked.since,
-                after: asked.after,
-                stop_at: asked.stop_at,
-                paths: asked.paths,
-                prefixes: asked.prefixes,
+                start: request.reference,
+                first_parent: request.first_parent,
+                since: request.since,
+                after: request.after,
+                stop_at: request.stop_at,
+                paths: request.paths,
+                prefixes: request.prefixes,
             };
-            let history = self.catalog.log(&asked.repository, log).await?;
+            let history = self.catalog.log(&request.repository, log).await?;
             let commits = items_of(history, async |mut history| {
                 Ok(history.next().await?.map(|(id, commit)| (convert::commit(id, &commit), history)))
             });
             Ok(commits.take(limit))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn diff(&self, request: Request<proto::DiffRequest>) -> Result<Response<Self::DiffStream>, Status> {
-        let span = span!("grpc.commit.diff", request.get_ref().repository);
-        let options = ListOptions::of(&request);
-        let open = |asked: wire::Diff| async move {
+    /// Streams the differences between two refs.
+    pub fn diff<'a>(&'a self, caller: &'a Caller, request: wire::Diff) -> Reply<'a, Batches<wire::DiffItem>> {
+        let call = call!("grpc.commit.diff", request.repository);
+        let options = ListOptions::of(caller);
+        let open = move |request: wire::Diff| async move {
             let diff = DiffRequest {
-                left: asked.left,
-                right: asked.right,
-                mode: asked.mode,
-                query: convert::diff_query(asked.prefix, asked.delimiter, asked.after),
+                left: request.left,
+                right: request.right,
+                mode: request.mode,
+                query: convert::diff_query(request.prefix, request.delimiter, request.after),
             };
-            Ok(items(self.catalog.diff(&asked.repository, &diff).await?, options))
+            Ok(items(self.catalog.diff(&request.repository, &diff).await?, options))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn list_diff(&self, request: Request<proto::ListDiffRequest>) -> Answer<proto::ListDiffResponse> {
-        let span = span!("grpc.commit.list_diff", request.get_ref().repository);
-        let options = ListOptions::of(&request);
-        self.calls.read(span, request, |asked| self.page_of_diff(asked, options)).await
+    /// Lists a page of the differences between two refs.
+    pub fn list_diff<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListDiff,
+    ) -> Reply<'a, wire::Page<wire::DiffItem>> {
+        let call = call!("grpc.commit.list_diff", request.repository).long();
+        let options = ListOptions::of(caller);
+        self.read(caller, call, request, move |request: wire::ListDiff| self.page_of_diff(request, options))
     }
 
-    async fn diff_branch(
-        &self,
-        request: Request<proto::DiffBranchRequest>,
-    ) -> Result<Response<Self::DiffBranchStream>, Status> {
-        let span = span!("grpc.commit.diff_branch", request.get_ref().repository);
-        let options = ListOptions::of(&request);
-        let open = |asked: wire::DiffBranch| async move {
-            let query = convert::diff_query(asked.prefix, asked.delimiter, asked.after);
-            Ok(items(self.catalog.diff_branch(&asked.repository, &asked.branch, &query).await?, options))
+    /// Lists a page of the differences between two refs, without their objects.
+    pub fn list_diff_summaries<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListDiff,
+    ) -> Reply<'a, wire::Page<wire::DiffSummary>> {
+        let call = call!("grpc.commit.list_diff", request.repository).long();
+        let handle = move |request| async move {
+            let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
+            let page = self.catalog.list_diff_summaries(&repository, &diff, &page).await?;
+            convert::page(page, |item| Ok(summary(item)))
         };
-        self.calls.stream(span, request, open).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn merge(&self, request: Request<proto::MergeRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.merge", request.get_ref().repository);
-        let answer = |asked: wire::MergeWithChoices, by: RequestContext| async move {
-            let repository = asked.merge.repository.clone();
+    /// Streams a branch's uncommitted changes.
+    pub fn diff_branch<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DiffBranch,
+    ) -> Reply<'a, Batches<wire::DiffItem>> {
+        let call = call!("grpc.commit.diff_branch", request.repository);
+        let options = ListOptions::of(caller);
+        let open = move |request: wire::DiffBranch| async move {
+            let query = convert::diff_query(request.prefix, request.delimiter, request.after);
+            Ok(items(self.catalog.diff_branch(&request.repository, &request.branch, &query).await?, options))
+        };
+        self.stream(caller, call, request, open)
+    }
+
+    /// Merges a ref into a branch.
+    pub fn merge<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::MergeWithChoices,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.merge", request.repository()).long();
+        let handle = move |request: wire::MergeWithChoices, by: RequestContext| async move {
+            let repository = request.merge.repository.clone();
             let id =
-                self.catalog.merge(&repository, &convert::merge_request(asked, &by.principal), &by).await?;
+                self.catalog.merge(&repository, &convert::merge_request(request, &by.principal), &by).await?;
             self.made(&repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn list_merge_conflicts(
-        &self,
-        request: Request<proto::ListMergeConflictsRequest>,
-    ) -> Result<Response<Self::ListMergeConflictsStream>, Status> {
-        let span = span!("grpc.commit.list_merge_conflicts", request.get_ref().repository);
-        let open = |asked: wire::ListMergeConflicts| async move {
-            let destination = RefExpression::parse(asked.destination.as_str())?;
-            let found = self.catalog.ref_conflicts(&asked.repository, &asked.source, &destination).await?;
+    /// Streams the paths on which a merge would conflict.
+    pub fn list_merge_conflicts<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListMergeConflicts,
+    ) -> Reply<'a, Batches<wire::MergeConflict>> {
+        let call = call!("grpc.commit.list_merge_conflicts", request.repository);
+        let open = move |request: wire::ListMergeConflicts| async move {
+            let destination = RefExpression::parse(request.destination.as_str())?;
+            let found =
+                self.catalog.ref_conflicts(&request.repository, &request.source, &destination).await?;
             Ok(conflicts(found))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn list_conflicts(
-        &self,
-        request: Request<proto::ListConflictsRequest>,
-    ) -> Result<Response<Self::ListConflictsStream>, Status> {
-        let span = span!("grpc.commit.list_conflicts", conflicting_repository(request.get_ref()));
-        let open = |asked: wire::ListConflicts| async move {
+    /// Streams the paths on which a merge, a cherry-pick or a revert would conflict.
+    pub fn list_conflicts<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListConflicts,
+    ) -> Reply<'a, Batches<wire::MergeConflict>> {
+        let call = call!("grpc.commit.list_conflicts", request.repository());
+        let open = move |request: wire::ListConflicts| async move {
             // Nothing is committed, so the committer does not matter.
             let nobody = "";
-            let found = match asked {
-                wire::ListConflicts::Merge(asked) => {
-                    let repository = asked.merge.repository.clone();
-                    let merge = convert::merge_request(asked, nobody);
+            let found = match request {
+                wire::ListConflicts::Merge(request) => {
+                    let repository = request.merge.repository.clone();
+                    let merge = convert::merge_request(request, nobody);
                     self.catalog.merge_conflicts(&repository, &merge).await?
                 }
-                wire::ListConflicts::CherryPick(asked) => {
-                    let repository = asked.pick.repository.clone();
-                    let pick = convert::cherry_pick(asked, nobody);
+                wire::ListConflicts::CherryPick(request) => {
+                    let repository = request.pick.repository.clone();
+                    let pick = convert::cherry_pick(request, nobody);
                     self.catalog.cherry_pick_conflicts(&repository, &pick).await?
                 }
-                wire::ListConflicts::Revert(asked) => {
-                    let repository = asked.revert.repository.clone();
-                    let pick = convert::revert(asked, nobody);
+                wire::ListConflicts::Revert(request) => {
+                    let repository = request.revert.repository.clone();
+                    let pick = convert::revert(request, nobody);
                     self.catalog.revert_conflicts(&repository, &pick).await?
                 }
             };
             Ok(conflicts(found))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn revert(&self, request: Request<proto::RevertRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.revert", request.get_ref().repository);
-        let answer = |asked: wire::RevertWithOptions, by: RequestContext| async move {
-            let repository = asked.revert.repository.clone();
-            let id = self.catalog.revert(&repository, &convert::revert(asked, &by.principal), &by).await?;
+    /// Creates a commit that undoes another.
+    pub fn revert<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::RevertWithOptions,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.revert", request.repository()).long();
+        let handle = move |request: wire::RevertWithOptions, by: RequestContext| async move {
+            let repository = request.revert.repository.clone();
+            let id = self.catalog.revert(&repository, &convert::revert(request, &by.principal), &by).await?;
             self.made(&repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn cherry_pick(&self, request: Request<proto::CherryPickRequest>) -> Answer<proto::Commit> {
-        let span = span!("grpc.commit.cherry_pick", request.get_ref().repository);
-        let answer = |asked: wire::CherryPickWithOptions, by: RequestContext| async move {
-            let repository = asked.pick.repository.clone();
+    /// Applies the changes of a commit to a branch.
+    pub fn cherry_pick<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CherryPickWithOptions,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call = call!("grpc.commit.cherry_pick", request.repository()).long();
+        let handle = move |request: wire::CherryPickWithOptions, by: RequestContext| async move {
+            let repository = request.pick.repository.clone();
             let id = self
                 .catalog
-                .cherry_pick(&repository, &convert::cherry_pick(asked, &by.principal), &by)
+                .cherry_pick(&repository, &convert::cherry_pick(request, &by.principal), &by)
                 .await?;
             self.made(&repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn commit_set(
-        &self,
-        request: Request<proto::CommitSetRequest>,
-    ) -> Answer<proto::CommitSetResponse> {
-        let span = span!("grpc.commit.commit_set", first_repository(request.get_ref()));
-        let answer = |asked: wire::CommitSet, by: RequestContext| async move {
-            let members = asked.members.into_iter().map(|member| convert::set_member(member, &by));
+    /// Moves several refs in one transaction.
+    pub fn commit_set<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CommitSet,
+    ) -> Reply<'a, Vec<wire::CommitInfo>> {
+        let call = call!("grpc.commit.commit_set", request.repository()).long();
+        let handle = move |request: wire::CommitSet, by: RequestContext| async move {
+            let members = request.members.into_iter().map(|member| convert::set_member(member, &by));
             let members: Vec<SetMember> = members.collect();
             let made = self.catalog.commit_set(&members, &by).await?;
             let mut commits = Vec::with_capacity(made.len());
@@ -226,12 +286,11 @@ impl CommitService for Core {
             }
             Ok(commits)
         };
-        let caller = Caller::of(&request);
-        Ok(caller.fit(self.calls.write(span, request, answer).await?))
+        self.write(caller, call, request, handle)
     }
 }
 
-impl Core {
+impl Service {
     async fn page_of_diff(
         &self,
         asked: wire::ListDiff,
@@ -243,7 +302,7 @@ impl Core {
             let page = catalog.list_diff(repository, diff, &request).await?;
             convert::page(page, |changed| Ok(options.diff_item(changed)))
         };
-        size_limited_page(options.caller, request, read).await
+        size_limited_page(options.message_size, request, read).await
     }
 
     /// Reads a commit that was just created, and notes its hook files.
@@ -259,26 +318,13 @@ impl Core {
     }
 }
 
-/// Returns the repository of a set's first member.
-fn first_repository(set: &proto::CommitSetRequest) -> &str {
-    use proto::commit_set_member::Member;
-    let first = set.members.first().and_then(|member| member.member.as_ref());
-    first.map_or("", |member| match member {
-        Member::Commit(commit) => &commit.repository,
-        Member::Merge(merge) => &merge.repository,
-        Member::HardReset(reset) => &reset.repository,
-        Member::Tag(tag) => &tag.repository,
-    })
-}
-
-/// Returns the repository of the request whose conflicts are listed.
-fn conflicting_repository(list: &proto::ListConflictsRequest) -> &str {
-    use proto::list_conflicts_request::Operation;
-    list.operation.as_ref().map_or("", |operation| match operation {
-        Operation::Merge(merge) => &merge.repository,
-        Operation::CherryPick(pick) => &pick.repository,
-        Operation::Revert(revert) => &revert.repository,
-    })
+fn summary(summary: ChangeSummary) -> wire::DiffSummary {
+    match summary {
+        ChangeSummary::Path { path, kind, conflict, size } => {
+            wire::DiffSummary::Entry { path, kind: convert::diff_kind(kind), conflict, size }
+        }
+        ChangeSummary::CommonPrefix(prefix) => wire::DiffSummary::CommonPrefix(prefix),
+    }
 }
 
 fn conflicts(found: MergeConflicts) -> impl Stream<Item = Result<wire::MergeConflict, Error>> + Send {

@@ -2,149 +2,148 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use braid_catalog::WatchRequest;
 use braid_wire as wire;
-use braid_wire::proto;
-use braid_wire::proto::feed_service_server::FeedService;
 use futures::{StreamExt, stream};
-use tonic::Request;
 
-use super::Core;
-use crate::call_handler::{Answer, principal, span};
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
 use crate::events::{events, while_authenticated};
-use crate::stream::Answers;
+use crate::stream::Batches;
 use crate::webhooks::dead_letters;
 
-#[async_trait]
-impl FeedService for Core {
-    type WatchStream = Answers<proto::WatchResponse>;
-    type ListConsumersStream = Answers<proto::ListConsumersResponse>;
-    type ListWebhooksStream = Answers<proto::ListWebhooksResponse>;
-    type ReadDeadLettersStream = Answers<proto::ReadDeadLettersResponse>;
-
-    async fn watch(&self, request: Request<proto::WatchRequest>) -> Answer<Self::WatchStream> {
-        let span = span!("grpc.feed.watch", request.get_ref().repository);
-        let (keys, caller) = (Arc::clone(&self.keys), principal(&request).clone());
-        let handle = |asked: wire::Watch| async move {
-            let wire::Watch { repository, filter, from, consumer, until_now } = asked;
+impl Service {
+    /// Streams the events of a repository.
+    pub fn watch<'a>(&'a self, caller: &'a Caller, request: wire::Watch) -> Reply<'a, Batches<wire::Event>> {
+        let call = call!("grpc.feed.watch", request.repository);
+        let handle = move |request: wire::Watch| async move {
+            let wire::Watch { repository, filter, from, consumer, until_now } = request;
             let request = WatchRequest { filter: filter.unwrap_or_default(), from, consumer, until_now };
             let events = events(&self.catalog, self.catalog.repository(&repository).await?, request).await?;
-            Ok(while_authenticated(events, keys, caller))
+            Ok(while_authenticated(events, Arc::clone(&self.keys), caller.principal.clone()))
         };
-        self.calls.stream(span, request, handle).await
+        self.stream(caller, call, request, handle)
     }
 
-    async fn set_consumer(
-        &self,
-        request: Request<proto::SetConsumerRequest>,
-    ) -> Answer<proto::SetConsumerResponse> {
-        let span = span!("grpc.feed.set_consumer", request.get_ref().repository);
-        let handle = |asked: wire::SetConsumer, by| async move {
-            self.catalog.set_consumer(&asked.repository, &asked.name, Some(&asked.position), &by).await?;
-            Ok(proto::SetConsumerResponse {})
+    /// Saves the position of a consumer.
+    pub fn set_consumer<'a>(&'a self, caller: &'a Caller, request: wire::SetConsumer) -> Reply<'a, ()> {
+        let call = call!("grpc.feed.set_consumer", request.repository);
+        let handle = move |request: wire::SetConsumer, by| async move {
+            self.catalog
+                .set_consumer(&request.repository, &request.name, Some(&request.position), &by)
+                .await?;
+            Ok(())
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn delete_consumer(
-        &self,
-        request: Request<proto::DeleteConsumerRequest>,
-    ) -> Answer<proto::DeleteConsumerResponse> {
-        let span = span!("grpc.feed.delete_consumer", request.get_ref().repository);
-        let handle = |asked: wire::DeleteConsumer, by| async move {
-            self.catalog.set_consumer(&asked.repository, &asked.name, None, &by).await?;
-            Ok(proto::DeleteConsumerResponse {})
+    /// Deletes a consumer.
+    pub fn delete_consumer<'a>(&'a self, caller: &'a Caller, request: wire::DeleteConsumer) -> Reply<'a, ()> {
+        let call = call!("grpc.feed.delete_consumer", request.repository);
+        let handle = move |request: wire::DeleteConsumer, by| async move {
+            self.catalog.set_consumer(&request.repository, &request.name, None, &by).await?;
+            Ok(())
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn list_consumers(
-        &self,
-        request: Request<proto::ListConsumersRequest>,
-    ) -> Answer<Self::ListConsumersStream> {
-        let span = span!("grpc.feed.list_consumers", request.get_ref().repository);
-        let handle = |asked: wire::ListConsumers| async move {
+    /// Streams the consumers of a repository.
+    pub fn list_consumers<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListConsumers,
+    ) -> Reply<'a, Batches<braid_types::Consumer>> {
+        let call = call!("grpc.feed.list_consumers", request.repository);
+        let handle = move |request: wire::ListConsumers| async move {
             Ok(stream::iter(
-                self.catalog.consumers(&self.catalog.repository(&asked.repository).await?).await?,
+                self.catalog.consumers(&self.catalog.repository(&request.repository).await?).await?,
             )
             .map(Ok))
         };
-        self.calls.stream(span, request, handle).await
+        self.stream(caller, call, request, handle)
     }
 
-    async fn create_webhook(
-        &self,
-        request: Request<proto::CreateWebhookRequest>,
-    ) -> Answer<proto::WebhookSecret> {
-        let span = span!("grpc.feed.create_webhook", request.get_ref().repository);
-        let handle = |asked: wire::CreateWebhook, by| async move {
-            self.webhooks.check(&asked.webhook.url)?;
+    /// Creates a webhook.
+    pub fn create_webhook<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateWebhook,
+    ) -> Reply<'a, wire::WebhookSecret> {
+        let call = call!("grpc.feed.create_webhook", request.repository);
+        let handle = move |request: wire::CreateWebhook, by| async move {
+            self.webhooks.check(&request.webhook.url)?;
             self.catalog
                 .create_webhook(
-                    &self.catalog.repository(&asked.repository).await?,
-                    &asked.webhook,
-                    asked.from,
+                    &self.catalog.repository(&request.repository).await?,
+                    &request.webhook,
+                    request.from,
                     &by,
                 )
                 .await?;
-            let handle = self.catalog.webhook(&asked.repository, &asked.webhook.name).await?;
+            let handle = self.catalog.webhook(&request.repository, &request.webhook.name).await?;
             let secret = self.webhooks.secret(handle.id());
             self.spawn_delivery(handle);
             Ok(secret)
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_webhook_secret(
-        &self,
-        request: Request<proto::GetWebhookSecretRequest>,
-    ) -> Answer<proto::WebhookSecret> {
-        let span = span!("grpc.feed.get_webhook_secret", request.get_ref().repository);
-        let handle = |asked: wire::GetWebhookSecret| async move {
-            Ok(self.webhooks.secret(self.catalog.webhook(&asked.repository, &asked.name).await?.id()))
+    /// Returns the secret that signs a webhook's requests.
+    pub fn get_webhook_secret<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetWebhookSecret,
+    ) -> Reply<'a, wire::WebhookSecret> {
+        let call = call!("grpc.feed.get_webhook_secret", request.repository);
+        let handle = move |request: wire::GetWebhookSecret| async move {
+            Ok(self.webhooks.secret(self.catalog.webhook(&request.repository, &request.name).await?.id()))
         };
-        self.calls.read(span, request, handle).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn delete_webhook(
-        &self,
-        request: Request<proto::DeleteWebhookRequest>,
-    ) -> Answer<proto::DeleteWebhookResponse> {
-        let span = span!("grpc.feed.delete_webhook", request.get_ref().repository);
-        let handle = |asked: wire::DeleteWebhook, by| async move {
+    /// Deletes a webhook.
+    pub fn delete_webhook<'a>(&'a self, caller: &'a Caller, request: wire::DeleteWebhook) -> Reply<'a, ()> {
+        let call = call!("grpc.feed.delete_webhook", request.repository);
+        let handle = move |request: wire::DeleteWebhook, by| async move {
             self.catalog
-                .delete_webhook(&self.catalog.repository(&asked.repository).await?, &asked.name, &by)
+                .delete_webhook(&self.catalog.repository(&request.repository).await?, &request.name, &by)
                 .await?;
-            Ok(proto::DeleteWebhookResponse {})
+            Ok(())
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn list_webhooks(
-        &self,
-        request: Request<proto::ListWebhooksRequest>,
-    ) -> Answer<Self::ListWebhooksStream> {
-        let span = span!("grpc.feed.list_webhooks", request.get_ref().repository);
-        let handle = |asked: wire::ListWebhooks| async move {
-            Ok(stream::iter(self.catalog.webhooks(&self.catalog.repository(&asked.repository).await?).await?)
-                .map(Ok))
+    /// Streams the webhooks of a repository.
+    pub fn list_webhooks<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListWebhooks,
+    ) -> Reply<'a, Batches<braid_types::WebhookStatus>> {
+        let call = call!("grpc.feed.list_webhooks", request.repository);
+        let handle = move |request: wire::ListWebhooks| async move {
+            Ok(stream::iter(
+                self.catalog.webhooks(&self.catalog.repository(&request.repository).await?).await?,
+            )
+            .map(Ok))
         };
-        self.calls.stream(span, request, handle).await
+        self.stream(caller, call, request, handle)
     }
 
-    async fn read_dead_letters(
-        &self,
-        request: Request<proto::ReadDeadLettersRequest>,
-    ) -> Answer<Self::ReadDeadLettersStream> {
-        let span = span!("grpc.feed.read_dead_letters", request.get_ref().repository);
-        let handle = |asked: wire::ReadDeadLetters| async move {
+    /// Streams the events that a webhook gave up on, and can send or discard them.
+    pub fn read_dead_letters<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ReadDeadLetters,
+    ) -> Reply<'a, Batches<braid_types::DeadLetter>> {
+        let call = call!("grpc.feed.read_dead_letters", request.repository);
+        let handle = move |request: wire::ReadDeadLetters| async move {
             Ok(dead_letters(
                 Arc::clone(&self.webhooks),
-                self.catalog.webhook(&asked.repository, &asked.name).await?,
-                &asked,
+                self.catalog.webhook(&request.repository, &request.name).await?,
+                &request,
             ))
         };
-        self.calls.stream(span, request, handle).await
+        self.stream(caller, call, request, handle)
     }
 }

@@ -1,66 +1,89 @@
 //! Garbage collection.
 
-use async_trait::async_trait;
-use braid_wire::proto::gc_service_server::GcService;
-use braid_wire::{self as wire, proto};
-use tonic::Request;
+use braid_wire as wire;
 
-use super::Core;
-use crate::call_handler::{Answer, span};
-use crate::stream::Answers;
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
+use crate::stream::Batches;
 
-#[async_trait]
-impl GcService for Core {
-    type PlanGcStream = Answers<proto::PlanGcResponse>;
-
-    async fn plan_gc(&self, request: Request<proto::PlanGcRequest>) -> Answer<Self::PlanGcStream> {
-        let span = span!("grpc.gc.plan_gc", request.get_ref().repository);
-        let handle = |asked: wire::PlanGc| async move {
-            Ok(self.catalog.plan_gc(asked.repository, asked.full, self.namespaces.clone()))
+impl Service {
+    /// Computes what a garbage collection would delete.
+    pub fn plan_gc<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::PlanGc,
+    ) -> Reply<'a, Batches<braid_types::GcPlan>> {
+        let call = call!("grpc.gc.plan_gc", request.repository);
+        let handle = move |request: wire::PlanGc| async move {
+            Ok(self.catalog.plan_gc(request.repository, request.full, self.namespaces.clone()))
         };
-        self.calls.stream(span, request, handle).await
+        self.stream(caller, call, request, handle)
     }
 
-    async fn start_gc(&self, request: Request<proto::StartGcRequest>) -> Answer<proto::GcStatus> {
-        let span = span!("grpc.gc.start_gc", request.get_ref().repository);
-        let handle = |asked: wire::StartGc, by| async move {
-            self.catalog.start_gc(&asked.repository, &asked.options, &by).await?;
-            self.spawn_collection(asked.repository.clone());
-            self.catalog.gc_status(&asked.repository).await
+    /// Starts a garbage collection.
+    pub fn start_gc<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StartGc,
+    ) -> Reply<'a, braid_types::GcStatus> {
+        let call = call!("grpc.gc.start_gc", request.repository);
+        let handle = move |request: wire::StartGc, by| async move {
+            self.catalog.start_gc(&request.repository, &request.options, &by).await?;
+            self.spawn_collection(request.repository.clone());
+            self.catalog.gc_status(&request.repository).await
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_gc_status(&self, request: Request<proto::GetGcStatusRequest>) -> Answer<proto::GcStatus> {
-        let span = span!("grpc.gc.get_gc_status", request.get_ref().repository);
-        let handle =
-            |asked: wire::GetGcStatus| async move { self.catalog.gc_status(&asked.repository).await };
-        self.calls.read(span, request, handle).await
-    }
-
-    async fn pause_gc(&self, request: Request<proto::PauseGcRequest>) -> Answer<proto::GcStatus> {
-        let span = span!("grpc.gc.pause_gc", request.get_ref().repository);
-        let handle = |asked: wire::PauseGc, by| async move {
-            self.catalog.pause_gc(&asked.repository, &by).await?;
-            self.catalog.gc_status(&asked.repository).await
+    /// Returns the state of the latest garbage collection.
+    pub fn get_gc_status<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetGcStatus,
+    ) -> Reply<'a, braid_types::GcStatus> {
+        let call = call!("grpc.gc.get_gc_status", request.repository);
+        let handle = move |request: wire::GetGcStatus| async move {
+            self.catalog.gc_status(&request.repository).await
         };
-        self.calls.write(span, request, handle).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn undo_gc(&self, request: Request<proto::UndoGcRequest>) -> Answer<proto::RestoredCommits> {
-        let span = span!("grpc.gc.undo_gc", request.get_ref().repository);
-        let handle = |asked: wire::UndoGc| async move {
-            Ok(wire::RestoredCommits { commits: self.catalog.undo_gc(&asked.repository).await? })
+    /// Pauses a garbage collection.
+    pub fn pause_gc<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::PauseGc,
+    ) -> Reply<'a, braid_types::GcStatus> {
+        let call = call!("grpc.gc.pause_gc", request.repository);
+        let handle = move |request: wire::PauseGc, by| async move {
+            self.catalog.pause_gc(&request.repository, &by).await?;
+            self.catalog.gc_status(&request.repository).await
         };
-        self.calls.change(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn export_gc_roots(
-        &self,
-        request: Request<proto::ExportGcRootsRequest>,
-    ) -> Answer<proto::GcExport> {
-        let span = span!("grpc.gc.export_gc_roots", request.get_ref().repository);
-        let handle = |asked: wire::ExportGcRoots| async move { self.export_roots(asked).await };
-        self.calls.read(span, request, handle).await
+    /// Restores the expired commits whose data is still there.
+    pub fn undo_gc<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::UndoGc,
+    ) -> Reply<'a, wire::RestoredCommits> {
+        let call = call!("grpc.gc.undo_gc", request.repository);
+        let handle = move |request: wire::UndoGc| async move {
+            Ok(wire::RestoredCommits { commits: self.catalog.undo_gc(&request.repository).await? })
+        };
+        self.change(caller, call, request, handle)
+    }
+
+    /// Writes what must be kept, for lakeFS's Spark job.
+    pub fn export_gc_roots<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ExportGcRoots,
+    ) -> Reply<'a, wire::GcExport> {
+        let call = call!("grpc.gc.export_gc_roots", request.repository).long();
+        let handle = move |request: wire::ExportGcRoots| async move { self.export_roots(request).await };
+        self.read(caller, call, request, handle)
     }
 }

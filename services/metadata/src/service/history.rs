@@ -1,49 +1,57 @@
 //! Searches in history, and packs.
 
 use braid_catalog::{Blamed, Fingerprint};
-use braid_wire::proto::history_service_server::HistoryService;
-use braid_wire::{self as wire, proto};
+use braid_wire as wire;
 use futures::TryStreamExt;
-use tonic::{Request, async_trait};
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
 use crate::convert;
-use crate::stream::Answers;
+use crate::stream::Batches;
 
 const SUMMARY_CHARS: usize = 200;
 
-#[async_trait]
-impl HistoryService for Core {
-    type BlameStream = Answers<proto::BlameResponse>;
-    type ListCommitsContainingStream = Answers<proto::LogResponse>;
-    type PackStream = Answers<proto::PackResponse>;
-
-    async fn blame(&self, request: Request<proto::BlameRequest>) -> Answer<Self::BlameStream> {
-        let span = span!("grpc.history.blame", request.get_ref().repository);
-        let open = |asked: wire::Blame| async move {
-            Ok(self.catalog.blame(asked.repository, asked.reference, asked.prefix).map_ok(blame_line))
+impl Service {
+    /// Streams the commit that last changed each object under a prefix.
+    pub fn blame<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::Blame,
+    ) -> Reply<'a, Batches<wire::BlameLine>> {
+        let call = call!("grpc.history.blame", request.repository);
+        let open = move |request: wire::Blame| async move {
+            Ok(self.catalog.blame(request.repository, request.reference, request.prefix).map_ok(blame_line))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn list_commits_containing(
-        &self,
-        request: Request<proto::ListCommitsContainingRequest>,
-    ) -> Answer<Self::ListCommitsContainingStream> {
-        let span = span!("grpc.history.list_commits_containing", request.get_ref().repository);
-        let open = |asked: wire::ListCommitsContaining| async move {
-            let content = Fingerprint { size: asked.size, checksum: asked.checksum };
-            let commits = self.catalog.commits_containing(asked.repository, content);
+    /// Streams the commits that have an object with this content.
+    pub fn list_commits_containing<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListCommitsContaining,
+    ) -> Reply<'a, Batches<wire::CommitInfo>> {
+        let call = call!("grpc.history.list_commits_containing", request.repository);
+        let open = move |request: wire::ListCommitsContaining| async move {
+            let content = Fingerprint { size: request.size, checksum: request.checksum };
+            let commits = self.catalog.commits_containing(request.repository, content);
             Ok(commits.map_ok(|(id, commit)| convert::commit(id, &commit)))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn pack(&self, request: Request<proto::PackRequest>) -> Answer<Self::PackStream> {
-        let span = span!("grpc.history.pack", request.get_ref().repository);
-        let open = |asked: wire::Pack| async move { Ok(self.catalog.pack(asked.repository, asked.rebuild)) };
-        self.calls.stream(span, request, open).await
+    /// Packs a repository's history.
+    pub fn pack<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::Pack,
+    ) -> Reply<'a, Batches<braid_types::PackProgress>> {
+        let call = call!("grpc.history.pack", request.repository);
+        let open = move |request: wire::Pack| async move {
+            Ok(self.catalog.pack(request.repository, request.rebuild))
+        };
+        self.stream(caller, call, request, open)
     }
 }
 

@@ -2,70 +2,85 @@
 
 use braid_catalog::{ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
 use braid_types::{Error, ImportId, ObjectPath, PathPrefix, RepositoryName};
-use braid_wire::proto::import_service_server::ImportService;
-use braid_wire::{self as wire, ImportStatus, proto};
-use tonic::{Request, async_trait};
+use braid_wire::{self as wire, ImportStatus};
 
-use super::Core;
-use crate::call_handler::{Answer, span, warning};
+use super::Service;
+use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
 use crate::stream::size_limited_page;
 
-#[async_trait]
-impl ImportService for Core {
-    async fn start_import(&self, request: Request<proto::StartImportRequest>) -> Answer<proto::Import> {
-        let span = span!("grpc.import.start_import", request.get_ref().repository);
-        let answer = |asked: wire::StartImportWithOptions, by: RequestContext| async move {
-            let sources = asked.sources.into_iter().map(source).collect::<Result<_, _>>()?;
+impl Service {
+    /// Starts an import.
+    pub fn start_import<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StartImportWithOptions,
+    ) -> Reply<'a, wire::Import> {
+        let call = call!("grpc.import.start_import", request.repository);
+        let handle = move |request: wire::StartImportWithOptions, by: RequestContext| async move {
+            let sources = request.sources.into_iter().map(source).collect::<Result<_, _>>()?;
             let text = |commit: wire::ImportCommit| {
                 convert::commit_text(&by.principal, commit.message, commit.metadata, None)
             };
-            let commit = asked.commit.map(text);
+            let commit = request.commit.map(text);
             let import =
-                ImportRequest { branch: asked.branch, sources, commit, allow_empty: asked.allow_empty };
+                ImportRequest { branch: request.branch, sources, commit, allow_empty: request.allow_empty };
             let store = self.imports.store();
-            let id = self.catalog.start_import(&asked.repository, &import, store, &by).await?;
-            let stop = self.calls.shutdown().draining.clone();
-            self.imports.spawn(asked.repository.clone(), id, stop);
-            self.import(&asked.repository, id).await
+            let id = self.catalog.start_import(&request.repository, &import, store, &by).await?;
+            let stop = self.shutdown.draining.clone();
+            self.imports.spawn(request.repository.clone(), id, stop);
+            self.import(&request.repository, id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_import(&self, request: Request<proto::GetImportRequest>) -> Answer<proto::Import> {
-        let span = span!("grpc.import.get_import", request.get_ref().repository);
-        let answer = |asked: wire::GetImport| async move { self.import(&asked.repository, asked.id).await };
-        warning(self.calls.read(span, request, answer)).await
+    /// Returns an import.
+    pub fn get_import<'a>(&'a self, caller: &'a Caller, request: wire::GetImport) -> Reply<'a, wire::Import> {
+        let call = call!("grpc.import.get_import", request.repository);
+        let handle =
+            move |request: wire::GetImport| async move { self.import(&request.repository, request.id).await };
+        self.read(caller, call, request, handle)
     }
 
-    async fn list_imports(
-        &self,
-        request: Request<proto::ListImportsRequest>,
-    ) -> Answer<proto::ListImportsResponse> {
-        let span = span!("grpc.import.list_imports", request.get_ref().repository);
-        let caller = Caller::of(&request);
-        let answer = |asked: wire::ListImports| async move {
-            let repository = &asked.repository;
+    /// Lists a page of imports.
+    pub fn list_imports<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListImports,
+    ) -> Reply<'a, wire::Page<wire::Import>> {
+        let call = call!("grpc.import.list_imports", request.repository);
+        let handle = move |request: wire::ListImports| async move {
+            let repository = &request.repository;
             let read = |page| async move {
                 convert::page(self.catalog.list_imports(repository, &page).await?, |record| Ok(shown(record)))
             };
-            size_limited_page(caller, convert::page_request(asked.page_size, asked.page_token), read).await
+            size_limited_page(
+                caller.message_size(),
+                convert::page_request(request.page_size, request.page_token),
+                read,
+            )
+            .await
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn cancel_import(&self, request: Request<proto::CancelImportRequest>) -> Answer<proto::Import> {
-        let span = span!("grpc.import.cancel_import", request.get_ref().repository);
-        let answer = |asked: wire::CancelImport, _: RequestContext| async move {
-            self.catalog.cancel_import(&asked.repository, asked.id).await?;
-            self.import(&asked.repository, asked.id).await
+    /// Cancels an import.
+    pub fn cancel_import<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CancelImport,
+    ) -> Reply<'a, wire::Import> {
+        let call = call!("grpc.import.cancel_import", request.repository);
+        let handle = move |request: wire::CancelImport, _: RequestContext| async move {
+            self.catalog.cancel_import(&request.repository, request.id).await?;
+            self.import(&request.repository, request.id).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 }
 
-impl Core {
+impl Service {
     /// Reads an import. If it has finished, notes the hook files that it wrote or committed.
     async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<wire::Import, Error> {
         let record = self.catalog.import(repository, id).await?;

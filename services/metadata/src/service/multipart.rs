@@ -1,95 +1,90 @@
 //! Multipart uploads.
 
-use braid_catalog::RequestContext;
-use braid_wire::proto::multipart_service_server::MultipartService;
-use braid_wire::{self as wire, proto};
+use braid_wire as wire;
 use bytes::Bytes;
-use tonic::{Request, async_trait};
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
+use super::requests::WithChecksums;
 use crate::caller::Caller;
 use crate::stream::fitting;
 
-/// Returns the repository of an upload address.
-pub(super) fn repository(upload: &Option<proto::UploadAddress>) -> &str {
-    upload.as_ref().map_or("", |upload| upload.repository.as_str())
-}
-
-#[async_trait]
-impl MultipartService for Core {
-    async fn create_multipart_upload(
-        &self,
-        request: Request<proto::CreateMultipartUploadRequest>,
-    ) -> Answer<proto::MultipartUpload> {
-        let span = span!("grpc.multipart.create_multipart_upload", request.get_ref().repository);
-        self.calls.read(span, request, |asked| self.create_multipart(asked, Bytes::new())).await
+impl Service {
+    /// Starts a multipart upload.
+    pub fn create_multipart_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateMultipartUpload,
+    ) -> Reply<'a, wire::MultipartUpload> {
+        self.create_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
     }
 
-    async fn get_multipart_upload(
-        &self,
-        request: Request<proto::GetMultipartUploadRequest>,
-    ) -> Answer<proto::MultipartUpload> {
-        let span = span!("grpc.multipart.get_multipart_upload", repository(&request.get_ref().upload));
-        let answer =
-            |asked: wire::GetMultipartUpload| async move { Ok(self.multipart(asked.upload).await?.0) };
-        self.calls.read(span, request, answer).await
+    /// Returns a multipart upload in progress.
+    pub fn get_multipart_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetMultipartUpload,
+    ) -> Reply<'a, wire::MultipartUpload> {
+        let call = call!("grpc.multipart.get_multipart_upload", request.upload.repository);
+        let handle = move |request: wire::GetMultipartUpload| async move {
+            Ok(self.multipart(request.upload).await?.0)
+        };
+        self.read(caller, call, request, handle)
     }
 
-    async fn list_multipart_uploads(
-        &self,
-        request: Request<proto::ListMultipartUploadsRequest>,
-    ) -> Answer<proto::ListMultipartUploadsResponse> {
-        let span = span!("grpc.multipart.list_multipart_uploads", request.get_ref().repository);
-        let caller = Caller::of(&request);
-        let answer = |asked| async move {
-            let mut page = self.list_multiparts(asked).await?;
-            let count = fitting(&page.uploads, caller);
+    /// Lists a page of a branch's multipart uploads.
+    pub fn list_multipart_uploads<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListMultipartUploads,
+    ) -> Reply<'a, wire::MultipartUploads> {
+        let call = call!("grpc.multipart.list_multipart_uploads", request.repository);
+        let handle = move |request: wire::ListMultipartUploads| async move {
+            let mut page = self.list_multiparts(request).await?;
+            let count = fitting(&page.uploads, caller.message_size());
             page.more |= count < page.uploads.len();
             page.uploads.truncate(count);
             Ok(page)
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn presign_parts(
-        &self,
-        request: Request<proto::PresignPartsRequest>,
-    ) -> Answer<proto::PresignPartsResponse> {
-        let span = span!("grpc.multipart.presign_parts", repository(&request.get_ref().upload));
-        let caller = Caller::of(&request);
-        let parts = self.calls.read(span.clone(), request, |asked| self.presign_parts(asked)).await?;
-        caller.check(&span, "parts", parts)
+    /// Returns presigned URLs for uploading parts.
+    pub fn presign_parts<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::PresignParts,
+    ) -> Reply<'a, Vec<wire::PartUpload>> {
+        let call = call!("grpc.multipart.presign_parts", request.upload.repository);
+        self.read(caller, call, request, move |request: wire::PresignParts| self.part_urls(request))
     }
 
-    async fn list_parts(
-        &self,
-        request: Request<proto::ListPartsRequest>,
-    ) -> Answer<proto::ListPartsResponse> {
-        let span = span!("grpc.multipart.list_parts", repository(&request.get_ref().upload));
-        self.calls.read(span, request, |asked| self.parts_of(asked)).await
+    /// Lists a page of the uploaded parts.
+    pub fn list_parts<'a>(&'a self, caller: &'a Caller, request: wire::ListParts) -> Reply<'a, wire::Parts> {
+        let call = call!("grpc.multipart.list_parts", request.upload.repository);
+        self.read(caller, call, request, move |request: wire::ListParts| self.parts_of(request))
     }
 
-    async fn complete_multipart_upload(
-        &self,
-        request: Request<proto::CompleteMultipartUploadRequest>,
-    ) -> Answer<proto::Object> {
-        let span = span!("grpc.multipart.complete_multipart_upload", repository(&request.get_ref().upload));
-        let answer = |asked: wire::CompleteMultipartUpload, by: RequestContext| async move {
-            self.complete_multipart(asked, Bytes::new(), &by).await
+    /// Assembles the parts and stages the object.
+    pub fn complete_multipart_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CompleteMultipartUpload,
+    ) -> Reply<'a, wire::Object> {
+        self.complete_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
+    }
+
+    /// Aborts a multipart upload.
+    pub fn abort_multipart_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::AbortMultipartUpload,
+    ) -> Reply<'a, ()> {
+        let call = call!("grpc.multipart.abort_multipart_upload", request.upload.repository);
+        let handle = move |request: wire::AbortMultipartUpload| async move {
+            self.abort_multipart(request.upload).await?;
+            Ok(())
         };
-        self.calls.write(span, request, answer).await
-    }
-
-    async fn abort_multipart_upload(
-        &self,
-        request: Request<proto::AbortMultipartUploadRequest>,
-    ) -> Answer<proto::AbortMultipartUploadResponse> {
-        let span = span!("grpc.multipart.abort_multipart_upload", repository(&request.get_ref().upload));
-        let answer = |asked: wire::AbortMultipartUpload| async move {
-            self.abort_multipart(asked.upload).await?;
-            Ok(proto::AbortMultipartUploadResponse {})
-        };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 }

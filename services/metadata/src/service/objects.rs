@@ -1,69 +1,108 @@
 //! Objects: reading, uploading, downloading, deleting.
 
 use braid_catalog::{
-    Applied, Condition, DirectoryUsages, ListRequest, MoveDirectory, Page, PrefixUsage, RequestContext,
-    StagedOperation,
+    Applied, Condition, DirectoryUsages, ListRequest, MoveDirectory, Page, PageRequest, PrefixUsage,
+    RequestContext, StagedOperation,
 };
 use braid_types::{BranchName, Error, PathPrefix, RepositoryName, limits};
-use braid_wire::proto::object_service_server::ObjectService;
-use braid_wire::{self as wire, proto};
+use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
-use tonic::{Request, Response, Status, async_trait};
+use tracing::Span;
 
-use super::Core;
-use crate::call_handler::{Answer, report, span};
+use super::call::{Reply, call};
+use super::requests::LinkEach;
+use crate::outcome::log;
+
+use super::Service;
 use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
-use crate::stream::{Answers, MESSAGE_BYTES, MESSAGE_ITEMS, items_of, size_limited_page};
+use crate::permissions::Permissions;
+use crate::stream::{Batches, Messages};
+use crate::stream::{MESSAGE_BYTES, MESSAGE_ITEMS, items_of, size_limited_page};
 use crate::uploads::{Route, check_count, write_condition};
 
-#[async_trait]
-impl ObjectService for Core {
-    type StreamObjectsStream = Answers<wire::ListBatch>;
-    type StreamDownloadsStream = Answers<proto::StreamDownloadsResponse>;
-    type StreamUsageStream = Answers<proto::StreamUsageResponse>;
-
-    async fn stat_object(&self, request: Request<proto::StatObjectRequest>) -> Answer<proto::Object> {
-        let span = span!("grpc.object.stat_object", request.get_ref().repository);
-        let answer = |asked: wire::StatObject| async move {
-            let found = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
+impl Service {
+    /// Returns the object at a path.
+    pub fn stat_object<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StatObject,
+    ) -> Reply<'a, wire::Object> {
+        let call = call!("grpc.object.stat_object", request.repository);
+        let handle = move |request: wire::StatObject| async move {
+            let found = self.catalog.stat(&request.repository, &request.reference, &request.path).await?;
             Ok(convert::object(found))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn stat_objects(
-        &self,
-        request: Request<proto::StatObjectsRequest>,
-    ) -> Answer<proto::StatObjectsResponse> {
-        let span = span!("grpc.object.stat_objects", request.get_ref().repository);
-        let answer = |asked: wire::StatObjects| async move {
-            check_count("paths", asked.paths.len(), limits::PAGE_ITEMS)?;
-            let found = self.catalog.stat_many(&asked.repository, &asked.reference, &asked.paths).await?;
+    /// Returns the size and checksum of several objects, from one snapshot.
+    pub fn stat_objects<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StatObjects,
+    ) -> Reply<'a, Vec<wire::ObjectSummary>> {
+        let call = call!("grpc.object.stat_objects", request.repository);
+        let handle = move |request: wire::StatObjects| async move {
+            check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
+            let found =
+                self.catalog.stat_many(&request.repository, &request.reference, &request.paths).await?;
             Ok(found.into_iter().map(convert::object_summary).collect::<Vec<_>>())
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn list_objects(
-        &self,
-        request: Request<proto::ListObjectsRequest>,
-    ) -> Answer<proto::ListObjectsResponse> {
-        let span = span!("grpc.object.list_objects", request.get_ref().repository);
-        let options = ListOptions::of(&request);
-        self.calls.read(span, request, |asked| self.page_of_objects(asked, options)).await
+    /// Lists a page of objects, shorter than requested if it would be too large.
+    pub fn list_objects<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListObjects,
+    ) -> Reply<'a, wire::Page<wire::EncodedListItem>> {
+        let call = call!("grpc.object.list_objects", request.repository);
+        let options = ListOptions::of(caller);
+        self.read(caller, call, request, move |request: wire::ListObjects| {
+            self.page_of_objects(request, options)
+        })
     }
 
-    async fn stream_objects(
-        &self,
-        request: Request<proto::StreamObjectsRequest>,
-    ) -> Result<Response<Self::StreamObjectsStream>, Status> {
-        let span = span!("grpc.object.stream_objects", request.get_ref().repository);
-        let options = ListOptions::of(&request);
-        let open = |asked: wire::StreamObjects| async move {
-            let list = list_request(asked.prefix, asked.delimiter, asked.after);
-            let cursor = self.catalog.object_cursor(&asked.repository, &asked.reference, &list).await?;
+    /// Lists a whole page of objects, for a caller that reads each item once and continues with `after`.
+    pub fn list_objects_in_place<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListObjects,
+    ) -> Reply<'a, wire::ListPage> {
+        let call = call!("grpc.object.list_objects", request.repository);
+        let options = ListOptions::of(caller);
+        let handle = move |request: wire::ListObjects| async move {
+            let list = list_request(request.prefix, request.delimiter, request.after);
+            let page = PageRequest {
+                unpinned: true,
+                ..convert::page_request(request.page_size, request.page_token)
+            };
+            let (stored, next_token) = self
+                .catalog
+                .list_stored_objects(&request.repository, &request.reference, &list, &page)
+                .await?;
+            Ok(wire::ListPage {
+                items: Box::new(options.list_items(stored)),
+                has_more: !next_token.is_empty(),
+            })
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    /// Streams all objects under a prefix, from one snapshot.
+    pub fn stream_objects<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StreamObjects,
+    ) -> Reply<'a, Messages<wire::ListBatch>> {
+        let call = call!("grpc.object.stream_objects", request.repository);
+        let options = ListOptions::of(caller);
+        let open = move |request: wire::StreamObjects| async move {
+            let list = list_request(request.prefix, request.delimiter, request.after);
+            let cursor = self.catalog.object_cursor(&request.repository, &request.reference, &list).await?;
             let pages = items_of(cursor, move |mut cursor| async move {
                 let items = options.list_items(cursor.next_stored(MESSAGE_ITEMS).await?);
                 let batches = wire::ListBatch::encode_all(&items, MESSAGE_BYTES)?;
@@ -71,222 +110,269 @@ impl ObjectService for Core {
             });
             Ok(pages.map_ok(|batches| stream::iter(batches).map(Ok)).try_flatten())
         };
-        self.calls.stream_batches(span, request, open).await
+        self.stream_messages(caller, call, request, open)
     }
 
-    async fn get_usage(&self, request: Request<proto::GetUsageRequest>) -> Answer<proto::Usage> {
-        let span = span!("grpc.object.get_usage", request.get_ref().repository);
-        let answer = |asked: wire::GetUsage| async move {
-            let usage = self.catalog.usage(&asked.repository, &asked.reference, &asked.prefix).await?;
+    /// Returns the storage usage under a prefix.
+    pub fn get_usage<'a>(&'a self, caller: &'a Caller, request: wire::GetUsage) -> Reply<'a, wire::Usage> {
+        let call = call!("grpc.object.get_usage", request.repository).long();
+        let handle = move |request: wire::GetUsage| async move {
+            let usage = self.catalog.usage(&request.repository, &request.reference, &request.prefix).await?;
             Ok(convert::usage(usage))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn warm(&self, request: Request<proto::WarmRequest>) -> Answer<proto::WarmResponse> {
-        let span = span!("grpc.object.warm", request.get_ref().repository);
-        let answer = |asked: wire::Warm| async move {
-            let ranges = self.catalog.warm(&asked.repository, &asked.reference, &asked.prefix).await?;
+    /// Loads the committed entries under a prefix into the cache.
+    pub fn warm<'a>(&'a self, caller: &'a Caller, request: wire::Warm) -> Reply<'a, wire::Warmed> {
+        let call = call!("grpc.object.warm", request.repository).long();
+        let handle = move |request: wire::Warm| async move {
+            let ranges = self.catalog.warm(&request.repository, &request.reference, &request.prefix).await?;
             Ok(wire::Warmed { ranges })
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn stream_usage(
-        &self,
-        request: Request<proto::StreamUsageRequest>,
-    ) -> Result<Response<Self::StreamUsageStream>, Status> {
-        let span = span!("grpc.object.stream_usage", request.get_ref().repository);
-        let open = |asked: wire::StreamUsage| async move {
-            let delimiter = asked.delimiter.unwrap_or_default();
+    /// Streams the usage under each common prefix, and then the total.
+    pub fn stream_usage<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StreamUsage,
+    ) -> Reply<'a, Batches<wire::PrefixUsage>> {
+        let call = call!("grpc.object.stream_usage", request.repository);
+        let open = move |request: wire::StreamUsage| async move {
+            let delimiter = request.delimiter.unwrap_or_default();
             let usages = self
                 .catalog
-                .usage_by_directory(&asked.repository, &asked.reference, &asked.prefix, &delimiter)
+                .usage_by_directory(&request.repository, &request.reference, &request.prefix, &delimiter)
                 .await?;
             Ok(prefixes(usages))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn create_upload(&self, request: Request<proto::CreateUploadRequest>) -> Answer<proto::Upload> {
-        let span = span!("grpc.object.create_upload", request.get_ref().repository);
-        let route = Route::of(&request);
-        let inline = accepts_inline(&request);
-        let answer = |asked: wire::CreateUpload| async move {
-            let route = if asked.without_headers { Route::BareUrl } else { route };
-            let targets = vec![asked.target];
-            let uploads =
-                self.create_uploads(&asked.repository, &asked.branch, targets, route, inline).await?;
+    /// Returns a presigned URL for uploading one object. Stages nothing.
+    pub fn create_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateUpload,
+    ) -> Reply<'a, wire::Upload> {
+        let call = call!("grpc.object.create_upload", request.repository);
+        let handle = move |request: wire::CreateUpload| async move {
+            let route = if request.without_headers { Route::BareUrl } else { Route::Url };
+            let targets = vec![request.target];
+            let uploads = self
+                .new_uploads(&request.repository, &request.branch, targets, route, caller.accepts_inline)
+                .await?;
             Ok(only(uploads))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn create_uploads(
-        &self,
-        request: Request<proto::CreateUploadsRequest>,
-    ) -> Answer<proto::CreateUploadsResponse> {
-        let span = span!("grpc.object.create_uploads", request.get_ref().repository);
-        let inline = accepts_inline(&request);
-        let answer = |asked: wire::CreateUploads| async move {
-            self.create_uploads(&asked.repository, &asked.branch, asked.targets, Route::Url, inline).await
+    /// Returns presigned URLs for uploading several objects.
+    pub fn create_uploads<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateUploads,
+    ) -> Reply<'a, Vec<wire::Upload>> {
+        let call = call!("grpc.object.create_uploads", request.repository);
+        let handle = move |request: wire::CreateUploads| async move {
+            self.new_uploads(
+                &request.repository,
+                &request.branch,
+                request.targets,
+                Route::Url,
+                caller.accepts_inline,
+            )
+            .await
         };
-        let caller = Caller::of(&request);
-        caller.check(&span, "uploads", self.calls.read(span.clone(), request, answer).await?)
+        self.read(caller, call, request, handle)
     }
 
-    async fn link_upload(&self, request: Request<proto::LinkUploadRequest>) -> Answer<proto::Object> {
-        let span = span!("grpc.object.link_upload", request.get_ref().repository);
-        let route = Route::of(&request);
-        let answer = |asked: wire::LinkUpload, by: RequestContext| async move {
-            Ok(only(self.link_uploads(&asked.repository, &asked.branch, vec![asked.link], route, &by).await?))
+    /// Stages an uploaded object.
+    pub fn link_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::LinkUpload,
+    ) -> Reply<'a, wire::Object> {
+        let call = call!("grpc.object.link_upload", request.repository);
+        let handle = move |request: wire::LinkUpload, by: RequestContext| async move {
+            Ok(only(self.link_all(&request.repository, &request.branch, vec![request.link], &by).await?))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn link_uploads(
-        &self,
-        request: Request<proto::LinkUploadsRequest>,
-    ) -> Answer<proto::LinkUploadsResponse> {
-        let span = span!("grpc.object.link_uploads", request.get_ref().repository);
-        let answer = |asked: wire::LinkUploads, by: RequestContext| async move {
-            self.link_uploads(&asked.repository, &asked.branch, asked.links, Route::Url, &by).await
+    /// Stages uploaded objects: all or none.
+    pub fn link_uploads<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::LinkUploads,
+    ) -> Reply<'a, Vec<wire::Object>> {
+        let call = call!("grpc.object.link_uploads", request.repository);
+        let handle = move |request: wire::LinkUploads, by: RequestContext| async move {
+            self.link_all(&request.repository, &request.branch, request.links, &by).await
         };
-        let caller = Caller::of(&request);
-        Ok(caller.fit(self.calls.write(span, request, answer).await?))
+        self.write(caller, call, request, handle)
     }
 
-    async fn link_each(&self, request: Request<proto::LinkEachRequest>) -> Answer<proto::LinkEachResponse> {
-        let span = span!("grpc.object.link_each");
-        check_count("calls", request.get_ref().calls.len(), limits::LINK_EACH_CALLS)
-            .map_err(|error| report(&span, &error))?;
-        let caller = Caller::of(&request);
-        let calls = request.map(|each| each.calls);
-        let ended = self.calls.write_each(span, calls, |asked| self.link_each(asked)).await?;
-        Ok(caller.fit(ended.map(|ended| ended.into_iter().map(wire::LinkAnswer).collect::<Vec<_>>().into())))
+    /// Stages uploaded objects independently, each under its own request id. Results are in the same order.
+    pub(crate) fn link_each<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: LinkEach,
+    ) -> Reply<'a, Vec<wire::LinkAnswer>> {
+        let handle = move |LinkEach(links)| async move {
+            check_count("calls", links.len(), limits::LINK_EACH_CALLS)?;
+            let named = |(link, id)| (link, self.request_context(caller, id));
+            let results = self.link_apart(links.into_iter().map(|link| link.map(named)).collect()).await;
+            results
+                .iter()
+                .filter_map(|result| result.as_ref().err())
+                .for_each(|error| log(&Span::current(), error));
+            Ok(results.into_iter().map(wire::LinkAnswer).collect())
+        };
+        self.change(caller, call!("grpc.object.link_each"), request, handle)
     }
 
-    async fn link_object(&self, request: Request<proto::LinkObjectRequest>) -> Answer<proto::Object> {
-        let span = span!("grpc.object.link_object", request.get_ref().repository);
-        let answer =
-            |asked: wire::LinkObject, by: RequestContext| async move { self.link_object(asked, &by).await };
-        self.calls.write(span, request, answer).await
+    /// Stages an object that is already in a bucket.
+    pub fn link_object<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::LinkObject,
+    ) -> Reply<'a, wire::Object> {
+        let call = call!("grpc.object.link_object", request.repository);
+        let handle = move |request: wire::LinkObject, by: RequestContext| async move {
+            self.link_foreign(request, &by).await
+        };
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_download_url(
-        &self,
-        request: Request<proto::GetDownloadUrlRequest>,
-    ) -> Answer<proto::Download> {
-        let span = span!("grpc.object.get_download_url", request.get_ref().repository);
-        let inline = accepts_inline(&request);
-        self.calls.read(span, request, |asked| self.download_url(asked, inline)).await
+    /// Returns a presigned URL for downloading an object.
+    pub fn get_download_url<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetDownloadUrl,
+    ) -> Reply<'a, wire::Download> {
+        let call = call!("grpc.object.get_download_url", request.repository);
+        self.read(caller, call, request, move |request: wire::GetDownloadUrl| {
+            self.download_url(request, caller.accepts_inline)
+        })
     }
 
-    async fn stream_downloads(
-        &self,
-        request: Request<proto::StreamDownloadsRequest>,
-    ) -> Result<Response<Self::StreamDownloadsStream>, Status> {
-        let span = span!("grpc.object.stream_downloads", request.get_ref().repository);
-        let inline = accepts_inline(&request);
-        self.calls.stream(span, request, |asked| self.stream_of_downloads(asked, inline)).await
+    /// Streams presigned URLs for all objects under a prefix.
+    pub fn stream_downloads<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StreamDownloads,
+    ) -> Reply<'a, Batches<wire::Download>> {
+        let call = call!("grpc.object.stream_downloads", request.repository);
+        self.stream(caller, call, request, move |request: wire::StreamDownloads| {
+            self.stream_of_downloads(request, caller.accepts_inline)
+        })
     }
 
-    async fn delete_object(
-        &self,
-        request: Request<proto::DeleteObjectRequest>,
-    ) -> Answer<proto::DeleteObjectResponse> {
-        let span = span!("grpc.object.delete_object", request.get_ref().repository);
-        let answer = |asked: wire::DeleteObject, by: RequestContext| async move {
+    /// Deletes an object. Returns whether it existed.
+    pub fn delete_object<'a>(&'a self, caller: &'a Caller, request: wire::DeleteObject) -> Reply<'a, bool> {
+        let call = call!("grpc.object.delete_object", request.repository);
+        let handle = move |request: wire::DeleteObject, by: RequestContext| async move {
             let condition =
-                write_condition(&asked.path, false, asked.if_etag.as_deref(), asked.if_generation)?;
-            let delete = vec![StagedOperation::Delete { path: asked.path, condition }];
-            let existed = self.delete(&asked.repository, &asked.branch, delete, &by).await?;
-            Ok(proto::DeleteObjectResponse { existed: only(existed) })
+                write_condition(&request.path, false, request.if_etag.as_deref(), request.if_generation)?;
+            let delete = vec![StagedOperation::Delete { path: request.path, condition }];
+            let existed = self.delete(&request.repository, &request.branch, delete, &by).await?;
+            Ok(only(existed))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn copy_object(&self, request: Request<proto::CopyObjectRequest>) -> Answer<proto::Object> {
-        let span = span!("grpc.object.copy_object", request.get_ref().repository);
-        let answer = |asked: wire::CopyObject, by: RequestContext| async move { self.copy(asked, &by).await };
-        self.calls.write(span, request, answer).await
+    /// Copies an object without copying its data.
+    pub fn copy_object<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CopyObject,
+    ) -> Reply<'a, wire::Object> {
+        let call = call!("grpc.object.copy_object", request.repository);
+        let handle =
+            move |request: wire::CopyObject, by: RequestContext| async move { self.copy(request, &by).await };
+        self.write(caller, call, request, handle)
     }
 
-    async fn set_object_metadata(
-        &self,
-        request: Request<proto::SetObjectMetadataRequest>,
-    ) -> Answer<proto::Object> {
-        let span = span!("grpc.object.set_object_metadata", request.get_ref().repository);
-        let answer = |asked: wire::SetObjectMetadata, by: RequestContext| async move {
-            self.set_metadata(asked, &by).await
+    /// Replaces the user metadata of an object.
+    pub fn set_object_metadata<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SetObjectMetadata,
+    ) -> Reply<'a, wire::Object> {
+        let call = call!("grpc.object.set_object_metadata", request.repository);
+        let handle = move |request: wire::SetObjectMetadata, by: RequestContext| async move {
+            self.set_metadata(request, &by).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn delete_objects(
-        &self,
-        request: Request<proto::DeleteObjectsRequest>,
-    ) -> Answer<proto::DeleteObjectsResponse> {
-        let span = span!("grpc.object.delete_objects", request.get_ref().repository);
-        let answer = |asked: wire::DeleteObjects, by: RequestContext| async move {
+    /// Deletes objects in one transaction. Returns for each whether it existed.
+    pub fn delete_objects<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteObjects,
+    ) -> Reply<'a, Vec<bool>> {
+        let call = call!("grpc.object.delete_objects", request.repository);
+        let handle = move |request: wire::DeleteObjects, by: RequestContext| async move {
             let delete = |path| StagedOperation::Delete { path, condition: Condition::Always };
-            let deletes = asked.paths.into_iter().map(delete).collect();
-            self.delete(&asked.repository, &asked.branch, deletes, &by).await
+            let deletes = request.paths.into_iter().map(delete).collect();
+            self.delete(&request.repository, &request.branch, deletes, &by).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn delete_prefix(
-        &self,
-        request: Request<proto::DeletePrefixRequest>,
-    ) -> Answer<proto::DeletePrefixResponse> {
-        let span = span!("grpc.object.delete_prefix", request.get_ref().repository);
-        let answer = |asked: wire::DeletePrefix, by: RequestContext| async move {
-            let existed =
-                self.catalog.delete_prefix(&asked.repository, &asked.branch, &asked.prefix, &by).await?;
-            Ok(proto::DeletePrefixResponse { existed })
+    /// Deletes everything under a prefix. Returns whether there was anything.
+    pub fn delete_prefix<'a>(&'a self, caller: &'a Caller, request: wire::DeletePrefix) -> Reply<'a, bool> {
+        let call = call!("grpc.object.delete_prefix", request.repository);
+        let handle = move |request: wire::DeletePrefix, by: RequestContext| async move {
+            self.catalog.delete_prefix(&request.repository, &request.branch, &request.prefix, &by).await
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn move_object(
-        &self,
-        request: Request<proto::MoveObjectRequest>,
-    ) -> Answer<proto::MoveObjectResponse> {
-        let span = span!("grpc.object.move_object", request.get_ref().repository);
-        let answer = |asked: wire::MoveObject, by: RequestContext| async move {
-            let paths = [asked.source, asked.destination];
-            self.catalog.move_object(&asked.repository, &asked.branch, paths, asked.overwrite, &by).await?;
-            Ok(proto::MoveObjectResponse {})
+    /// Moves one object.
+    pub fn move_object<'a>(&'a self, caller: &'a Caller, request: wire::MoveObject) -> Reply<'a, ()> {
+        let call = call!("grpc.object.move_object", request.repository);
+        let handle = move |request: wire::MoveObject, by: RequestContext| async move {
+            let paths = [request.source, request.destination];
+            self.catalog
+                .move_object(&request.repository, &request.branch, paths, request.overwrite, &by)
+                .await?;
+            Ok(())
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn move_directory(
-        &self,
-        request: Request<proto::MoveDirectoryRequest>,
-    ) -> Answer<proto::MoveDirectoryResponse> {
-        let span = span!("grpc.object.move_directory", request.get_ref().repository);
-        let answer = |asked: wire::MoveDirectory, by: RequestContext| async move {
-            let wire::MoveDirectory { repository, branch, source, destination, overwrite } = asked;
+    /// Moves a directory in one step.
+    pub fn move_directory<'a>(&'a self, caller: &'a Caller, request: wire::MoveDirectory) -> Reply<'a, ()> {
+        let call = call!("grpc.object.move_directory", request.repository);
+        let handle = move |request: wire::MoveDirectory, by: RequestContext| async move {
+            let wire::MoveDirectory { repository, branch, source, destination, overwrite } = request;
             let what = MoveDirectory { branch, source, destination, overwrite };
             self.catalog.move_directory(&repository, &what, &by).await?;
-            Ok(proto::MoveDirectoryResponse {})
+            Ok(())
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn apply(&self, request: Request<proto::ApplyRequest>) -> Answer<proto::ApplyResponse> {
-        let first = request.get_ref().operations.first();
-        let span = span!("grpc.object.apply", first.map_or("", |operation| operation.repository.as_str()));
-        let answer =
-            |asked: wire::Apply, by: RequestContext| async move { self.apply_all(asked.into(), &by).await };
-        let caller = Caller::of(&request);
-        Ok(caller.fit(self.calls.write(span, request, answer).await?))
+    /// Stages operations on several branches in one transaction, if all preconditions hold.
+    pub fn apply<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::Apply,
+    ) -> Reply<'a, Vec<wire::ApplyResult>> {
+        let call = call!("grpc.object.apply", request.repository());
+        let handle = move |request: wire::Apply, by: RequestContext| async move {
+            self.apply_all(request.into(), &by).await
+        };
+        self.write(caller, call, request, handle)
     }
 }
 
-impl Core {
+impl Service {
     /// Returns a page of a listing, shorter than requested if it would be too large.
     async fn page_of_objects(
         &self,
@@ -302,7 +388,7 @@ impl Core {
                 catalog.list_stored_objects(repository, reference, list, &request).await?;
             convert::page(Page { items: options.list_items(stored).encode()?, next_token }, Ok)
         };
-        size_limited_page(options.caller, request, read).await
+        size_limited_page(options.message_size, request, read).await
     }
 
     /// Deletes in one transaction. Returns for each path whether it existed.
@@ -342,8 +428,4 @@ pub(super) fn list_request(
 /// Returns the only result of a batch of one.
 fn only<T>(answers: Vec<T>) -> T {
     answers.into_iter().next().expect("one question has one answer")
-}
-
-fn accepts_inline<W>(request: &Request<W>) -> bool {
-    request.metadata().contains_key(proto::ACCEPT_INLINE)
 }

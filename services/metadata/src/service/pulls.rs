@@ -2,105 +2,117 @@
 
 use braid_catalog::{CreatePull, MergePull, PullFilter, PullRecord, PullState, RequestContext, UpdatePull};
 use braid_types::{Code, Error};
-use braid_wire::proto::pull_request_service_server::PullRequestService;
-use braid_wire::{self as wire, PullRequestFilter, PullRequestStatus, proto};
-use tonic::{Request, async_trait};
+use braid_wire::{self as wire, PullRequestFilter, PullRequestStatus};
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
+use crate::permissions::Permissions;
 use crate::stream::size_limited_page;
 
-#[async_trait]
-impl PullRequestService for Core {
-    async fn create_pull_request(
-        &self,
-        request: Request<proto::CreatePullRequestRequest>,
-    ) -> Answer<proto::PullRequest> {
-        let span = span!("grpc.pull.create_pull_request", request.get_ref().repository);
-        let answer = |asked: wire::CreatePullRequest, by: RequestContext| async move {
+impl Service {
+    /// Opens a pull request.
+    pub fn create_pull_request<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreatePullRequest,
+    ) -> Reply<'a, wire::PullRequest> {
+        let call = call!("grpc.pull.create_pull_request", request.repository);
+        let handle = move |request: wire::CreatePullRequest, by: RequestContext| async move {
             let create = CreatePull {
-                title: asked.title,
-                description: asked.description,
+                title: request.title,
+                description: request.description,
                 author: by.principal.clone(),
-                source: asked.source,
-                destination: asked.destination,
+                source: request.source,
+                destination: request.destination,
             };
-            Ok(shown(self.catalog.create_pull(&asked.repository, &create, &by).await?))
+            Ok(shown(self.catalog.create_pull(&request.repository, &create, &by).await?))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_pull_request(
-        &self,
-        request: Request<proto::GetPullRequestRequest>,
-    ) -> Answer<proto::PullRequest> {
-        let span = span!("grpc.pull.get_pull_request", request.get_ref().repository);
-        let answer = |asked: wire::GetPullRequest| async move {
-            Ok(shown(self.catalog.pull(&asked.repository, asked.id).await?))
+    /// Returns a pull request.
+    pub fn get_pull_request<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetPullRequest,
+    ) -> Reply<'a, wire::PullRequest> {
+        let call = call!("grpc.pull.get_pull_request", request.repository);
+        let handle = move |request: wire::GetPullRequest| async move {
+            Ok(shown(self.catalog.pull(&request.repository, request.id).await?))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn list_pull_requests(
-        &self,
-        request: Request<proto::ListPullRequestsRequest>,
-    ) -> Answer<proto::ListPullRequestsResponse> {
-        let span = span!("grpc.pull.list_pull_requests", request.get_ref().repository);
-        let caller = Caller::of(&request);
-        let answer = |asked: wire::ListPullRequests| async move {
-            let (repository, filter) = (&asked.repository, filter(asked.filter));
-            let names = convert::names(&asked.prefix, asked.after.as_deref());
+    /// Lists a page of pull requests.
+    pub fn list_pull_requests<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListPullRequests,
+    ) -> Reply<'a, wire::Page<wire::PullRequest>> {
+        let call = call!("grpc.pull.list_pull_requests", request.repository);
+        let handle = move |request: wire::ListPullRequests| async move {
+            let (repository, filter) = (&request.repository, filter(request.filter));
+            let names = convert::names(&request.prefix, request.after.as_deref());
             let read = |page| async move {
                 let page = self.catalog.list_pulls(repository, filter, names, &page).await?;
                 convert::page(page, |record| Ok(shown(record)))
             };
-            size_limited_page(caller, convert::page_request(asked.page_size, asked.page_token), read).await
+            size_limited_page(
+                caller.message_size(),
+                convert::page_request(request.page_size, request.page_token),
+                read,
+            )
+            .await
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn update_pull_request(
-        &self,
-        request: Request<proto::UpdatePullRequestRequest>,
-    ) -> Answer<proto::PullRequest> {
-        let span = span!("grpc.pull.update_pull_request", request.get_ref().repository);
-        let answer = |asked: wire::UpdatePullRequest, by: RequestContext| async move {
+    /// Changes, closes or reopens a pull request.
+    pub fn update_pull_request<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::UpdatePullRequest,
+    ) -> Reply<'a, wire::PullRequest> {
+        let call = call!("grpc.pull.update_pull_request", request.repository);
+        let handle = move |request: wire::UpdatePullRequest, by: RequestContext| async move {
             let update = UpdatePull {
-                title: asked.title,
-                description: asked.description,
-                open: asked.status.map(is_open).transpose()?,
+                title: request.title,
+                description: request.description,
+                open: request.status.map(is_open).transpose()?,
             };
-            Ok(shown(self.catalog.update_pull(&asked.repository, asked.id, &update, &by).await?))
+            Ok(shown(self.catalog.update_pull(&request.repository, request.id, &update, &by).await?))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn merge_pull_request(
-        &self,
-        request: Request<proto::MergePullRequestRequest>,
-    ) -> Answer<proto::PullRequest> {
-        let span = span!("grpc.pull.merge_pull_request", request.get_ref().repository);
-        let answer = |asked: wire::MergePullRequestWithChoices, by: RequestContext| async move {
-            let wire::MergePullRequestWithChoices { merge: asked, choices } = asked;
+    /// Merges a pull request.
+    pub fn merge_pull_request<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::MergePullRequestWithChoices,
+    ) -> Reply<'a, wire::PullRequest> {
+        let call = call!("grpc.pull.merge_pull_request", request.repository()).long();
+        let handle = move |request: wire::MergePullRequestWithChoices, by: RequestContext| async move {
+            let wire::MergePullRequestWithChoices { merge: request, choices } = request;
             let merge = MergePull {
-                id: asked.id,
-                strategy: convert::strategy(asked.strategy),
+                id: request.id,
+                strategy: convert::strategy(request.strategy),
                 choices: convert::choices(choices),
                 text: convert::commit_text(
                     &by.principal,
-                    asked.message.unwrap_or_default(),
-                    asked.metadata,
+                    request.message.unwrap_or_default(),
+                    request.metadata,
                     None,
                 ),
-                squash: asked.squash,
+                squash: request.squash,
             };
-            let made = self.catalog.merge_pull(&asked.repository, &merge, &by).await?;
-            self.made(&asked.repository, made).await?;
-            Ok(shown(self.catalog.pull(&asked.repository, asked.id).await?))
+            let made = self.catalog.merge_pull(&request.repository, &merge, &by).await?;
+            self.made(&request.repository, made).await?;
+            Ok(shown(self.catalog.pull(&request.repository, request.id).await?))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 }
 

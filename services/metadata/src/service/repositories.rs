@@ -1,161 +1,169 @@
 //! Repositories.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-use braid_catalog::{CreateRepository, FsckRequest, RequestContext, RestoreEvent, noting_hook_files};
+use braid_catalog::{CreateRepository, FsckRequest, RequestContext, RestoreEvent};
 use braid_types::{BranchName, Error, IdentityHasher, RepositoryName};
-use braid_wire::proto::repository_service_server::RepositoryService;
-use braid_wire::{self as wire, proto};
+use braid_wire as wire;
 use futures::TryStreamExt;
-use tonic::{Request, Response, Status, async_trait};
 
-use super::Core;
-use crate::call_handler::{Answer, span, with_trailing_warning};
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
 use crate::convert;
 use crate::namespaces::{canonical, parse};
 use crate::refs_dump;
-use crate::stream::{Answers, items_of};
+use crate::stream::Batches;
+use crate::stream::items_of;
 
 /// The first branch of a repository if none is specified.
 const DEFAULT_BRANCH: &str = "main";
 
-#[async_trait]
-impl RepositoryService for Core {
-    type FsckStream = Answers<proto::FsckResponse>;
-    type MeasureRepositoryDataStream = Answers<proto::RepositoryDataResponse>;
-    type DeleteRepositoryDataStream = Answers<proto::RepositoryDataResponse>;
-    type DumpRefsStream = Answers<proto::DumpRefsResponse>;
-    type RestoreRefsStream = Answers<proto::RestoreRefsResponse>;
-
-    async fn create_repository(
-        &self,
-        request: Request<proto::CreateRepositoryRequest>,
-    ) -> Answer<proto::Repository> {
-        let span = span!("grpc.repository.create_repository", request.get_ref().name);
-        let answer = |asked: wire::CreateRepository, by: RequestContext| async move {
+impl Service {
+    /// Creates a repository.
+    pub fn create_repository<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateRepository,
+    ) -> Reply<'a, wire::Repository> {
+        let call = call!("grpc.repository.create_repository", request.name);
+        let handle = move |request: wire::CreateRepository, by: RequestContext| async move {
             let create = CreateRepository {
-                storage_namespace: self.storage_namespace(&asked, &by)?,
-                name: asked.name,
-                default_branch: asked.default_branch.map_or_else(|| BranchName::new(DEFAULT_BRANCH), Ok)?,
+                storage_namespace: self.storage_namespace(&request, &by)?,
+                name: request.name,
+                default_branch: request.default_branch.map_or_else(|| BranchName::new(DEFAULT_BRANCH), Ok)?,
             };
             Ok(convert::repository(self.catalog.create_repository(create, &by).await?))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_repository(
-        &self,
-        request: Request<proto::GetRepositoryRequest>,
-    ) -> Answer<proto::Repository> {
-        let span = span!("grpc.repository.get_repository", request.get_ref().repository);
-        let answer = |asked: wire::GetRepository| async move {
-            Ok(convert::repository(self.catalog.repository(&asked.repository).await?))
+    /// Returns a repository.
+    pub fn get_repository<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetRepository,
+    ) -> Reply<'a, wire::Repository> {
+        let call = call!("grpc.repository.get_repository", request.repository);
+        let handle = move |request: wire::GetRepository| async move {
+            Ok(convert::repository(self.catalog.repository(&request.repository).await?))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn list_repositories(
-        &self,
-        request: Request<proto::ListRepositoriesRequest>,
-    ) -> Answer<proto::ListRepositoriesResponse> {
-        let answer = |asked: wire::ListRepositories| async move {
-            let page = convert::page_request(asked.page_size, asked.page_token);
-            let names = convert::names(&asked.prefix, asked.after.as_deref());
+    /// Lists a page of repositories.
+    pub fn list_repositories<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListRepositories,
+    ) -> Reply<'a, wire::Page<wire::Repository>> {
+        let handle = move |request: wire::ListRepositories| async move {
+            let page = convert::page_request(request.page_size, request.page_token);
+            let names = convert::names(&request.prefix, request.after.as_deref());
             let page = self.catalog.list_repositories(names, &page).await?;
             convert::page(page, |record| Ok(convert::repository(record)))
         };
-        self.calls.read(span!("grpc.repository.list_repositories"), request, answer).await
+        self.read(caller, call!("grpc.repository.list_repositories"), request, handle)
     }
 
-    async fn delete_repository(
-        &self,
-        request: Request<proto::DeleteRepositoryRequest>,
-    ) -> Answer<proto::DeleteRepositoryResponse> {
-        let span = span!("grpc.repository.delete_repository", request.get_ref().repository);
-        let answer = |asked: wire::DeleteRepository, by: RequestContext| async move {
-            self.catalog.delete_repository(&asked.repository, &by).await?;
-            Ok(proto::DeleteRepositoryResponse {})
+    /// Deletes a repository. Its data stays in the bucket.
+    pub fn delete_repository<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteRepository,
+    ) -> Reply<'a, ()> {
+        let call = call!("grpc.repository.delete_repository", request.repository);
+        let handle = move |request: wire::DeleteRepository, by: RequestContext| async move {
+            self.catalog.delete_repository(&request.repository, &by).await?;
+            Ok(())
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn measure_repository_data(
-        &self,
-        request: Request<proto::MeasureRepositoryDataRequest>,
-    ) -> Result<Response<Self::MeasureRepositoryDataStream>, Status> {
-        let span = span!("grpc.repository.measure_repository_data", request.get_ref().repository);
-        let open = |asked: wire::MeasureRepositoryData| async move {
-            let progress = self.catalog.measure_data(asked.repository, self.namespaces.clone());
+    /// Counts the data that would be deleted with a repository.
+    pub fn measure_repository_data<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::MeasureRepositoryData,
+    ) -> Reply<'a, Batches<wire::RepositoryDataProgress>> {
+        let call = call!("grpc.repository.measure_repository_data", request.repository);
+        let open = move |request: wire::MeasureRepositoryData| async move {
+            let progress = self.catalog.measure_data(request.repository, self.namespaces.clone());
             Ok(progress.map_ok(convert::data_progress))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn delete_repository_data(
-        &self,
-        request: Request<proto::DeleteRepositoryDataRequest>,
-    ) -> Result<Response<Self::DeleteRepositoryDataStream>, Status> {
-        let span = span!("grpc.repository.delete_repository_data", request.get_ref().repository);
-        let open = |asked: wire::DeleteRepositoryData, by: RequestContext| async move {
-            let progress = self.catalog.delete_data(asked.repository, self.namespaces.clone(), by);
+    /// Deletes a repository with its data.
+    pub fn delete_repository_data<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteRepositoryData,
+    ) -> Reply<'a, Batches<wire::RepositoryDataProgress>> {
+        let call = call!("grpc.repository.delete_repository_data", request.repository);
+        let open = move |request: wire::DeleteRepositoryData, by: RequestContext| async move {
+            let progress = self.catalog.delete_data(request.repository, self.namespaces.clone(), by);
             Ok(progress.map_ok(convert::data_progress))
         };
-        self.calls.write_with_progress(span, request, open).await
+        self.write_with_progress(caller, call, request, open)
     }
 
-    async fn fsck(&self, request: Request<proto::FsckRequest>) -> Result<Response<Self::FsckStream>, Status> {
-        let span = span!("grpc.repository.fsck", request.get_ref().repository);
-        let open = |asked: wire::Fsck| async move {
-            let check = FsckRequest { reference: asked.reference, history: asked.history };
-            let fsck = self.catalog.fsck(&asked.repository, &check).await?;
+    /// Checks a repository's commits and trees.
+    pub fn fsck<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::Fsck,
+    ) -> Reply<'a, Batches<wire::FsckEvent>> {
+        let call = call!("grpc.repository.fsck", request.repository);
+        let open = move |request: wire::Fsck| async move {
+            let check = FsckRequest { reference: request.reference, history: request.history };
+            let fsck = self.catalog.fsck(&request.repository, &check).await?;
             Ok(items_of(fsck, async |mut fsck| {
                 let event = fsck.next().await?;
                 Ok(event.map(|event| (convert::fsck_event(event, fsck.storage_namespace()), fsck)))
             }))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn dump_refs(
-        &self,
-        request: Request<proto::DumpRefsRequest>,
-    ) -> Result<Response<Self::DumpRefsStream>, Status> {
-        let span = span!("grpc.repository.dump_refs", request.get_ref().repository);
-        let open = |asked: wire::DumpRefs| async move {
-            let dump = self.catalog.dump(&asked.repository).await?;
+    /// Writes a repository's refs and commits to its storage.
+    pub fn dump_refs<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DumpRefs,
+    ) -> Reply<'a, Batches<wire::DumpEvent>> {
+        let call = call!("grpc.repository.dump_refs", request.repository);
+        let open = move |request: wire::DumpRefs| async move {
+            let dump = self.catalog.dump(&request.repository).await?;
             Ok(items_of(dump, async |mut dump| {
                 let event = dump.next().await?;
                 Ok(event.map(|event| (refs_dump::dump_event(event, dump.storage_namespace()), dump)))
             }))
         };
-        self.calls.stream(span, request, open).await
+        self.stream(caller, call, request, open)
     }
 
-    async fn restore_refs(
-        &self,
-        request: Request<proto::RestoreRefsRequest>,
-    ) -> Result<Response<Self::RestoreRefsStream>, Status> {
-        let span = span!("grpc.repository.restore_refs", request.get_ref().repository);
-        let has_hooks = Arc::new(AtomicBool::new(false));
-        let state = (self.catalog.clone(), Arc::clone(&has_hooks));
-        let open = |asked: wire::RestoreRefs, by: RequestContext| async move {
-            let restore = self.catalog.restore(refs_dump::restore_request(asked)?, &by).await?;
-            Ok(items_of((restore, state), async |(mut restore, (catalog, has_hooks))| {
+    /// Restores a repository from a dump.
+    pub fn restore_refs<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::RestoreRefs,
+    ) -> Reply<'a, Batches<wire::RestoreEvent>> {
+        let call = call!("grpc.repository.restore_refs", request.repository);
+        let open = move |request: wire::RestoreRefs, by: RequestContext| async move {
+            let restore = self.catalog.restore(refs_dump::restore_request(request)?, &by).await?;
+            let state = (restore, self.catalog.clone(), caller.warnings.clone());
+            Ok(items_of(state, async |(mut restore, catalog, warnings)| {
                 let event = restore.next().await?;
                 if let Some(RestoreEvent::Done(done)) = &event {
-                    let ((), is_noted) =
-                        noting_hook_files(catalog.note_restored_hook_files(&done.repository)).await;
-                    has_hooks.store(is_noted, Ordering::Relaxed);
+                    warnings.collect(catalog.note_restored_hook_files(&done.repository)).await;
                 }
-                Ok(event.map(|event| (refs_dump::restore_event(event), (restore, (catalog, has_hooks)))))
+                Ok(event.map(|event| (refs_dump::restore_event(event), (restore, catalog, warnings))))
             }))
         };
-        Ok(with_trailing_warning(self.calls.write_with_progress(span, request, open).await?, has_hooks))
+        self.write_with_progress(caller, call, request, open)
     }
 }
 
-impl Core {
+impl Service {
     /// Returns the requested namespace, or generates one for the repository.
     fn storage_namespace(
         &self,

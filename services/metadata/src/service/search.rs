@@ -2,34 +2,29 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use async_trait::async_trait;
 use braid_catalog::SearchRequest;
 use braid_types::Error;
 use braid_wire as wire;
-use braid_wire::proto;
-use braid_wire::proto::search_service_server::SearchService;
 use futures::{StreamExt, TryStreamExt, stream};
-use tonic::Request;
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
 use crate::downloads::READ_AHEAD;
 use crate::stream::size_limited_page;
 
-#[async_trait]
-impl SearchService for Core {
-    async fn search(&self, request: Request<proto::SearchRequest>) -> Answer<proto::SearchResults> {
-        let span = span!("grpc.search.search", request.get_ref().repository);
-        let caller = Caller::of(&request);
-        let handle = |asked: wire::Search| async move { self.search_page(asked, caller).await };
-        self.calls.read(span, request, handle).await
+impl Service {
+    /// Returns a page of the objects that match a query.
+    pub fn search<'a>(&'a self, caller: &'a Caller, request: wire::Search) -> Reply<'a, wire::SearchResults> {
+        let call = call!("grpc.search.search", request.repository).long();
+        let handle = move |request: wire::Search| async move { self.search_page(request, caller).await };
+        self.read(caller, call, request, handle)
     }
 }
 
-impl Core {
-    async fn search_page(&self, asked: wire::Search, caller: Caller) -> Result<wire::SearchResults, Error> {
+impl Service {
+    async fn search_page(&self, asked: wire::Search, caller: &Caller) -> Result<wire::SearchResults, Error> {
         let (request, total) = (
             &SearchRequest { prefix: asked.prefix, query: asked.query.parse()?, order: asked.order },
             &AtomicU64::new(0),
@@ -45,8 +40,12 @@ impl Core {
                 .await?;
             convert::page(braid_catalog::Page { items: hits, next_token: page.next_token }, Ok)
         };
-        let page =
-            size_limited_page(caller, convert::page_request(asked.page_size, asked.page_token), read).await?;
+        let page = size_limited_page(
+            caller.message_size(),
+            convert::page_request(asked.page_size, asked.page_token),
+            read,
+        )
+        .await?;
         Ok(wire::SearchResults {
             hits: page.items,
             total: total.load(Ordering::Relaxed),

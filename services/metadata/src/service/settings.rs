@@ -4,139 +4,168 @@ use std::collections::BTreeMap;
 
 use braid_catalog::{Protection, RequestContext};
 use braid_types::{BranchName, Code, Error};
-use braid_wire::proto::settings_service_server::SettingsService;
-use braid_wire::{self as wire, proto};
-use tonic::{Request, async_trait};
+use braid_wire as wire;
 
-use super::Core;
-use crate::call_handler::{Answer, span};
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
 use crate::convert;
 
-#[async_trait]
-impl SettingsService for Core {
-    async fn set_read_only(&self, request: Request<proto::SetReadOnlyRequest>) -> Answer<proto::Repository> {
-        let span = span!("grpc.settings.set_read_only", request.get_ref().repository);
-        let answer = |asked: wire::SetReadOnly, by: RequestContext| async move {
-            let record = self.catalog.set_read_only(&asked.repository, asked.read_only, &by).await?;
+impl Service {
+    /// Makes a repository read-only, or writable.
+    pub fn set_read_only<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SetReadOnly,
+    ) -> Reply<'a, wire::Repository> {
+        let call = call!("grpc.settings.set_read_only", request.repository);
+        let handle = move |request: wire::SetReadOnly, by: RequestContext| async move {
+            let record = self.catalog.set_read_only(&request.repository, request.read_only, &by).await?;
             Ok(convert::repository(record))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn set_default_branch(
-        &self,
-        request: Request<proto::SetDefaultBranchRequest>,
-    ) -> Answer<proto::Repository> {
-        let span = span!("grpc.settings.set_default_branch", request.get_ref().repository);
-        let answer = |asked: wire::SetDefaultBranch, by: RequestContext| async move {
-            let record = self.catalog.set_default_branch(&asked.repository, &asked.branch, &by).await?;
+    /// Changes a repository's default branch.
+    pub fn set_default_branch<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SetDefaultBranch,
+    ) -> Reply<'a, wire::Repository> {
+        let call = call!("grpc.settings.set_default_branch", request.repository);
+        let handle = move |request: wire::SetDefaultBranch, by: RequestContext| async move {
+            let record = self.catalog.set_default_branch(&request.repository, &request.branch, &by).await?;
             Ok(convert::repository(record))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_repository_metadata(
-        &self,
-        request: Request<proto::GetRepositoryMetadataRequest>,
-    ) -> Answer<proto::RepositoryMetadata> {
-        let span = span!("grpc.settings.get_repository_metadata", request.get_ref().repository);
-        let answer = |asked: wire::GetRepositoryMetadata| async move {
-            let metadata = self.catalog.repository_metadata(&asked.repository).await?;
+    /// Returns a repository's metadata.
+    pub fn get_repository_metadata<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetRepositoryMetadata,
+    ) -> Reply<'a, wire::RepositoryMetadata> {
+        let call = call!("grpc.settings.get_repository_metadata", request.repository);
+        let handle = move |request: wire::GetRepositoryMetadata| async move {
+            let metadata = self.catalog.repository_metadata(&request.repository).await?;
             Ok(wire::RepositoryMetadata { metadata })
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn update_repository_metadata(
-        &self,
-        request: Request<proto::UpdateRepositoryMetadataRequest>,
-    ) -> Answer<proto::RepositoryMetadata> {
-        let span = span!("grpc.settings.update_repository_metadata", request.get_ref().repository);
-        let answer = |asked: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
-            let (repository, set, remove) = (&asked.repository, &asked.set, &asked.remove);
+    /// Sets and removes keys of a repository's metadata.
+    pub fn update_repository_metadata<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::UpdateRepositoryMetadata,
+    ) -> Reply<'a, wire::RepositoryMetadata> {
+        let call = call!("grpc.settings.update_repository_metadata", request.repository);
+        let handle = move |request: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
+            let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
             let metadata = self.catalog.update_repository_metadata(repository, set, remove, &by).await?;
             Ok(wire::RepositoryMetadata { metadata })
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_branch_protection(
-        &self,
-        request: Request<proto::GetBranchProtectionRequest>,
-    ) -> Answer<proto::BranchProtection> {
-        let span = span!("grpc.settings.get_branch_protection", request.get_ref().repository);
-        let answer = |asked: wire::GetBranchProtection| async move {
-            Ok(shown(&self.catalog.repository(&asked.repository).await?.protection))
+    /// Returns the patterns of protected branches.
+    pub fn get_branch_protection<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetBranchProtection,
+    ) -> Reply<'a, wire::BranchProtection> {
+        let call = call!("grpc.settings.get_branch_protection", request.repository);
+        let handle = move |request: wire::GetBranchProtection| async move {
+            Ok(shown(&self.catalog.repository(&request.repository).await?.protection))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn set_branch_protection(
-        &self,
-        request: Request<proto::SetBranchProtectionRequest>,
-    ) -> Answer<proto::BranchProtection> {
-        let span = span!("grpc.settings.set_branch_protection", request.get_ref().repository);
-        let answer = |asked: wire::SetBranchProtection, by: RequestContext| async move {
-            let protection = Protection::new(asked.patterns)?;
+    /// Replaces the patterns of protected branches.
+    pub fn set_branch_protection<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SetBranchProtection,
+    ) -> Reply<'a, wire::BranchProtection> {
+        let call = call!("grpc.settings.set_branch_protection", request.repository);
+        let handle = move |request: wire::SetBranchProtection, by: RequestContext| async move {
+            let protection = Protection::new(request.patterns)?;
             protection.patterns().iter().try_for_each(|pattern| check_can_match(pattern))?;
-            let expected = asked.if_revision.as_deref();
-            self.catalog.set_branch_protection(&asked.repository, &protection, expected, &by).await?;
+            let expected = request.if_revision.as_deref();
+            self.catalog.set_branch_protection(&request.repository, &protection, expected, &by).await?;
             Ok(shown(&protection))
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_retention(&self, request: Request<proto::GetRetentionRequest>) -> Answer<proto::Retention> {
-        let span = span!("grpc.settings.get_retention", request.get_ref().repository);
-        let answer = |asked: wire::GetRetention| async move {
-            Ok(convert::retention(self.catalog.retention(&asked.repository).await?))
+    /// Returns the retention rules.
+    pub fn get_retention<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetRetention,
+    ) -> Reply<'a, wire::Retention> {
+        let call = call!("grpc.settings.get_retention", request.repository);
+        let handle = move |request: wire::GetRetention| async move {
+            Ok(convert::retention(self.catalog.retention(&request.repository).await?))
         };
-        self.calls.read(span, request, answer).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn set_retention(&self, request: Request<proto::SetRetentionRequest>) -> Answer<proto::Retention> {
-        let span = span!("grpc.settings.set_retention", request.get_ref().repository);
-        let answer = |asked: wire::SetRetention, by: RequestContext| async move {
-            check_one_rule_each(&asked.retention)?;
-            let rules = convert::retention_rules(&asked.retention);
-            self.catalog.set_retention(&asked.repository, Some(&rules), &by).await?;
-            Ok(asked.retention)
+    /// Replaces the retention rules.
+    pub fn set_retention<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SetRetention,
+    ) -> Reply<'a, wire::Retention> {
+        let call = call!("grpc.settings.set_retention", request.repository);
+        let handle = move |request: wire::SetRetention, by: RequestContext| async move {
+            check_one_rule_each(&request.retention)?;
+            let rules = convert::retention_rules(&request.retention);
+            self.catalog.set_retention(&request.repository, Some(&rules), &by).await?;
+            Ok(request.retention)
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn delete_retention(
-        &self,
-        request: Request<proto::DeleteRetentionRequest>,
-    ) -> Answer<proto::DeleteRetentionResponse> {
-        let span = span!("grpc.settings.delete_retention", request.get_ref().repository);
-        let answer = |asked: wire::DeleteRetention, by: RequestContext| async move {
-            self.catalog.set_retention(&asked.repository, None, &by).await?;
-            Ok(proto::DeleteRetentionResponse {})
+    /// Deletes the retention rules.
+    pub fn delete_retention<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteRetention,
+    ) -> Reply<'a, ()> {
+        let call = call!("grpc.settings.delete_retention", request.repository);
+        let handle = move |request: wire::DeleteRetention, by: RequestContext| async move {
+            self.catalog.set_retention(&request.repository, None, &by).await?;
+            Ok(())
         };
-        self.calls.write(span, request, answer).await
+        self.write(caller, call, request, handle)
     }
 
-    async fn get_options(
-        &self,
-        request: Request<proto::GetOptionsRequest>,
-    ) -> Answer<proto::RepositoryOptions> {
-        let span = span!("grpc.settings.get_options", request.get_ref().repository);
-        let handle = |asked: wire::GetOptions| async move {
-            Ok(self.catalog.repository(&asked.repository).await?.options)
+    /// Returns a repository's options.
+    pub fn get_options<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetOptions,
+    ) -> Reply<'a, braid_types::RepositoryOptions> {
+        let call = call!("grpc.settings.get_options", request.repository);
+        let handle = move |request: wire::GetOptions| async move {
+            Ok(self.catalog.repository(&request.repository).await?.options)
         };
-        self.calls.read(span, request, handle).await
+        self.read(caller, call, request, handle)
     }
 
-    async fn update_options(
-        &self,
-        request: Request<proto::UpdateOptionsRequest>,
-    ) -> Answer<proto::RepositoryOptions> {
-        let span = span!("grpc.settings.update_options", request.get_ref().repository);
-        let handle = |asked: wire::UpdateOptions, by| async move {
-            self.catalog.update_options(&asked.repository, asked.options, &by).await
+    /// Changes a repository's options.
+    pub fn update_options<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::UpdateOptions,
+    ) -> Reply<'a, braid_types::RepositoryOptions> {
+        let call = call!("grpc.settings.update_options", request.repository);
+        let handle = move |request: wire::UpdateOptions, by| async move {
+            self.catalog.update_options(&request.repository, request.options, &by).await
         };
-        self.calls.write(span, request, handle).await
+        self.write(caller, call, request, handle)
     }
 }
 

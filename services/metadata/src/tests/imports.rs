@@ -159,8 +159,8 @@ async fn a_node_takes_over_what_nobody_does() {
         principal: "ada".to_owned(),
         request: braid_types::RequestId::new("r1").unwrap(),
     };
-    let store = catalog.core.imports.store();
-    let id = catalog.core.catalog.start_import(&lake(), &request, store, &by).await.unwrap();
+    let store = catalog.service.imports.store();
+    let id = catalog.service.catalog.start_import(&lake(), &request, store, &by).await.unwrap();
     let settings = Settings { import_interval: Duration::from_millis(10), ..Settings::default() };
     let _other = node.installation.start(settings).await;
     let import = client.get_import(&lake(), id).await.unwrap();

@@ -39,7 +39,7 @@ async fn inline_data_is_checked_and_its_copies_outlive_their_urls() {
     put("a").await.unwrap();
 
     client.get_download_url(&lake(), &reference("main"), &path("a")).await.unwrap();
-    let core = metadata(&node.installation, Settings::default()).await.core;
+    let core = metadata(&node.installation, Settings::default()).await.service;
     let repository = core.catalog.repository(&lake()).await.unwrap();
     for left in [1, 0] {
         node.installation.clock.advance(MAX_PRESIGN_TTL);

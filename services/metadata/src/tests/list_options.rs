@@ -9,7 +9,7 @@ use braid_types::Code;
 use futures::TryStreamExt;
 
 use super::support::*;
-use crate::Settings;
+use crate::{Caller, Settings};
 
 fn list(page_size: u32, page_token: Option<String>) -> ListObjects {
     let (repository, reference, page_size) = (lake(), reference("main"), Some(page_size));
@@ -87,7 +87,7 @@ async fn paging_by_name_keeps_a_snapshot_only_for_the_rest_of_a_shortened_page()
 }
 
 #[tokio::test]
-async fn direct_lists_have_the_items_of_encoded_ones() {
+async fn lists_in_place_have_the_items_of_encoded_ones() {
     let installation = Installation::new();
     let node = installation.start(Settings::default()).await;
     create_lake(&node.client()).await;
@@ -98,13 +98,16 @@ async fn direct_lists_have_the_items_of_encoded_ones() {
     let (random, clock) = (installation.random.clone(), installation.clock.clone());
     let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock).unwrap();
     let client = client.with_extension(Principal { user: "ada".into(), key_id: "K".into() });
-    let direct = client.clone().calling_directly(metadata.direct());
+    let (service, caller) =
+        (metadata.service(), Caller::new(Principal { user: "ada".into(), key_id: "K".into() }));
     for (size, after) in [(2, Some("b/")), (3, None)] {
         let request = ListObjects { delimiter: Some("/".to_owned()), ..list(size, None) };
         let encoded = client.list_encoded_objects(request.clone()).await.unwrap().items;
-        for client in [&client, &direct] {
-            let (page, mut expected) =
-                (client.list_objects_in_place(request.clone()).await.unwrap(), encoded.iter());
+        for page in [
+            client.list_objects_in_place(request.clone()).await,
+            service.list_objects_in_place(&caller, request).await,
+        ] {
+            let (page, mut expected) = (page.unwrap(), encoded.iter());
             let mut check =
                 |item: &ListItemView<'_>| assert_eq!(*item, expected.next().unwrap().view().unwrap());
             page.items.visit(0..page.items.count(), &mut check).unwrap();
@@ -129,18 +132,22 @@ async fn direct_lists_have_the_items_of_encoded_ones() {
     };
     let entry =
         |name, kind, size| DiffSummary::Entry { path: path(name), kind, conflict: false, size: Some(size) };
-    for client in [&client, &direct] {
-        let first = client.list_diff_summaries(diff.clone()).await.unwrap();
+    for is_remote in [true, false] {
+        let list = async |diff| match is_remote {
+            true => client.list_diff_summaries(diff).await,
+            false => service.list_diff_summaries(&caller, diff).await,
+        };
+        let first = list(diff.clone()).await.unwrap();
         let expected = [
             entry("a", DiffKind::Removed, 4),
             DiffSummary::CommonPrefix(prefix("b/")),
             entry("c", DiffKind::Changed, 9),
         ];
         assert_eq!(first.items, expected);
-        let rest = client.list_diff_summaries(ListDiff { page_token: first.next_page_token, ..diff.clone() });
+        let rest = list(ListDiff { page_token: first.next_page_token, ..diff.clone() });
         assert_eq!(rest.await.unwrap().items, [entry("d", DiffKind::Added, 9)]);
     }
 
     let missing = ListObjects { reference: reference("none"), ..list(1, None) };
-    assert_eq!(code(direct.list_objects_in_place(missing).await), Code::RefNotFound);
+    assert_eq!(code(service.list_objects_in_place(&caller, missing).await), Code::RefNotFound);
 }

@@ -22,6 +22,7 @@ mod multipart;
 mod namespaces;
 mod over_disk;
 mod parts;
+mod permissions;
 mod pulls;
 mod refs_dump;
 mod refusals;

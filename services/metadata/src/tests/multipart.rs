@@ -133,10 +133,10 @@ async fn a_repeated_completion_never_overwrites_what_came_later() {
     node.write(&client, &main_branch(), "a", "newer").await;
     assert_eq!(code(client.complete_multipart_upload(request.clone()).await), Code::UploadNotFound);
     node.installation.clock.advance(Duration::from_secs(25 * 3600));
-    service.core.end_old_multiparts().await.unwrap();
+    service.service.end_old_multiparts().await.unwrap();
     assert_eq!(code(client.complete_multipart_upload_as(&id, request.clone()).await), Code::UploadNotFound);
     node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
-    assert_eq!(service.core.catalog.remove_expired_upload_notes().await.unwrap(), 2);
+    assert_eq!(service.service.catalog.remove_expired_upload_notes().await.unwrap(), 2);
     assert_eq!(code(client.complete_multipart_upload(request).await), Code::UploadNotFound);
     assert_eq!(entry(&client, "main", "a").await.size, 5);
 }
@@ -144,7 +144,7 @@ async fn a_repeated_completion_never_overwrites_what_came_later() {
 #[tokio::test]
 async fn an_upload_that_was_completed_without_a_note_is_not_staged_again() {
     let (node, client) = Node::with_lake().await;
-    let catalog = metadata(&node.installation, Settings::default()).await.core.catalog.clone();
+    let catalog = metadata(&node.installation, Settings::default()).await.service.catalog.clone();
     let (upload, address) = begin(&client, "a").await;
     let request = complete(address, vec![put_part(&node, &upload, 1, "abc").await]);
     let first = client.complete_multipart_upload(request.clone()).await.unwrap();
@@ -254,14 +254,14 @@ async fn what_nobody_completes_is_given_up_after_a_week() {
     let (upload, _) = begin(&client, "a").await;
     put_part(&node, &upload, 1, "abc").await;
     node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
-    assert_eq!(service.core.end_old_multiparts().await.unwrap(), 0);
+    assert_eq!(service.service.end_old_multiparts().await.unwrap(), 0);
     let (done, address) = begin(&client, "b").await;
     let parts = vec![put_part(&node, &done, 1, "abc").await];
     client.complete_multipart_upload(complete(address, parts)).await.unwrap();
     node.installation.clock.advance(Duration::from_secs(1));
-    assert_eq!(service.core.end_old_multiparts().await.unwrap(), 1);
+    assert_eq!(service.service.end_old_multiparts().await.unwrap(), 1);
     assert_eq!((uploads(&client).await, kept(&node).await), (vec![], (0, 1)));
     node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
-    assert_eq!(service.core.end_old_multiparts().await.unwrap(), 1);
+    assert_eq!(service.service.end_old_multiparts().await.unwrap(), 1);
     assert_eq!(kept(&node).await, (0, 1), "the object stays");
 }

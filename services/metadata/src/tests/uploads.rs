@@ -200,14 +200,17 @@ async fn a_repeated_link_never_overwrites_what_came_later() {
 #[tokio::test]
 async fn data_is_shared_only_with_the_version_that_the_caller_has_seen() {
     let (node, remote) = Node::with_lake().await;
-    let service = metadata(&node.installation, crate::Settings::default()).await;
-    let principal = braid_auth::Principal { user: "ada".to_owned(), key_id: "K".to_owned() };
-    let client = remote.with_extension(principal).keeping_checksums(service.core.clone());
+    let service = metadata(&node.installation, crate::Settings::default()).await.service();
+    let caller = crate::Caller::new(braid_auth::Principal { user: "ada".to_owned(), key_id: "K".to_owned() });
     node.write(&remote, &main_branch(), "a", "old").await;
-    let stat =
-        async |at: &str| client.stat_with_checksums(&lake(), &reference("main"), &path(at)).await.unwrap();
+    let stat = async |at: &str| {
+        let request =
+            braid_wire::StatObject { repository: lake(), reference: reference("main"), path: path(at) };
+        let data = service.read_object(&caller, request).await.unwrap();
+        (data.object, data.checksums)
+    };
     let copy = |generation| {
-        let request = braid_client::CopyObject {
+        let copy = braid_client::CopyObject {
             repository: lake(),
             reference: reference("main"),
             source: path("a"),
@@ -218,7 +221,10 @@ async fn data_is_shared_only_with_the_version_that_the_caller_has_seen() {
             if_etag: None,
             if_generation: None,
         };
-        client.copy_data(request, generation, "text/csv".into(), "sums".into())
+        service.copy_data(
+            &caller,
+            crate::CopyData { copy, generation, content_type: "text/csv".into(), checksums: "sums".into() },
+        )
     };
     let (source, _) = stat("a").await;
     copy(source.generation).await.unwrap();
@@ -229,8 +235,4 @@ async fn data_is_shared_only_with_the_version_that_the_caller_has_seen() {
     );
     node.write(&remote, &main_branch(), "a", "newer").await;
     assert_eq!(code(copy(source.generation).await), Code::PreconditionFailed);
-    assert_eq!(
-        code(remote.stat_with_checksums(&lake(), &reference("main"), &path("a")).await),
-        Code::InvalidArgument
-    );
 }

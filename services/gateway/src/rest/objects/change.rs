@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_client::CopyObject;
+use braid_metadata::Service;
 use braid_types::{ObjectPath, RefExpression};
+use braid_wire::{CopyObject, DeleteObject, DeleteObjects, GetBranch, SetObjectMetadata};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::bound_service::BoundService;
 use crate::rest::body::JsonBody;
-use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery, branch_on};
 use crate::rest::openapi::Writing;
@@ -30,12 +31,23 @@ const MOST_PATHS: usize = 1000;
     params(PathQuery), responses((status = 204), Writing),
 )]
 pub(crate) async fn delete(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<StatusCode, ApiError> {
     let on = ObjectOn::new(segments, &query)?;
-    caller.client.delete_object(&on.repository, &on.branch, &on.path).await?;
+    service
+        .call(
+            Service::delete_object,
+            DeleteObject {
+                repository: on.repository,
+                branch: on.branch,
+                path: on.path,
+                if_etag: None,
+                if_generation: None,
+            },
+        )
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -66,7 +78,7 @@ struct ObjectError {
     request_body = PathList, responses((status = 200, body = ObjectErrorList), Writing),
 )]
 pub(crate) async fn delete_many(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     JsonBody(asked): JsonBody<PathList>,
 ) -> Result<Json<ObjectErrorList>, ApiError> {
@@ -85,9 +97,11 @@ pub(crate) async fn delete_many(
         }
     }
     if paths.is_empty() {
-        caller.client.get_branch(&repository, &branch).await?;
+        service
+            .call(Service::get_branch, GetBranch { repository: repository.clone(), branch: branch.clone() })
+            .await?;
     } else {
-        caller.client.delete_objects(&repository, &branch, paths).await?;
+        service.call(Service::delete_objects, DeleteObjects { repository, branch, paths }).await?;
     }
     Ok(Json(ObjectErrorList { errors }))
 }
@@ -105,7 +119,7 @@ pub(crate) struct ObjectCopyCreation {
     responses((status = 201, body = ObjectStats), Writing),
 )]
 pub(crate) async fn copy(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     JsonBody(asked): JsonBody<ObjectCopyCreation>,
@@ -123,7 +137,7 @@ pub(crate) async fn copy(
         if_etag: None,
         if_generation: None,
     };
-    let object = caller.client.copy_object(request).await?;
+    let object = service.call(Service::copy_object, request).await?;
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
@@ -140,12 +154,22 @@ pub(crate) struct UpdateObjectUserMetadata {
     responses((status = 204), Writing, (status = 409)),
 )]
 pub(crate) async fn update_metadata(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     JsonBody(asked): JsonBody<UpdateObjectUserMetadata>,
 ) -> Result<StatusCode, ApiError> {
     let on = ObjectOn::new(segments, &query)?;
-    caller.client.set_object_metadata(&on.repository, &on.branch, &on.path, asked.set).await?;
+    service
+        .call(
+            Service::set_object_metadata,
+            SetObjectMetadata {
+                repository: on.repository,
+                branch: on.branch,
+                path: on.path,
+                metadata: asked.set,
+            },
+        )
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,8 +1,9 @@
 //! Parts of uploads that are copied from other objects.
 
-use axum::extract::{Extension, State};
-use braid_objects::PartPlace;
+use axum::extract::Extension;
+use braid_metadata::Service;
 use braid_types::{ObjectPath, RefExpression, RepositoryName};
+use braid_wire::StatObject;
 use http::header::ETAG;
 use http::{HeaderName, StatusCode};
 use serde::Deserialize;
@@ -10,16 +11,13 @@ use utoipa::ToSchema;
 
 use super::parts::{Believed, address, part_number};
 use super::range;
-use crate::data::Place;
-use crate::rest::App;
+use crate::bound_service::BoundService;
 use crate::rest::body::JsonBody;
-use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
 use crate::rest::openapi::Writing;
 use crate::rest::query::Query;
 use crate::rest::route::Segments;
-use crate::stored::Stored;
 
 #[derive(Deserialize, ToSchema)]
 pub(crate) struct UploadPartCopyFrom {
@@ -48,8 +46,7 @@ struct Source {
     responses((status = 204, headers(("ETag" = String))), Writing),
 )]
 pub(crate) async fn copy(
-    State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, branch, upload, part)): Segments<(String, String, String, String)>,
     query: Query,
     JsonBody(asked): JsonBody<UploadPartCopyFrom>,
@@ -57,19 +54,18 @@ pub(crate) async fn copy(
     let (on, number) = (ObjectOn::new((repository, branch), &query)?, part_number(&part)?);
     let path = on.path.clone();
     let upload = address(on, upload);
-    asked.believed.check(&caller, &upload).await?;
-    let under_way = caller.client.get_multipart_upload(upload).await?;
-    let to = Place::at(&*app.parts.stores, &under_way.physical_address)?;
+    asked.believed.check(&service, &upload).await?;
+    let upload = service.call(Service::open_multipart_upload, upload).await?;
 
     let Source { repository, reference, path: from, range } = asked.copy_source;
     let (repository, reference) = (RepositoryName::new(repository)?, RefExpression::parse(&reference)?);
-    let object = caller.client.stat_object(&repository, &reference, &ObjectPath::existing(from)?).await?;
-    let range = range.map(|range| within(&range, object.entry.size)).transpose()?;
-    let part = PartPlace { key: &to.key, upload: &under_way.upload_id, number };
-    let stored = Stored::of(&*app.parts.stores, &caller.client, &repository, &object)?;
-    let put = stored.copy_to_part(range, &to, part).await;
-    let put = put.map_err(|error| error.about(path.as_str()))?;
-    Ok((StatusCode::NO_CONTENT, [(ETAG, format!("\"{}\"", put.etag))]))
+    let path_of_source = ObjectPath::existing(from)?;
+    let source = service
+        .call(Service::read_object, StatObject { repository, reference, path: path_of_source })
+        .await?;
+    let range = range.map(|range| within(&range, source.object.entry.size)).transpose()?;
+    let etag = upload.copy_part(number, &source, range).await.map_err(|error| error.about(path.as_str()))?;
+    Ok((StatusCode::NO_CONTENT, [(ETAG, format!("\"{etag}\""))]))
 }
 
 /// Parses a byte range within a source of `size` bytes.

@@ -1,14 +1,11 @@
 //! Listing objects.
 
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
-use braid_client::{ListItem, ListObjects, Object, gather_pages};
-use braid_objects::PresignGetOptions;
-use braid_types::{Code, Time};
+use braid_metadata::{ListDownloads, ListedDownload, Service};
+use braid_wire::{Download, ListObjects, gather_pages};
 
-use crate::data::{Place, URL_LIFETIME};
-use crate::rest::App;
-use crate::rest::caller::Caller;
+use crate::bound_service::BoundService;
 use crate::rest::error::ApiError;
 use crate::rest::names::{PathsQuery, ref_at};
 use crate::rest::openapi::Reading;
@@ -23,8 +20,7 @@ use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown, object_list};
     responses((status = 200, body = ObjectList), Reading),
 )]
 pub(crate) async fn list(
-    State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Response, ApiError> {
@@ -34,40 +30,22 @@ pub(crate) async fn list(
     let presign = query.flag("presign")?;
     let request =
         ListObjects { repository, reference, prefix, delimiter, after, page_size: None, page_token: None };
-    let client = &caller.client.without_generations().paging_by_name();
+    let service = &service.for_listing();
     let page = |size, page_token| ListObjects { page_size: Some(size), page_token, ..request.clone() };
     if !presign {
-        return Ok(object_list(&client.list_objects_in_place(page(amount, None)).await?, shown)?);
+        return Ok(object_list(
+            &service.call(Service::list_objects_in_place, page(amount, None)).await?,
+            shown,
+        )?);
     }
-    let (items, more) = gather_pages(amount, |size, token| client.list_objects(page(size, token))).await?;
-    let mut results = Vec::with_capacity(items.len());
-    for item in items {
-        results.push(match item {
-            ListItem::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix.to_string()),
-            ListItem::Object(object) if object.entry.address.starts_with(braid_types::inline::PREFIX) => {
-                match caller
-                    .client
-                    .get_download_url(&request.repository, &request.reference, &object.path)
-                    .await
-                {
-                    Ok(download) => {
-                        ObjectStats::of(download.object, shown).presigned(download.url, download.expires_at)
-                    }
-                    Err(deleted) if deleted.code() == Code::ObjectNotFound => ObjectStats::of(object, shown),
-                    Err(error) => return Err(error.into()),
-                }
-            }
-            ListItem::Object(object) => presigned(&app, object, shown).await?,
-        });
-    }
+    let list = |size, token| service.call(Service::list_downloads, ListDownloads(page(size, token)));
+    let (items, more) = gather_pages(amount, list).await?;
+    let stats = |item| match item {
+        ListedDownload::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix),
+        ListedDownload::Object(Download { object, url, expires_at }) => {
+            ObjectStats::of(object, shown).presigned(url, expires_at)
+        }
+    };
+    let results = items.into_iter().map(stats).collect();
     Ok(Listed::new(results, more, |item: &ObjectStats| item.path.clone()).into_response())
-}
-
-async fn presigned(app: &App, object: Object, shown: Shown) -> Result<ObjectStats, ApiError> {
-    let place = Place::at(&*app.parts.stores, &object.entry.address)?;
-    let kind = Some(object.entry.content_type.clone()).filter(|kind| !kind.is_empty());
-    let options = PresignGetOptions { content_type: kind, download_name: None };
-    let signed = place.store.presign_get(&place.key, URL_LIFETIME, options).await;
-    let signed = signed.map_err(|error| error.about(object.path.as_str()))?;
-    Ok(ObjectStats::of(object, shown).presigned(signed.url, Time::from_seconds(signed.expires_at)))
 }

@@ -5,17 +5,19 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Extension;
-use braid_client::{
-    CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, PartTarget, UploadAddress,
-};
+use braid_metadata::Service;
 use braid_types::Code;
+use braid_wire::{
+    AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, GetMultipartUpload,
+    PartTarget, PresignParts, UploadAddress,
+};
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::upload::if_absent;
+use crate::bound_service::BoundService;
 use crate::rest::body::{self, JsonBody};
-use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
 use crate::rest::openapi::Writing;
@@ -47,7 +49,7 @@ pub(crate) struct Begun {
     responses((status = 201, body = Begun), Writing),
 )]
 pub(crate) async fn create(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<(StatusCode, Json<Begun>), ApiError> {
@@ -64,9 +66,9 @@ pub(crate) async fn create(
         content_type: String::new(),
         metadata: BTreeMap::new(),
     };
-    let begun = caller.client.create_multipart_upload(request).await?;
+    let begun = service.call(Service::create_multipart_upload, request).await?;
     let upload = address(on, begun.upload_id.clone());
-    let presigned_urls = urls(&caller, &upload, 1..=parts).await?;
+    let presigned_urls = urls(&service, &upload, 1..=parts).await?;
     let (upload_id, physical_address) = (begun.upload_id, begun.physical_address);
     Ok((StatusCode::CREATED, Json(Begun { upload_id, physical_address, presigned_urls })))
 }
@@ -87,11 +89,12 @@ pub(crate) struct Believed {
 impl Believed {
     /// Rejects a request that names one upload by its id and another by its address. An upload that is over is left for the
     /// request itself to report.
-    pub(super) async fn check(&self, caller: &Caller, upload: &UploadAddress) -> Result<(), ApiError> {
+    pub(super) async fn check(&self, service: &BoundService, upload: &UploadAddress) -> Result<(), ApiError> {
         let Some(believed) = self.physical_address.as_deref().filter(|address| !address.is_empty()) else {
             return Ok(());
         };
-        match caller.client.get_multipart_upload(upload.clone()).await {
+        match service.call(Service::get_multipart_upload, GetMultipartUpload { upload: upload.clone() }).await
+        {
             Ok(found) if found.physical_address != believed => {
                 let (id, address) = (found.upload_id, found.physical_address);
                 Err(ApiError::bad_request(format!(
@@ -105,14 +108,16 @@ impl Believed {
 }
 
 async fn urls(
-    caller: &Caller,
+    service: &BoundService,
     upload: &UploadAddress,
     numbers: impl IntoIterator<Item = u32>,
 ) -> Result<Vec<String>, ApiError> {
     let parts: Vec<_> = numbers.into_iter().map(|number| PartTarget { number, size: None }).collect();
     let mut urls = Vec::with_capacity(parts.len());
     for some in parts.chunks(URLS_AT_ONCE) {
-        let signed = caller.client.presign_parts(upload.clone(), some.to_vec()).await?;
+        let signed = service
+            .call(Service::presign_parts, PresignParts { upload: upload.clone(), parts: some.to_vec() })
+            .await?;
         urls.extend(signed.into_iter().map(|part| part.url));
     }
     Ok(urls)
@@ -130,15 +135,15 @@ pub(crate) struct PartUrl {
     params(PathQuery), request_body = Option<Believed>, responses((status = 200, body = PartUrl), Writing),
 )]
 pub(crate) async fn presign(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, branch, upload, part)): Segments<(String, String, String, String)>,
     query: Query,
     body: Bytes,
 ) -> Result<Json<PartUrl>, ApiError> {
     let on = ObjectOn::new((repository, branch), &query)?;
     let (upload, number) = (address(on, upload), part_number(&part)?);
-    body::optional::<Believed>(&body)?.check(&caller, &upload).await?;
-    let mut urls = urls(&caller, &upload, [number.into()]).await?;
+    body::optional::<Believed>(&body)?.check(&service, &upload).await?;
+    let mut urls = urls(&service, &upload, [number.into()]).await?;
     Ok(Json(PartUrl { presigned_url: urls.remove(0) }))
 }
 
@@ -178,7 +183,7 @@ struct PartTag {
     responses((status = 200, body = ObjectStats), Writing, (status = 409), (status = 412), (status = 501)),
 )]
 pub(crate) async fn complete(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, branch, upload)): Segments<(String, String, String)>,
     query: Query,
     headers: HeaderMap,
@@ -198,8 +203,8 @@ pub(crate) async fn complete(
         if_etag: None,
         if_generation: None,
     };
-    asked.believed.check(&caller, &request.upload).await?;
-    let object = caller.client.complete_multipart_upload(request).await?;
+    asked.believed.check(&service, &request.upload).await?;
+    let object = service.call(Service::complete_multipart_upload, request).await?;
     Ok(Json(ObjectStats::of(object, Shown { metadata: true })))
 }
 
@@ -210,14 +215,14 @@ pub(crate) async fn complete(
     params(PathQuery), request_body = Option<Believed>, responses((status = 204), Writing),
 )]
 pub(crate) async fn abort(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments((repository, branch, upload)): Segments<(String, String, String)>,
     query: Query,
     body: Bytes,
 ) -> Result<StatusCode, ApiError> {
     let upload = address(ObjectOn::new((repository, branch), &query)?, upload);
-    body::optional::<Believed>(&body)?.check(&caller, &upload).await?;
-    caller.client.abort_multipart_upload(upload).await?;
+    body::optional::<Believed>(&body)?.check(&service, &upload).await?;
+    service.call(Service::abort_multipart_upload, AbortMultipartUpload { upload }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

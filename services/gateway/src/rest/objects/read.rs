@@ -1,11 +1,12 @@
 //! Reading an object's data.
 
 use axum::body::Body;
-use axum::extract::{Extension, State};
+use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
-use braid_client::{Client, Object};
+use braid_metadata::{ObjectData, Service};
 use braid_objects::protocol::{forbid_scripts, http_date, printable};
-use braid_types::{ObjectPath, RepositoryName};
+use braid_types::ObjectPath;
+use braid_wire::{GetDownloadUrl, Object, StatObject};
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, ETAG,
     IF_NONE_MATCH, LAST_MODIFIED, LOCATION,
@@ -14,15 +15,13 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::range::{Asked, asked};
-use crate::rest::App;
-use crate::rest::caller::Caller;
+use crate::bound_service::BoundService;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectAt, PathQuery};
 use crate::rest::openapi::{Data, Reading};
 use crate::rest::query::Query;
 use crate::rest::route::Segments;
 use crate::rest::view::content_type;
-use crate::stored::Stored;
 
 /// Get an object's data.
 #[utoipa::path(
@@ -35,28 +34,41 @@ use crate::stored::Stored;
         (status = 302), (status = 304), Reading, (status = 410), (status = 416),),
 )]
 pub(crate) async fn read(
-    State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let at = ObjectAt::new(segments, &query)?;
     if query.flag("presign")? {
-        let download = caller.client.get_download_url(&at.repository, &at.reference, &at.path).await?;
+        let download = service
+            .call(
+                Service::get_download_url,
+                GetDownloadUrl {
+                    repository: at.repository.clone(),
+                    reference: at.reference.clone(),
+                    path: at.path.clone(),
+                },
+            )
+            .await?;
         if is_known(&download.object, &headers) {
             return Ok((StatusCode::NOT_MODIFIED, [(ETAG, etag(&download.object))]).into_response());
         }
         return Ok((StatusCode::FOUND, [(LOCATION, download.url)]).into_response());
     }
-    let object = caller.client.stat_object(&at.repository, &at.reference, &at.path).await?;
-    let answer = Answer::to(object, &headers);
+    let data = service
+        .call(
+            Service::read_object,
+            StatObject { repository: at.repository, reference: at.reference, path: at.path },
+        )
+        .await?;
+    let answer = Answer::to(&data.object, &headers);
     if answer.status == StatusCode::RANGE_NOT_SATISFIABLE {
         let refusal = ApiError::new(answer.status, "the requested range is outside the object");
         return Ok((answer.headers(), refusal).into_response());
     }
     let body = match answer.part {
-        Some(_) if answer.has_body() => answer.body(&app, &caller.client, &at.repository).await?,
+        Some(_) if answer.has_body() => answer.body(&data).await?,
         _ => Body::empty(),
     };
     Ok((answer.status, answer.headers(), body).into_response())
@@ -69,31 +81,37 @@ pub(crate) async fn read(
     responses((status = 200), (status = 206), (status = 304), Reading, (status = 410), (status = 416)),
 )]
 pub(crate) async fn head(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     headers: HeaderMap,
 ) -> Result<Response, StatusCode> {
     let refused = |error: ApiError| error.status();
     let at = ObjectAt::new(segments, &query).map_err(refused)?;
-    let object = caller.client.stat_object(&at.repository, &at.reference, &at.path).await;
-    let answer = Answer::to(object.map_err(|error| refused(error.into()))?, &headers);
+    let object = service
+        .call(
+            Service::stat_object,
+            StatObject { repository: at.repository, reference: at.reference, path: at.path },
+        )
+        .await;
+    let object = object.map_err(|error| refused(error.into()))?;
+    let answer = Answer::to(&object, &headers);
     Ok((answer.status, answer.headers()).into_response())
 }
 
 /// The response for an object.
-struct Answer {
-    object: Object,
+struct Answer<'a> {
+    object: &'a Object,
     status: StatusCode,
     /// Byte range of the body; `None` if the object is not modified or the range is unsatisfiable.
     part: Option<std::ops::Range<u64>>,
 }
 
-impl Answer {
+impl<'a> Answer<'a> {
     /// Chooses the response from the request's headers.
-    fn to(object: Object, headers: &HeaderMap) -> Self {
+    fn to(object: &'a Object, headers: &HeaderMap) -> Self {
         let size = object.entry.size;
-        if is_known(&object, headers) {
+        if is_known(object, headers) {
             return Self { object, status: StatusCode::NOT_MODIFIED, part: None };
         }
         let (status, part) = match asked(headers) {
@@ -111,10 +129,9 @@ impl Answer {
         self.part.as_ref().is_some_and(|part| !part.is_empty())
     }
 
-    async fn body(&self, app: &App, client: &Client, repository: &RepositoryName) -> Result<Body, ApiError> {
+    async fn body(&self, data: &ObjectData) -> Result<Body, ApiError> {
         let part = self.part.clone().filter(|_| self.status == StatusCode::PARTIAL_CONTENT);
-        let stored = Stored::of(&*app.parts.stores, client, repository, &self.object)?;
-        let body = stored.read(part).await;
+        let body = data.read(part).await;
         Ok(Body::from_stream(body.map_err(|error| error.about(self.object.path.as_str()))?))
     }
 
@@ -128,7 +145,7 @@ impl Answer {
         };
         let text = |value: String| HeaderValue::from_str(&value).ok();
         let kind = text(content_type(entry.content_type.clone()));
-        set(ETAG, Some(etag(&self.object)));
+        set(ETAG, Some(etag(self.object)));
         set(LAST_MODIFIED, text(http_date(entry.mtime.seconds)));
         set(ACCEPT_RANGES, Some(HeaderValue::from_static("bytes")));
         set(CACHE_CONTROL, Some(HeaderValue::from_static("no-store, must-revalidate, no-cache, max-age=0")));

@@ -5,16 +5,17 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_client::{Link, LinkObject, Object};
+use braid_metadata::Service;
 use braid_types::{Code, Time, xid};
+use braid_wire::{CreateUpload, Link, LinkObject, LinkUpload, Object};
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::upload::{if_absent, target};
+use crate::bound_service::BoundService;
 use crate::rest::App;
 use crate::rest::body::JsonBody;
-use crate::rest::caller::Caller;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
 use crate::rest::openapi::Writing;
@@ -47,19 +48,28 @@ pub(crate) struct Location {
 )]
 pub(crate) async fn place(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<Location>, ApiError> {
     let on = ObjectOn::new(segments, &query)?;
     let presign = query.flag("presign")?;
-    if presign && app.parts.stores.uploads_need_headers() {
+    if presign && app.settings.uploads_need_headers {
         return Err(ApiError::bad_request(
             "a presigned upload cannot name the encryption of this server's --s3-encryption: upload without presigning",
         ));
     }
-    let upload =
-        caller.client.create_upload_without_headers(&on.repository, &on.branch, target(on.path)).await?;
+    let upload = service
+        .call(
+            Service::create_upload,
+            CreateUpload {
+                repository: on.repository,
+                branch: on.branch,
+                target: target(on.path),
+                without_headers: true,
+            },
+        )
+        .await?;
     Ok(Json(Location {
         physical_address: format!("{}{PROOF}{}", upload.physical_address, upload.intent),
         presigned_url: presign.then_some(upload.url),
@@ -105,7 +115,7 @@ struct Address {
 )]
 pub(crate) async fn link(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     headers: HeaderMap,
@@ -115,7 +125,7 @@ pub(crate) async fn link(
     let Staged { staging, user_metadata, content } = asked;
     let metadata = user_metadata.unwrap_or_default();
     let linking = Linking { on, if_absent: if_absent(&headers)?, metadata, content };
-    let object = linking.link(&app, &caller, &staging.physical_address).await?;
+    let object = linking.link(&app, &service, &staging.physical_address).await?;
     Ok(Json(ObjectStats::of(object, Shown { metadata: true })))
 }
 
@@ -136,7 +146,7 @@ pub(crate) struct StagedObject {
 )]
 pub(crate) async fn stage(
     State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     JsonBody(asked): JsonBody<StagedObject>,
@@ -145,7 +155,7 @@ pub(crate) async fn stage(
     let StagedObject { physical_address, metadata, content } = asked;
     let metadata = metadata.unwrap_or_default();
     let linking = Linking { on, if_absent: false, metadata, content };
-    let object = linking.link(&app, &caller, &physical_address).await?;
+    let object = linking.link(&app, &service, &physical_address).await?;
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
@@ -159,7 +169,7 @@ struct Linking {
 
 impl Linking {
     /// Links an issued address by its proof, or an external address.
-    async fn link(self, app: &App, caller: &Caller, address: &str) -> Result<Object, ApiError> {
+    async fn link(self, app: &App, service: &BoundService, address: &str) -> Result<Object, ApiError> {
         let ObjectOn { repository, branch, path } = self.on;
         let Content { checksum, size_bytes, content_type, mtime } = self.content;
         let checksum = checksum.trim().trim_matches('"').to_owned();
@@ -184,7 +194,7 @@ impl Linking {
                 if_absent,
                 if_etag,
             };
-            let linked = caller.client.link_object(request).await;
+            let linked = service.call(Service::link_object, request).await;
             // For example, an address in the repository's own storage namespace that was not issued for an
             // upload.
             return linked.map_err(|error| match error.code() {
@@ -197,7 +207,7 @@ impl Linking {
         let (if_etag, if_generation) = (None, None);
         let link =
             Link { path, intent, checksum, size, content_type, metadata, if_absent, if_etag, if_generation };
-        Ok(caller.client.link_upload(&repository, &branch, link).await?)
+        Ok(service.call(Service::link_upload, LinkUpload { repository, branch, link }).await?)
     }
 }
 

@@ -2,11 +2,13 @@
 
 use axum::Json;
 use axum::extract::Extension;
+use braid_metadata::Service;
+use braid_wire::{CreateUpload, GetDownloadUrl, StatObject};
 use http::StatusCode;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::rest::caller::Caller;
+use crate::bound_service::BoundService;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectAt, ObjectOn, PathQuery};
 use crate::rest::openapi::{Reading, Writing};
@@ -21,17 +23,31 @@ use crate::rest::view::{ObjectStats, Shown};
     responses((status = 200, body = ObjectStats), Reading, (status = 410)),
 )]
 pub(crate) async fn stat(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<ObjectStats>, ApiError> {
     let at = ObjectAt::new(segments, &query)?;
     let shown = Shown { metadata: query.flag_or("user_metadata", true)? };
     if !query.flag("presign")? {
-        let object = caller.client.stat_object(&at.repository, &at.reference, &at.path).await?;
+        let object = service
+            .call(
+                Service::stat_object,
+                StatObject {
+                    repository: at.repository.clone(),
+                    reference: at.reference.clone(),
+                    path: at.path.clone(),
+                },
+            )
+            .await?;
         return Ok(Json(ObjectStats::of(object, shown)));
     }
-    let download = caller.client.get_download_url(&at.repository, &at.reference, &at.path).await?;
+    let download = service
+        .call(
+            Service::get_download_url,
+            GetDownloadUrl { repository: at.repository, reference: at.reference, path: at.path },
+        )
+        .await?;
     Ok(Json(ObjectStats::of(download.object, shown).presigned(download.url, download.expires_at)))
 }
 
@@ -49,12 +65,17 @@ pub(crate) struct UnderlyingObjectProperties {
     params(PathQuery), responses((status = 200, body = UnderlyingObjectProperties), Reading),
 )]
 pub(crate) async fn properties(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<UnderlyingObjectProperties>, ApiError> {
     let at = ObjectAt::new(segments, &query)?;
-    caller.client.stat_object(&at.repository, &at.reference, &at.path).await?;
+    service
+        .call(
+            Service::stat_object,
+            StatObject { repository: at.repository, reference: at.reference, path: at.path },
+        )
+        .await?;
     Ok(Json(UnderlyingObjectProperties { storage_class: None }))
 }
 
@@ -65,12 +86,17 @@ pub(crate) async fn properties(
     params(PathQuery), responses((status = 204), Writing),
 )]
 pub(crate) async fn stage_allowed(
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<StatusCode, ApiError> {
     let on = ObjectOn::new(segments, &query)?;
     let target = super::upload::target(on.path);
-    caller.client.create_upload_without_headers(&on.repository, &on.branch, target).await?;
+    service
+        .call(
+            Service::create_upload,
+            CreateUpload { repository: on.repository, branch: on.branch, target, without_headers: true },
+        )
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,23 +1,18 @@
 //! Writing an object through the gateway.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use axum::Json;
-use axum::extract::{Extension, Request, State};
-use braid_client::{DirectUpload, Link, Upload, UploadTarget};
+use axum::extract::{Extension, Request};
+use braid_metadata::{BeginUpload, Service, Staging};
 use braid_objects::Source;
 use braid_types::ObjectPath;
-use bytes::Bytes;
-use futures::TryStreamExt;
+use braid_wire::UploadTarget;
 use http::header::{IF_MATCH, IF_NONE_MATCH};
 use http::{HeaderMap, StatusCode};
 
 use super::incoming::{Form, Incoming};
-use crate::fresh::Fresh;
-use crate::rest::App;
-use crate::rest::caller::Caller;
+use crate::bound_service::BoundService;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
 use crate::rest::openapi::{Data, Writing};
@@ -40,8 +35,7 @@ const INTERNAL_KEY: &str = "::lakefs::";
     responses((status = 201, body = ObjectStats), Writing, (status = 412), (status = 501)),
 )]
 pub(crate) async fn upload(
-    State(app): State<App>,
-    Extension(caller): Extension<Caller>,
+    Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     request: Request,
@@ -50,29 +44,13 @@ pub(crate) async fn upload(
     let if_absent = if_absent(request.headers())?;
     refuse_storage_class(query.text("storageClass")?)?;
     let metadata = user_metadata(request.headers())?;
-    let client = caller.client.with_extension(DirectUpload);
-    let incoming = Incoming::of(request).await?.measured().await;
-    let target = UploadTarget { size: incoming.length, ..target(on.path.clone()) };
-    let mut fresh = Fresh::create(&*app.parts.stores, &client, &on.repository, &on.branch, target).await?;
-    let stored_type = Some(incoming.content_type.clone()).filter(|kind| !kind.is_empty());
-    let size = Arc::new(AtomicU64::new(0));
-    let counted = Arc::clone(&size);
-    let body = incoming.body.inspect_ok(move |chunk| {
-        counted.fetch_add(chunk.len() as u64, Ordering::Relaxed);
-    });
-    let checksum = fresh
-        .write(Source::new(body, incoming.length), stored_type)
-        .await
-        .map_err(|error| error.about(on.path.as_str()))?;
-    let link = Link {
-        checksum,
-        size: size.load(Ordering::Relaxed),
-        content_type: incoming.content_type,
-        metadata,
-        if_absent,
-        ..unconditional(fresh.upload.clone())
-    };
-    let object = fresh.link(&client, &on.repository, &on.branch, link, Bytes::new()).await?;
+    let Incoming { content_type, length, body, .. } = Incoming::of(request).await?.measured().await;
+    let target = UploadTarget { path: on.path.clone(), content_type, size: length };
+    let mut upload = service
+        .call(Service::begin_upload, BeginUpload { repository: on.repository, branch: on.branch, target })
+        .await?;
+    upload.write(Source::new(body, length)).await.map_err(|error| error.about(on.path.as_str()))?;
+    let object = service.finish_upload(upload, Staging { metadata, if_absent, ..Staging::default() }).await?;
     Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
 }
 
@@ -91,21 +69,6 @@ fn refuse_storage_class(asked: Option<&str>) -> Result<(), ApiError> {
 /// Returns the upload target for `path`. The content type is set only when it is linked.
 pub(crate) fn target(path: ObjectPath) -> UploadTarget {
     UploadTarget { path, content_type: String::new(), size: None }
-}
-
-/// Returns an unconditional link for an upload whose content is not known yet.
-pub(crate) fn unconditional(upload: Upload) -> Link {
-    Link {
-        path: upload.path,
-        intent: upload.intent,
-        checksum: String::new(),
-        size: 0,
-        content_type: String::new(),
-        metadata: BTreeMap::new(),
-        if_absent: false,
-        if_etag: None,
-        if_generation: None,
-    }
 }
 
 /// Returns whether the path must be absent, the only condition that this API supports.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::CommitInfo;
 use braid_types::CommitId;
+use braid_wire::CommitInfo;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -1,6 +1,6 @@
 //! Differences.
 
-use braid_client::{DiffItem, DiffKind, DiffSummary};
+use braid_wire::{DiffItem, DiffKind, DiffSummary};
 use serde::Serialize;
 use utoipa::ToSchema;
 

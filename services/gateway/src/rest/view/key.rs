@@ -1,6 +1,6 @@
 //! Access keys.
 
-use braid_client::{AccessKey, NewAccessKey};
+use braid_wire::{AccessKey, NewAccessKey};
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::Object;
 use braid_types::Time;
+use braid_wire::Object;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -2,8 +2,8 @@
 //! serializing an [`ObjectList`](super::ObjectList), and gives the same bytes.
 
 use axum::response::{IntoResponse, Response};
-use braid_client::{ListItemView, ListPage, ObjectView};
 use braid_types::Error;
+use braid_wire::{ListItemView, ListPage, ObjectView};
 use http::header::CONTENT_TYPE;
 use serde::Serialize;
 
@@ -86,8 +86,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use axum::body::to_bytes;
-    use braid_client::{EncodedListItem, ListItemEncoder, ObjectView};
     use braid_types::Time;
+    use braid_wire::{EncodedListItem, ListItemEncoder, ObjectView};
 
     use super::super::{Listed, ObjectStats};
     use super::*;

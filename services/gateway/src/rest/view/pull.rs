@@ -1,6 +1,6 @@
 //! Pull requests.
 
-use braid_client::{PullRequest, PullRequestStatus};
+use braid_wire::{PullRequest, PullRequestStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -1,6 +1,6 @@
 //! Branches and tags.
 
-use braid_client::{Branch, Tag};
+use braid_wire::{Branch, Tag};
 use serde::Serialize;
 use utoipa::ToSchema;
 

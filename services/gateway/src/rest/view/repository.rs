@@ -1,6 +1,6 @@
 //! Repositories.
 
-use braid_client::Repository;
+use braid_wire::Repository;
 use serde::Serialize;
 use utoipa::ToSchema;
 

@@ -6,25 +6,23 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
-use braid_wire::DirectLists;
 use braid_wire::proto::attribute_service_server::AttributeServiceServer;
 use braid_wire::proto::auth_service_server::AuthServiceServer;
 use braid_wire::proto::cluster_service_server::ClusterServiceServer;
-use braid_wire::proto::commit_service_server::{CommitService, CommitServiceServer};
+use braid_wire::proto::commit_service_server::CommitServiceServer;
 use braid_wire::proto::feed_service_server::FeedServiceServer;
 use braid_wire::proto::gc_service_server::GcServiceServer;
 use braid_wire::proto::history_service_server::HistoryServiceServer;
 use braid_wire::proto::import_service_server::ImportServiceServer;
 use braid_wire::proto::multipart_service_server::MultipartServiceServer;
-use braid_wire::proto::object_service_server::{ObjectService, ObjectServiceServer};
+use braid_wire::proto::object_service_server::ObjectServiceServer;
 use braid_wire::proto::pull_request_service_server::PullRequestServiceServer;
-use braid_wire::proto::ref_service_server::{RefService, RefServiceServer};
+use braid_wire::proto::ref_service_server::RefServiceServer;
 use braid_wire::proto::repository_service_server::RepositoryServiceServer;
 use braid_wire::proto::search_service_server::SearchServiceServer;
 use braid_wire::proto::server_service_server::ServerServiceServer;
 use braid_wire::proto::settings_service_server::SettingsServiceServer;
 use braid_wire::proto::{MAX_HEADER_BYTES, MAX_MESSAGE_BYTES, public_descriptors};
-use braid_wire::rpc::DirectChecksums;
 use tokio::net::TcpListener;
 use tonic::server::NamedService;
 use tonic::service::{Routes, RoutesBuilder};
@@ -34,12 +32,12 @@ use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 use tower::layer::util::{Identity, Stack};
 
-use crate::authentication::AuthenticationLayer;
+use super::authentication::AuthenticationLayer;
+use super::handlers::Handlers;
+use super::in_process::InProcess;
 use crate::background;
-use crate::call_handler::Shutdown;
-use crate::in_process::InProcess;
 use crate::metadata::Metadata;
-use crate::service::Core;
+use crate::service::call::Shutdown;
 
 /// Interval and timeout of keepalive probes on idle connections, so that work for vanished clients stops.
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
@@ -79,12 +77,12 @@ impl Metadata {
         listener: TcpListener,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), ServeError> {
-        let calls = self.core.calls.shutdown().clone();
+        let calls = self.service.shutdown.clone();
         // Stop all work when this future ends or is dropped.
         let _on_any_end = calls.draining.clone().drop_guard();
         let (health, routes) = self.routes().await?;
         let server = self.server()?.add_routes(routes);
-        let background = background::start(&self.core, &calls.draining);
+        let background = background::start(&self.service, &calls.draining);
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
         let begin_draining = async {
             shutdown.await;
@@ -93,30 +91,23 @@ impl Metadata {
             calls.draining.cancel();
         };
         let serving = server.serve_with_incoming_shutdown(incoming, begin_draining);
-        let ended = drained(serving, &calls, self.core.settings.drain).await;
+        let ended = drained(serving, &calls, self.service.settings.drain).await;
         calls.draining.cancel();
         background.ended().await;
         ended
     }
 
-    /// Returns the services without a server, for in-process callers that do their own authentication.
+    /// Returns the gRPC services without a server or authentication, for tests and benchmarks.
     pub fn in_process(&self) -> InProcess {
         InProcess::new(self.services().routes())
     }
 
-    /// Returns the bare services that in-process callers use most. Their writes need a principal.
-    pub fn direct(
-        &self,
-    ) -> Arc<impl ObjectService + CommitService + RefService + DirectLists + DirectChecksums> {
-        Arc::clone(&self.core)
-    }
-
     /// Runs the background tasks of a node until `shutdown` completes, then ends calls as [`Metadata::serve`]
-    /// does. For a process that only calls the services [in process](Metadata::in_process).
+    /// does. For a process that only calls its [`Metadata::service`].
     pub async fn run_background_tasks(self, shutdown: impl Future<Output = ()> + Send) {
-        let calls = self.core.calls.shutdown().clone();
+        let calls = self.service.shutdown.clone();
         let _on_any_end = calls.draining.clone().drop_guard();
-        let background = background::start(&self.core, &calls.draining);
+        let background = background::start(&self.service, &calls.draining);
         shutdown.await;
         calls.draining.cancel();
         background.ended().await;
@@ -131,7 +122,7 @@ impl Metadata {
             .http2_max_header_list_size(MAX_HEADER_BYTES)
             .http2_adaptive_window(Some(true))
             .max_concurrent_streams(CALLS_PER_CONNECTION);
-        if let Some(tls) = &self.core.settings.tls {
+        if let Some(tls) = &self.service.settings.tls {
             let identity = transport::Identity::from_pem(&tls.certificates, &tls.private_key);
             server = server.tls_config(ServerTlsConfig::new().identity(identity))?;
         }
@@ -161,13 +152,13 @@ impl Metadata {
 /// The handlers of the contract's services, and their names.
 macro_rules! services {
     ($($server:ident),*) => {
-        const SERVICES: &[&str] = &[$(<$server<Core> as NamedService>::NAME,)*];
+        const SERVICES: &[&str] = &[$(<$server<Handlers> as NamedService>::NAME,)*];
 
         impl Metadata {
             fn services(&self) -> RoutesBuilder {
                 let mut routes = RoutesBuilder::default();
                 $(
-                    let service = $server::from_arc(Arc::clone(&self.core))
+                    let service = $server::new(Handlers(self.service()))
                         .max_decoding_message_size(MAX_MESSAGE_BYTES)
                         .max_encoding_message_size(MAX_MESSAGE_BYTES);
                     routes.add_service(service);

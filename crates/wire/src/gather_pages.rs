@@ -1,7 +1,8 @@
 //! Pages of the requested length, assembled from the services' pages, which may be shorter.
 
 use braid_types::Error;
-use braid_wire::Page;
+
+use crate::Page;
 
 /// Calls `page` with a size and a page token until there are `amount` items or no more. Also returns whether
 /// more follow.

@@ -2,40 +2,29 @@
 
 use axum::extract::Request;
 use braid_auth::{Principal, basic_credentials};
-use braid_client::{Client, Warnings};
+use braid_metadata::Warnings;
 use braid_types::{Code, Error};
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, COOKIE};
 
-use super::App;
-use super::error::ApiError;
+use crate::shared::Shared;
 
 /// The session cookie, named as in lakeFS.
 pub(crate) const SESSION_COOKIE: &str = "internal_auth_session";
 
-/// The authenticated caller, and a client that acts on its behalf.
-#[derive(Clone)]
-pub(crate) struct Caller {
-    /// The owner of the key or session.
-    pub(crate) principal: Principal,
-    /// Client that acts for the principal.
-    pub(crate) client: Client,
-}
-
-/// Returns an authenticated request, with a [`Caller`] in its extensions.
+/// Returns an authenticated request, with the service bound to its caller in its extensions.
 pub(crate) async fn authenticate(
-    app: &App,
+    app: &Shared,
     mut request: Request,
     warnings: &Warnings,
-) -> Result<Request, ApiError> {
+) -> Result<Request, Error> {
     let principal = principal(app, request.headers()).await?;
-    let client = app.client_for(&principal).collecting_warnings(warnings);
-    request.extensions_mut().insert(Caller { principal, client });
+    request.extensions_mut().insert(app.service_for(principal, warnings));
     Ok(request)
 }
 
 /// Tries the credentials in lakeFS's order: token, key, session cookie.
-async fn principal(app: &App, headers: &HeaderMap) -> Result<Principal, Error> {
+async fn principal(app: &Shared, headers: &HeaderMap) -> Result<Principal, Error> {
     let given = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
     match given.map(|value| value.split_once(' ').unwrap_or((value, ""))) {
         Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") => {

@@ -47,7 +47,8 @@ pub enum DiffSummary {
     CommonPrefix(PathPrefix),
 }
 
-/// The counterparts of `ListObjects` and `ListDiff` within a process.
+/// Nothing calls these methods: the trait is only a bound of a deprecated method of the client.
+#[doc(hidden)]
 #[tonic::async_trait]
 pub trait DirectLists: Send + Sync + 'static {
     /// Returns a page of objects.

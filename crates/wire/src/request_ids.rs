@@ -1,4 +1,4 @@
-//! Request ids of one client.
+//! Request ids of one client or server.
 
 use braid_types::{Random, RequestId};
 use parking_lot::Mutex;
@@ -9,7 +9,7 @@ const ROW: u16 = 4096;
 /// Generates request ids in runs that share a random prefix. A store's records of one client's requests are
 /// then adjacent, which is cheaper to write, while those of different clients are spread out.
 #[derive(Debug, Default)]
-pub(crate) struct RequestIds(Mutex<Option<Row>>);
+pub struct RequestIds(Mutex<Option<Row>>);
 
 #[derive(Debug)]
 struct Row {
@@ -19,7 +19,7 @@ struct Row {
 
 impl RequestIds {
     /// Returns a unique id.
-    pub(crate) fn next(&self, random: &dyn Random) -> RequestId {
+    pub fn next(&self, random: &dyn Random) -> RequestId {
         let mut row = self.0.lock();
         let row = match &mut *row {
             Some(row) if row.next < ROW => row,

@@ -15,8 +15,8 @@ use http::{HeaderMap, Request, Response};
 use tonic::body::Body;
 use tower::{Layer, Service};
 
-use crate::caller::Caller;
-use crate::wrong_port;
+use super::parse::message_size;
+use super::wrong_port;
 
 /// Path prefixes of the calls that need no key. They tell nothing about the data.
 const OPEN: [&str; 3] = [
@@ -45,7 +45,7 @@ impl<S> Layer<S> for AuthenticationLayer {
     }
 }
 
-/// Passes on calls with a valid access key, with a [`Principal`] and a [`Caller`] in their extensions.
+/// Passes on calls with a valid access key, with a [`Principal`] and a message size in their extensions.
 #[derive(Clone)]
 pub(crate) struct Authenticated<S> {
     inner: S,
@@ -79,9 +79,9 @@ where
         Box::pin(async move {
             match authenticate(&keys, request.headers()).await {
                 Ok(principal) => {
-                    let caller = Caller::remote(request.headers());
+                    let size = message_size(request.headers());
                     request.extensions_mut().insert(principal);
-                    request.extensions_mut().insert(caller);
+                    request.extensions_mut().insert(size);
                     inner.call(request).await
                 }
                 Err(error) => Ok(status_from_error(&error).into_http()),

@@ -41,7 +41,7 @@ impl RetryPolicy {
 
 /// Retry state of one operation.
 #[derive(Debug)]
-pub(crate) struct Retries {
+pub struct Retries {
     policy: RetryPolicy,
     random: Arc<dyn Random>,
     made: u32,
@@ -50,12 +50,13 @@ pub(crate) struct Retries {
 }
 
 impl Retries {
-    pub(crate) fn new(policy: RetryPolicy, random: Arc<dyn Random>) -> Self {
+    /// Creates the state before the first attempt.
+    pub fn new(policy: RetryPolicy, random: Arc<dyn Random>) -> Self {
         Self { policy, random, made: 0, renewed: 0, unsure: false }
     }
 
     /// Makes attempts until one succeeds or an error is final.
-    pub(crate) async fn run<T, F>(mut self, attempt: impl Fn() -> F) -> Result<T, Error>
+    pub async fn run<T, F>(mut self, attempt: impl Fn() -> F) -> Result<T, Error>
     where
         F: Future<Output = Result<T, Error>>,
     {
@@ -69,14 +70,14 @@ impl Retries {
     }
 
     /// Waits until the next attempt is due, or returns the operation's final error.
-    pub(crate) async fn after(&mut self, error: Error) -> Result<(), Error> {
+    pub async fn after(&mut self, error: Error) -> Result<(), Error> {
         let delay = self.next_delay(&error).ok_or_else(|| self.final_error(error))?;
         tokio::time::sleep(delay).await;
         Ok(())
     }
 
     /// Allows another renewal, or returns the operation's final error.
-    pub(crate) fn renewal(&mut self, error: Error) -> Result<(), Error> {
+    pub fn renewal(&mut self, error: Error) -> Result<(), Error> {
         self.renewed += 1;
         if self.renewed > RENEWALS { Err(error) } else { Ok(()) }
     }

@@ -3,26 +3,26 @@
 
 use braid_types::{Code, Error};
 use braid_wire::proto::{self, apply_result, link_answer};
+use braid_wire::status_from_error;
 use prost::Message;
 use tonic::Response;
 use tonic::metadata::MetadataValue;
-use tracing::Span;
 
-use crate::call_handler::{Answer, report};
-use crate::caller::{Caller, STOCK_MESSAGE_BYTES};
+use super::render::Answer;
+use crate::caller::{Caller, MessageSize, STOCK_MESSAGE_BYTES};
 
 /// The header of a response that was abridged.
 const ABRIDGED: &str = "braid-abridged";
 
 /// The response to a batch of writes.
-pub(crate) trait Abridge: Message {
+pub(super) trait Abridge: Message {
     /// Drops the fields of unbounded size. What is left of the largest batch fits any client.
     fn abridge(&mut self);
 }
 
 impl Caller {
     /// Abridges a response that the caller would refuse. The writes have happened, so it must not fail.
-    pub(crate) fn fit<B: Abridge>(self, mut response: Response<B>) -> Response<B> {
+    pub(super) fn fit<B: Abridge>(&self, mut response: Response<B>) -> Response<B> {
         if self.refuses(response.get_ref()) {
             response.get_mut().abridge();
             response.metadata_mut().insert(ABRIDGED, MetadataValue::from_static("1"));
@@ -31,7 +31,7 @@ impl Caller {
     }
 
     /// Replaces a response to a read that the caller would refuse by an error that names the way out.
-    pub(crate) fn check<B: Message>(self, span: &Span, items: &str, response: Response<B>) -> Answer<B> {
+    pub(super) fn check<B: Message>(&self, items: &str, response: Response<B>) -> Answer<B> {
         if !self.refuses(response.get_ref()) {
             return Ok(response);
         }
@@ -39,11 +39,11 @@ impl Caller {
         let message = format!(
             "the answer has {bytes} bytes; the limit is {STOCK_MESSAGE_BYTES}: ask for fewer {items}"
         );
-        Err(report(span, &Error::new(Code::LimitExceeded, items, message)))
+        Err(status_from_error(&Error::new(Code::LimitExceeded, items, message)))
     }
 
-    fn refuses(self, message: &impl Message) -> bool {
-        self == Self::Stock && message.encoded_len() > STOCK_MESSAGE_BYTES
+    fn refuses(&self, message: &impl Message) -> bool {
+        self.message_size() == MessageSize::Stock && message.encoded_len() > STOCK_MESSAGE_BYTES
     }
 }
 

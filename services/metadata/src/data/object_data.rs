@@ -2,35 +2,36 @@
 
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 
-use braid_client::{Client, Object};
 use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, PartPlace, PutResult, Source, Stores};
-use braid_types::{Code, Error, RepositoryName, inline};
+use braid_types::{Code, Error, inline};
+use braid_wire::Object;
 use bytes::Bytes;
-use futures::future::BoxFuture;
-use futures::{FutureExt, TryStreamExt};
+use futures::TryStreamExt;
 
-use crate::data::Place;
-use crate::recorded::has_changed;
+use super::BucketLocation;
+use super::replaced::has_changed;
 
-/// Finds the storage namespace of the repository that an object is in.
-type FindNamespace = Box<dyn Fn() -> BoxFuture<'static, Result<String, Error>> + Send + Sync>;
-
-/// The stored data of an object.
-pub(crate) struct Stored {
-    data: Data,
-    object: Object,
-    namespace: FindNamespace,
+/// An object, with access to its data.
+pub struct ObjectData {
+    /// The object.
+    pub object: Object,
+    /// The checksums that it was staged with; empty if there are none.
+    pub checksums: Bytes,
+    stores: Arc<dyn Stores>,
+    /// The storage namespace of its repository.
+    namespace: Arc<str>,
 }
 
 enum Data {
-    At(Place),
+    At(BucketLocation),
     Inline(Bytes),
 }
 
 /// An error in accessing data.
 #[derive(Debug)]
-pub(crate) enum DataError {
+pub enum DataError {
     /// The object store failed.
     Store(ObjectError),
     /// The data differs from what was recorded, or that cannot be determined.
@@ -45,7 +46,7 @@ impl From<ObjectError> for DataError {
 
 impl DataError {
     /// Converts to the error for a caller that requested the object at `path`.
-    pub(crate) fn about(&self, path: &str) -> Error {
+    pub fn about(&self, path: &str) -> Error {
         match self {
             Self::Store(error) => error.about(path),
             Self::Refused(error) => error.clone(),
@@ -53,25 +54,22 @@ impl DataError {
     }
 }
 
-impl Stored {
-    /// Returns the data of `object`, which is in `repository`.
-    pub(crate) fn of(
-        stores: &dyn Stores,
-        client: &Client,
-        repository: &RepositoryName,
-        object: &Object,
-    ) -> Result<Self, Error> {
-        let (client, repository) = (client.clone(), repository.clone());
-        let namespace = move || {
-            let (client, repository) = (client.clone(), repository.clone());
-            async move { Ok(client.get_repository(&repository).await?.storage_namespace) }.boxed()
-        };
-        let data =
-            match inline::data(&object.entry.address).filter(|data| data.len() as u64 == object.entry.size) {
-                Some(data) => Data::Inline(data.into()),
-                None => Data::At(Place::at(stores, &object.entry.address)?),
-            };
-        Ok(Self { data, object: object.clone(), namespace: Box::new(namespace) })
+impl ObjectData {
+    pub(crate) fn new(
+        stores: Arc<dyn Stores>,
+        namespace: Arc<str>,
+        object: Object,
+        checksums: Bytes,
+    ) -> Self {
+        Self { object, checksums, stores, namespace }
+    }
+
+    fn data(&self) -> Result<Data, DataError> {
+        let address = &self.object.entry.address;
+        match inline::data(address).filter(|data| data.len() as u64 == self.size()) {
+            Some(data) => Ok(Data::Inline(data.into())),
+            None => BucketLocation::at(&*self.stores, address).map(Data::At).map_err(DataError::Refused),
+        }
     }
 
     fn size(&self) -> u64 {
@@ -83,30 +81,30 @@ impl Stored {
     /// # Errors
     /// [`Code::PreconditionFailed`] if the object was imported, and its source has other data now; [`ObjectError::Damaged`] if the
     /// object store holds more or less than was uploaded.
-    pub(crate) async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
+    pub async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
         // The store has no empty range, and may not have an empty object, so no request is made.
         if self.size() == 0 || range.as_ref().is_some_and(Range::is_empty) {
             return Ok(ByteStream::from(Bytes::new()));
         }
-        let place = match (&self.data, &range) {
+        let place = match (self.data()?, &range) {
             (Data::At(place), _) => place,
-            (Data::Inline(data), None) => return Ok(data.clone().into()),
+            (Data::Inline(data), None) => return Ok(data.into()),
             (Data::Inline(data), Some(range)) => {
                 return Ok(data.slice(range.start as usize..range.end as usize).into());
             }
         };
         let reading = place.store.read(&place.key, range.map(ByteRange::from)).await?;
-        self.check(&reading.meta).await?;
+        self.check(&reading.meta)?;
         Ok(reading.body)
     }
 
     /// Rejects data that differs from what was recorded. Uses the read's response, so no extra request is
     /// needed.
-    async fn check(&self, found: &ObjectMeta) -> Result<(), DataError> {
+    fn check(&self, found: &ObjectMeta) -> Result<(), DataError> {
         if !has_changed(&self.object.entry, found) {
             return Ok(());
         }
-        if !self.is_own().await? {
+        if !self.is_own() {
             return Err(DataError::Refused(self.changed(found)));
         }
         // Compare only the size: moving a lake to another bucket changes its entity tags.
@@ -118,10 +116,9 @@ impl Stored {
     }
 
     /// Returns whether the data was uploaded to the repository's own storage, where nothing is replaced.
-    async fn is_own(&self) -> Result<bool, DataError> {
-        let namespace = (self.namespace)().await.map_err(DataError::Refused)?;
-        let below = self.object.entry.address.strip_prefix(namespace.trim_end_matches('/'));
-        Ok(below.is_some_and(|rest| rest.starts_with('/')))
+    fn is_own(&self) -> bool {
+        let below = self.object.entry.address.strip_prefix(self.namespace.trim_end_matches('/'));
+        below.is_some_and(|rest| rest.starts_with('/'))
     }
 
     fn changed(&self, found: &ObjectMeta) -> Error {
@@ -137,10 +134,10 @@ impl Stored {
     /// Copies the data to `to`, server-side if both locations are in the same store.
     pub(crate) async fn copy(
         &self,
-        to: &Place,
+        to: &BucketLocation,
         content_type: Option<String>,
     ) -> Result<PutResult, DataError> {
-        if let Data::At(place) = &self.data
+        if let Data::At(place) = self.data()?
             && place.is_beside(to)
         {
             self.check_source().await?;
@@ -154,10 +151,10 @@ impl Stored {
     pub(crate) async fn copy_to_part(
         &self,
         range: Option<Range<u64>>,
-        to: &Place,
+        to: &BucketLocation,
         part: PartPlace<'_>,
     ) -> Result<PutResult, DataError> {
-        if let Data::At(place) = &self.data
+        if let Data::At(place) = self.data()?
             && place.is_beside(to)
             && self.size() > 0
         {
@@ -168,12 +165,12 @@ impl Stored {
     }
 
     /// Checks the source of a copy that does not read it, unless it cannot have been replaced.
-    pub(crate) async fn check_source(&self) -> Result<(), DataError> {
-        let Data::At(place) = &self.data else { return Ok(()) };
-        if self.is_own().await? {
+    pub async fn check_source(&self) -> Result<(), DataError> {
+        let Data::At(place) = self.data()? else { return Ok(()) };
+        if self.is_own() {
             return Ok(());
         }
-        self.check(&place.store.head(&place.key).await?).await
+        self.check(&place.store.head(&place.key).await?)
     }
 
     pub(crate) async fn source(&self, range: Option<Range<u64>>) -> Result<Source, DataError> {
@@ -185,8 +182,6 @@ impl Stored {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use braid_objects::{MemoryStore, PutOptions, SingleStore};
     use braid_types::{AddressType, Entry, ManualClock, ObjectPath, Time};
     use futures::StreamExt;
@@ -195,17 +190,17 @@ mod tests {
 
     const SECOND: i64 = 1_790_000_000;
 
-    fn place(stored: &Stored) -> Place {
-        let Data::At(place) = &stored.data else { panic!("it is inline") };
-        place.clone()
+    fn place(stored: &ObjectData) -> BucketLocation {
+        let Ok(Data::At(place)) = stored.data() else { panic!("it is inline") };
+        place
     }
 
     /// Returns an object of a repository in `namespace`, with `data` in the bucket `one`, and a location in
     /// another bucket.
-    async fn stored(data: &str, namespace: &'static str) -> (Stored, Place) {
+    async fn stored(data: &str, namespace: &'static str) -> (ObjectData, BucketLocation) {
         let clock = ManualClock::at(Time::from_seconds(SECOND));
         let stores = SingleStore::new(Arc::new(MemoryStore::new(Arc::new(clock))));
-        let place = |address: &str| Place::at(&stores, address).unwrap();
+        let place = |address: &str| BucketLocation::at(&stores, address).unwrap();
         let (place, other) = (place("s3://one/from"), place("s3://two/to"));
         let put = place.store.put(&place.key, data.to_owned().into(), PutOptions::default()).await.unwrap();
         let entry = Entry {
@@ -218,11 +213,10 @@ mod tests {
             mtime: Time::from_seconds(SECOND),
         };
         let object = Object { path: ObjectPath::new("a").unwrap(), entry, generation: 1 };
-        let namespace: FindNamespace = Box::new(move || async move { Ok(namespace.to_owned()) }.boxed());
-        (Stored { data: Data::At(place), object, namespace }, other)
+        (ObjectData::new(Arc::new(stores), namespace.into(), object, Bytes::new()), other)
     }
 
-    async fn replace(stored: &Stored, data: &'static str) {
+    async fn replace(stored: &ObjectData, data: &'static str) {
         place(stored).store.put(&place(stored).key, data.into(), PutOptions::default()).await.unwrap();
     }
 
@@ -276,9 +270,7 @@ mod tests {
     #[tokio::test]
     async fn nothing_is_asked_for_the_data_of_an_empty_object() {
         let (mut stored, _) = stored("", "s3://one").await;
-        let mut absent = place(&stored);
-        absent.key = "none".to_owned();
-        stored.data = Data::At(absent);
+        stored.object.entry.address = "s3://one/none".to_owned();
         assert_eq!(stored.read(None).await.unwrap().next().await.unwrap().unwrap(), "");
     }
 }

@@ -1,0 +1,104 @@
+//! The HTTP front: what every request passes before the handler of its protocol.
+//!
+//! A protocol adds its prefixes, a router and its form of errors. The front counts a request, gives it an id,
+//! authenticates it, and passes the service's warnings on.
+
+mod authentication;
+mod headers;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{DefaultBodyLimit, MatchedPath, Request, State};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::Response;
+use braid_metadata::Warnings;
+use braid_meters::Operations;
+use braid_types::Error;
+use http::Method;
+
+pub(crate) use self::authentication::SESSION_COOKIE;
+use self::headers::RequestIds;
+use crate::shared::Shared;
+
+/// Maximum body size of a request other than an upload, in bytes.
+pub(crate) const BODY_BYTES: usize = 16 << 20;
+
+/// Shared state of the handlers.
+pub(crate) type App = Arc<Shared>;
+
+/// A protocol on the HTTP port.
+pub(crate) struct Protocol {
+    /// The paths below which it answers every request.
+    pub(crate) prefixes: &'static [&'static str],
+    /// Builds its routes, each behind a [`Front`].
+    pub(crate) router: fn(&App) -> Router<App>,
+}
+
+/// The middleware of one protocol.
+pub(crate) struct Front {
+    app: App,
+    operations: Operations,
+    request_ids: RequestIds,
+    render_error: fn(Error) -> Response,
+}
+
+/// The callers of a route.
+#[derive(Clone, Copy)]
+pub(crate) enum Access {
+    Open,
+    /// Handlers find a [`BoundService`](crate::bound_service::BoundService) in the request's extensions.
+    Authenticated,
+}
+
+impl Protocol {
+    pub(crate) fn serves(&self, path: &str) -> bool {
+        let below = |prefix: &&str| {
+            path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        self.prefixes.iter().any(below)
+    }
+}
+
+impl Front {
+    /// Creates the middleware. `operations` are keyed by [`operation_key`].
+    pub(crate) fn new(app: &App, operations: Operations, render_error: fn(Error) -> Response) -> Arc<Self> {
+        let request_ids = RequestIds::new(&*app.parts.random);
+        Arc::new(Self { app: Arc::clone(app), operations, request_ids, render_error })
+    }
+
+    /// Puts the middleware in front of the routes of `router`.
+    pub(crate) fn guard(self: &Arc<Self>, router: Router<App>, access: Access) -> Router<App> {
+        router.layer(from_fn_with_state((Arc::clone(self), access), around))
+    }
+}
+
+/// Returns the key under which the requests of a route are counted.
+pub(crate) fn operation_key(method: &Method, route: &str) -> String {
+    [method.as_str(), route].join(" ")
+}
+
+/// The only middleware of a route, because each layer clones all inner layers per request.
+pub(crate) async fn around(
+    State((front, access)): State<(Arc<Front>, Access)>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    let waiting = front.operations.begin(&operation_key(request.method(), route));
+    let id = headers::request_id(&front.request_ids, &request);
+    DefaultBodyLimit::max(BODY_BYTES).apply(&mut request);
+    let warnings = Warnings::default();
+    let admitted = match access {
+        Access::Open => Ok(request),
+        Access::Authenticated => authentication::authenticate(&front.app, request, &warnings).await,
+    };
+    let mut response = match admitted {
+        Ok(request) => next.run(request).await,
+        Err(error) => (front.render_error)(error),
+    };
+    headers::add_common(response.headers_mut(), id);
+    warnings.pass_on(response.headers_mut());
+    waiting.answered().ended(response.status().as_u16());
+    response
+}

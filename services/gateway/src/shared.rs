@@ -1,0 +1,63 @@
+//! The gateway's dependencies and settings, which all handlers share.
+
+use std::sync::Arc;
+
+use braid_auth::{Keys, Principal, Sessions};
+use braid_metadata::{Caller, Service, Warnings};
+use braid_types::{Clock, Random};
+
+use crate::bound_service::BoundService;
+
+/// Dependencies of the gateway.
+#[derive(Clone)]
+pub struct Parts {
+    /// The service of this process.
+    pub service: Arc<Service>,
+    /// Users and their access keys.
+    pub keys: Arc<Keys>,
+    /// Login sessions.
+    pub sessions: Arc<Sessions>,
+    /// The clock.
+    pub clock: Arc<dyn Clock>,
+    /// Randomness, for request ids.
+    pub random: Arc<dyn Random>,
+}
+
+/// Properties of the installation that are reported to callers.
+#[derive(Debug, Clone)]
+pub struct Settings {
+    /// The version of this program.
+    pub version: String,
+    /// Type of the object store: `s3`, `local` or `memory`.
+    pub storage_kind: String,
+    /// Prefix for repositories created without a storage namespace: a URI that ends in `/`.
+    pub default_storage_prefix: String,
+    /// Domain of the S3 API; a direct subdomain names a bucket. Signed path-style requests work without it.
+    pub s3_domain: Option<String>,
+    /// Whether the object store itself encrypts all data, so that uploads may request encryption.
+    pub encrypts: bool,
+    /// Whether presigned uploads work only with headers, which lakeFS's clients do not send.
+    pub uploads_need_headers: bool,
+}
+
+impl Settings {
+    /// Returns whether objects are in the local store.
+    pub(crate) fn is_local(&self) -> bool {
+        self.storage_kind != "s3"
+    }
+}
+
+/// Shared state of the handlers.
+pub(crate) struct Shared {
+    pub(crate) parts: Parts,
+    pub(crate) settings: Settings,
+}
+
+impl Shared {
+    /// Returns the service, bound to a user whom the gateway has authenticated.
+    pub(crate) fn service_for(&self, principal: Principal, warnings: &Warnings) -> BoundService {
+        let mut caller = Caller::new(principal);
+        caller.warnings = warnings.clone();
+        BoundService { service: Arc::clone(&self.parts.service), caller }
+    }
+}

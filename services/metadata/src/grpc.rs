@@ -1,0 +1,13 @@
+//! gRPC over the service: the server, authentication, and the conversion of requests and responses.
+
+mod authentication;
+mod batch_responses;
+mod handlers;
+mod in_process;
+mod parse;
+mod render;
+mod serve;
+mod wrong_port;
+
+pub use in_process::InProcess;
+pub use serve::ServeError;

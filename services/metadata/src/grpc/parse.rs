@@ -1,0 +1,86 @@
+//! Conversion of a gRPC request to its caller and its typed request.
+
+use braid_auth::Principal;
+use braid_types::Error;
+use braid_wire::{Mutation, proto};
+use http::HeaderMap;
+use http::header::USER_AGENT;
+use tonic::Request;
+
+use crate::caller::{Caller, MessageSize, Remote};
+use crate::deadline::Deadline;
+use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListWorkers, WhoAmI};
+
+/// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
+const ACCEPT_LARGE: &str = "braid-accept-large";
+
+/// The user agent of those releases of `braid-client` that do not name themselves.
+const UNNAMED_CLIENT: &str = "tonic/0.14.9";
+
+/// Parses a request without a request id.
+pub(super) fn parse<W, R: TryFrom<W, Error = Error>>(request: Request<W>) -> Result<(Caller, R), Error> {
+    let (caller, message) = split(request);
+    Ok((caller, R::try_from(message)?))
+}
+
+/// Parses a request that can have a request id.
+pub(super) fn write<W: Mutation, R: TryFrom<W, Error = Error>>(
+    request: Request<W>,
+) -> Result<(Caller, R), Error> {
+    let request_id = request.get_ref().request_id()?;
+    let (caller, request) = parse(request)?;
+    Ok((Caller { request_id, ..caller }, request))
+}
+
+/// Parses independent links. One that is invalid fails alone.
+pub(super) fn link_each(request: Request<proto::LinkEachRequest>) -> Result<(Caller, LinkEach), Error> {
+    let (caller, message) = split(request);
+    let link = |call: proto::LinkUploadRequest| {
+        let id = call.request_id()?;
+        Ok((call.try_into()?, id))
+    };
+    Ok((caller, LinkEach(message.calls.into_iter().map(link).collect())))
+}
+
+/// Returns the size of the messages that a caller from the network takes.
+pub(super) fn message_size(headers: &HeaderMap) -> MessageSize {
+    let agent = headers.get(USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
+    let is_braid = agent.starts_with("braid-client/") || agent == UNNAMED_CLIENT;
+    if is_braid || headers.contains_key(ACCEPT_LARGE) { MessageSize::Large } else { MessageSize::Stock }
+}
+
+fn split<W>(request: Request<W>) -> (Caller, W) {
+    let (metadata, extensions, message) = request.into_parts();
+    (caller(metadata.into_headers(), extensions), message)
+}
+
+fn caller(headers: HeaderMap, mut extensions: http::Extensions) -> Caller {
+    let principal: Principal = extensions.remove().expect("no call gets here without a principal");
+    let message_size = extensions.remove().unwrap_or(MessageSize::InProcess);
+    Caller {
+        accepts_inline: headers.contains_key(proto::ACCEPT_INLINE),
+        omits_generations: headers.contains_key(proto::OMIT_GENERATIONS),
+        pages_by_name: headers.contains_key(proto::PAGE_BY_NAME),
+        remote: Some(Remote { deadline: Deadline::of(&headers), message_size, headers }),
+        ..Caller::new(principal)
+    }
+}
+
+macro_rules! without_fields {
+    ($($request:ident = $message:ident),*) => {$(
+        impl TryFrom<proto::$message> for $request {
+            type Error = Error;
+
+            fn try_from(_: proto::$message) -> Result<Self, Error> {
+                Ok(Self)
+            }
+        }
+    )*};
+}
+
+without_fields!(
+    GetServerInfo = GetServerInfoRequest,
+    WhoAmI = WhoAmIRequest,
+    ListWorkers = ListWorkersRequest,
+    ListCoordinators = ListCoordinatorsRequest
+);

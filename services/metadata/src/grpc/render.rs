@@ -1,0 +1,60 @@
+//! Conversion of the service's responses to those of gRPC.
+
+use braid_wire::status_from_error;
+use futures::stream::BoxStream;
+use futures::{FutureExt, StreamExt, TryStreamExt, stream};
+use tonic::{Response, Status};
+
+use super::batch_responses::Abridge;
+use crate::caller::Caller;
+use crate::stream::{Batches, Messages};
+
+/// The result of a call.
+pub(super) type Answer<T> = Result<Response<T>, Status>;
+
+/// The response stream of a call.
+pub(super) type Answers<W> = BoxStream<'static, Result<W, Status>>;
+
+pub(super) fn message<T, W: From<T>>(_: &Caller, response: T) -> Answer<W> {
+    Ok(Response::new(response.into()))
+}
+
+pub(super) fn empty<W: Default>(_: &Caller, (): ()) -> Answer<W> {
+    Ok(Response::new(W::default()))
+}
+
+/// Renders the results of a batch of writes, abridged if the caller would refuse them.
+pub(super) fn fitted<T, W: From<T> + Abridge>(caller: &Caller, response: T) -> Answer<W> {
+    Ok(caller.fit(Response::new(response.into())))
+}
+
+pub(super) fn messages<W: 'static>(_: &Caller, messages: Messages<W>) -> Answer<Answers<W>> {
+    Ok(Response::new(messages.map_err(|error| status_from_error(&error)).boxed()))
+}
+
+pub(super) fn batches<I: 'static, W: From<Vec<I>> + 'static>(
+    caller: &Caller,
+    batches: Batches<I>,
+) -> Answer<Answers<W>> {
+    messages(caller, batches.map_ok(W::from).boxed())
+}
+
+/// Renders a stream that can cause a warning, which is then in its trailers.
+pub(super) fn batches_with_warning<I: 'static, W: From<Vec<I>> + Send + 'static>(
+    caller: &Caller,
+    items: Batches<I>,
+) -> Answer<Answers<W>> {
+    let warnings = caller.warnings.clone();
+    let trailers = async move {
+        let mut status = Status::ok("");
+        warnings.pass_on(status.metadata_mut().as_mut());
+        // A status is how a handler sets trailers, also those of a success.
+        stream::iter((!status.metadata().is_empty()).then_some(Err(status)))
+    };
+    Ok(batches(caller, items)?.map(|answers| answers.chain(trailers.flatten_stream()).boxed()))
+}
+
+pub(super) fn with_warning<W>(caller: &Caller, mut response: Response<W>) -> Response<W> {
+    caller.warnings.pass_on(response.metadata_mut().as_mut());
+    response
+}

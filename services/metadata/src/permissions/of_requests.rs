@@ -1,0 +1,448 @@
+//! The permissions that each request needs.
+
+use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryName, ResetScope, TagName};
+use braid_wire::{self as wire, ApplyStep, ImportSourceKind, ListConflicts, Operation, SetMember};
+
+use super::vocabulary::{Action, Permission, Resource};
+use crate::service::requests as local;
+
+/// A request that states what it needs. There is no default, and the service handles no other request.
+pub(crate) trait Permissions {
+    fn permissions(&self) -> Vec<Permission<'_>>;
+
+    /// Returns the first repository that the request names; empty if there is none.
+    fn repository(&self) -> String {
+        let first = self.permissions().into_iter().find_map(|needed| needed.resource.repository());
+        first.unwrap_or_default().to_owned()
+    }
+}
+
+/// A name in a resource.
+trait Name {
+    fn name(&self) -> &str;
+}
+
+macro_rules! names {
+    ($($type:ty => $method:ident),*) => {$(
+        impl Name for $type {
+            fn name(&self) -> &str {
+                self.$method()
+            }
+        }
+    )*};
+}
+
+names!(String => as_str, RepositoryName => as_str, BranchName => as_str, TagName => as_str);
+names!(ObjectPath => as_str, PathPrefix => as_str, RefExpression => text);
+
+/// Lists permissions as `Action: Resource(fields)`, with fields of `$request`.
+macro_rules! needs {
+    ($request:ident; $($action:ident: $resource:ident $(($($($field:ident).+),+))?),+) => {
+        vec![$(Action::$action.on(Resource::$resource $(($($request.$($field).+.name()),+))?)),+]
+    };
+}
+
+/// Implements [`Permissions`] for requests that always need the same.
+macro_rules! fixed {
+    ($($type:ty => [$($needs:tt)+];)*) => {$(
+        impl Permissions for $type {
+            fn permissions(&self) -> Vec<Permission<'_>> {
+                needs!(self; $($needs)+)
+            }
+        }
+    )*};
+}
+
+/// Implements [`Permissions`] for requests that need what a request within them needs.
+macro_rules! forwarded {
+    ($($type:ty => $field:tt;)*) => {$(
+        impl Permissions for $type {
+            fn permissions(&self) -> Vec<Permission<'_>> {
+                self.$field.permissions()
+            }
+        }
+    )*};
+}
+
+fixed! {
+    local::GetServerInfo => [ReadConfig: Installation];
+    local::WhoAmI => [ReadConfig: Installation];
+    local::ListWorkers => [ReadCluster: Installation];
+    local::ListCoordinators => [ReadCluster: Installation];
+    wire::SetWorkerDraining => [ManageCluster: Installation];
+    wire::AddCoordinator => [ManageCluster: Installation];
+    wire::RemoveCoordinator => [ManageCluster: Installation];
+    wire::TransferLeadership => [ManageCluster: Installation];
+
+    wire::ListUsers => [ListUsers: Installation];
+    wire::CreateUser => [CreateUser: User(name)];
+    wire::GetUser => [ReadUser: User(name)];
+    wire::DeleteUser => [DeleteUser: User(name)];
+    wire::ListAccessKeys => [ListCredentials: User(user)];
+    wire::CreateAccessKey => [CreateCredentials: User(user)];
+    wire::GetAccessKey => [ReadCredentials: User(user)];
+    wire::DeleteAccessKey => [DeleteCredentials: User(user)];
+
+    wire::ListRepositories => [ListRepositories: Installation];
+    wire::GetRepository => [ReadRepository: Repository(repository)];
+    wire::DeleteRepository => [DeleteRepository: Repository(repository)];
+    wire::MeasureRepositoryData => [DeleteRepository: Repository(repository)];
+    wire::DeleteRepositoryData => [DeleteRepository: Repository(repository), DeleteData: Repository(repository)];
+    wire::Fsck => [MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository)];
+    wire::Pack => [MaintainRepository: Repository(repository)];
+    wire::Warm => [MaintainRepository: Repository(repository)];
+    local::ReadTreeFile => [ReadTreeFiles: Repository(repository)];
+    wire::DumpRefs => [
+        ListTags: Repository(repository), ListBranches: Repository(repository), ListCommits: Repository(repository)
+    ];
+
+    wire::SetReadOnly => [UpdateRepository: Repository(repository)];
+    wire::SetDefaultBranch => [UpdateRepository: Repository(repository)];
+    wire::GetRepositoryMetadata => [ReadRepository: Repository(repository)];
+    wire::UpdateRepositoryMetadata => [UpdateRepository: Repository(repository)];
+    wire::GetOptions => [ReadRepository: Repository(repository)];
+    wire::UpdateOptions => [UpdateRepository: Repository(repository)];
+    wire::GetBranchProtection => [GetBranchProtectionRules: Repository(repository)];
+    wire::SetBranchProtection => [SetBranchProtectionRules: Repository(repository)];
+    wire::GetRetention => [GetGarbageCollectionRules: Repository(repository)];
+    wire::SetRetention => [SetGarbageCollectionRules: Repository(repository)];
+    wire::DeleteRetention => [SetGarbageCollectionRules: Repository(repository)];
+
+    wire::GetGcStatus => [GetGarbageCollectionRules: Repository(repository)];
+    wire::PlanGc => [PrepareGarbageCollectionCommits: Repository(repository)];
+    wire::StartGc => [DeleteData: Repository(repository)];
+    wire::PauseGc => [DeleteData: Repository(repository)];
+    wire::UndoGc => [DeleteData: Repository(repository)];
+
+    wire::ListBranches => [ListBranches: Repository(repository)];
+    wire::CreateBranch => [CreateBranch: Ref(repository, name)];
+    wire::GetBranch => [ReadBranch: Ref(repository, branch)];
+    wire::DeleteBranch => [DeleteBranch: Ref(repository, branch)];
+    wire::HardResetBranch => [RevertBranch: Ref(repository, branch)];
+    wire::ListTags => [ListTags: Repository(repository)];
+    wire::CreateTag => [CreateTag: Ref(repository, name)];
+    wire::GetTag => [ReadTag: Ref(repository, tag)];
+    wire::DeleteTag => [DeleteTag: Ref(repository, tag)];
+    wire::ResolveRef => [ReadCommit: Ref(repository, reference)];
+    wire::FindMergeBase => [ListCommits: Repository(repository)];
+    wire::GetRefAttributes => [ReadCommit: Ref(repository, reference)];
+    wire::EditRefAttributes => [WriteRefAttributes: Ref(repository, reference)];
+
+    wire::StatObject => [ReadObject: Object(repository, reference, path)];
+    wire::GetDownloadUrl => [ReadObject: Object(repository, reference, path)];
+    wire::ListObjects => [ListObjects: Prefix(repository, reference, prefix)];
+    wire::StreamObjects => [ListObjects: Prefix(repository, reference, prefix)];
+    wire::GetUsage => [ListObjects: Prefix(repository, reference, prefix)];
+    wire::StreamUsage => [ListObjects: Prefix(repository, reference, prefix)];
+    wire::StreamDownloads => [
+        ListObjects: Prefix(repository, reference, prefix), ReadObject: Prefix(repository, reference, prefix)
+    ];
+    wire::CreateUpload => [WriteObject: Object(repository, branch, target.path)];
+    local::BeginUpload => [WriteObject: Object(repository, branch, target.path)];
+    wire::LinkUpload => [WriteObject: Object(repository, branch, link.path)];
+    wire::LinkObject => [WriteObject: Object(repository, branch, path), ImportFromStorage: Storage(physical_address)];
+    wire::CopyObject => [ReadObject: Object(repository, reference, source), WriteObject: Object(repository, branch, path)];
+    wire::SetObjectMetadata => [WriteObject: Object(repository, branch, path)];
+    wire::EditAttributes => [WriteObject: Object(repository, branch, path)];
+    wire::Precondition => [ReadObject: Object(repository, branch, path)];
+    wire::QueryCondition => [ReadObject: Object(repository, branch, path)];
+    wire::DeleteObject => [DeleteObject: Object(repository, branch, path)];
+    wire::DeletePrefix => [DeleteObject: Prefix(repository, branch, prefix)];
+    wire::MoveObject => [
+        ReadObject: Object(repository, branch, source),
+        DeleteObject: Object(repository, branch, source),
+        WriteObject: Object(repository, branch, destination)
+    ];
+
+    wire::CreateMultipartUpload => [WriteObject: Object(repository, branch, path)];
+    wire::UploadAddress => [WriteObject: Object(repository, branch, path)];
+    wire::ListMultipartUploads => [ListObjects: Prefix(repository, branch, prefix)];
+
+    wire::CommitBranch => [CreateCommit: Ref(repository, branch)];
+    wire::CommitTree => [CreateCommit: Ref(repository, branch), ReadTreeFiles: Repository(repository)];
+    wire::GetCommit => [ReadCommit: Ref(repository, reference)];
+    wire::Log => [ReadBranch: Ref(repository, reference)];
+    wire::Blame => [ListObjects: Prefix(repository, reference, prefix), ReadBranch: Ref(repository, reference)];
+    wire::ListCommitsContaining => [ListCommits: Repository(repository), ListObjects: Repository(repository)];
+    wire::Diff => [ListObjects: Prefix(repository, left, prefix), ListObjects: Prefix(repository, right, prefix)];
+    wire::ListDiff => [ListObjects: Prefix(repository, left, prefix), ListObjects: Prefix(repository, right, prefix)];
+    wire::DiffBranch => [ListObjects: Prefix(repository, branch, prefix)];
+    wire::Merge => [CreateCommit: Ref(repository, destination)];
+    wire::Revert => [RevertBranch: Ref(repository, branch)];
+    wire::CherryPick => [CreateCommit: Ref(repository, branch), ReadCommit: Ref(repository, reference)];
+    wire::ListMergeConflicts => [ListObjects: Ref(repository, source), ListObjects: Ref(repository, destination)];
+
+    wire::GetImport => [ReadBranch: Repository(repository)];
+    wire::ListImports => [ReadBranch: Repository(repository)];
+    wire::CancelImport => [ImportCancel: Repository(repository)];
+
+    wire::ListPullRequests => [ListPullRequests: Repository(repository)];
+    wire::GetPullRequest => [ReadPullRequest: Repository(repository)];
+    wire::CreatePullRequest => [WritePullRequest: Repository(repository)];
+    wire::UpdatePullRequest => [WritePullRequest: Repository(repository)];
+    // The request does not name the destination, so it needs the right on all branches.
+    wire::MergePullRequest => [WritePullRequest: Repository(repository), CreateCommit: Repository(repository)];
+
+    wire::Watch => [WatchEvents: Repository(repository)];
+    wire::ListConsumers => [WatchEvents: Repository(repository)];
+    wire::ListWebhooks => [WatchEvents: Repository(repository)];
+    wire::SetConsumer => [WriteConsumer: Repository(repository)];
+    wire::DeleteConsumer => [WriteConsumer: Repository(repository)];
+    wire::CreateWebhook => [ManageWebhooks: Repository(repository), WatchEvents: Repository(repository)];
+    wire::GetWebhookSecret => [ManageWebhooks: Repository(repository)];
+    wire::DeleteWebhook => [ManageWebhooks: Repository(repository)];
+    wire::ReadDeadLetters => [ManageWebhooks: Repository(repository), WatchEvents: Repository(repository)];
+}
+
+forwarded! {
+    wire::CommitPaths => commit;
+    wire::MergeWithChoices => merge;
+    wire::MergePullRequestWithChoices => merge;
+    wire::RevertWithOptions => revert;
+    wire::CherryPickWithOptions => pick;
+    wire::GetMultipartUpload => upload;
+    wire::PresignParts => upload;
+    wire::ListParts => upload;
+    wire::CompleteMultipartUpload => upload;
+    wire::AbortMultipartUpload => upload;
+    local::UploadedPart => upload;
+    local::UploadedParts => upload;
+    local::CopyData => copy;
+}
+
+impl<R: Permissions> Permissions for local::WithChecksums<R> {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        self.0.permissions()
+    }
+}
+
+/// Returns the permissions for one action on several paths of a ref.
+fn on_each<'a>(
+    action: Action,
+    repository: &'a RepositoryName,
+    reference: &'a impl Name,
+    paths: impl IntoIterator<Item = &'a ObjectPath>,
+) -> Vec<Permission<'a>> {
+    let on =
+        |path: &'a ObjectPath| action.on(Resource::Object(repository.name(), reference.name(), path.name()));
+    paths.into_iter().map(on).collect()
+}
+
+/// Returns the permissions of all `requests`.
+fn all<'a, R: Permissions + 'a>(requests: impl IntoIterator<Item = &'a R>) -> Vec<Permission<'a>> {
+    requests.into_iter().flat_map(R::permissions).collect()
+}
+
+fn attach(namespace: Option<&str>) -> Option<Permission<'_>> {
+    namespace.map(|uri| Action::AttachStorageNamespace.on(Resource::Storage(uri)))
+}
+
+impl Permissions for wire::CreateRepository {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; CreateRepository: Repository(name));
+        needed.extend(attach(self.storage_namespace.as_deref()));
+        needed
+    }
+}
+
+impl Permissions for wire::RestoreRefs {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed =
+            needs!(self; CreateTag: Repository(repository), CreateBranch: Repository(repository));
+        needed.extend(needs!(self; CreateCommit: Repository(repository)));
+        if let Some(attach) = attach(self.storage_namespace.as_deref()) {
+            needed.extend(needs!(self; CreateRepository: Repository(repository)));
+            needed.push(attach);
+        }
+        needed
+    }
+}
+
+impl Permissions for wire::ExportGcRoots {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        match self.uncommitted {
+            true => needs!(self; PrepareGarbageCollectionUncommitted: Repository(repository)),
+            false => needs!(self; PrepareGarbageCollectionCommits: Repository(repository)),
+        }
+    }
+}
+
+impl Permissions for wire::ResetBranch {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let (repository, branch) = (self.repository.name(), self.branch.name());
+        vec![Action::RevertBranch.on(match &self.scope {
+            ResetScope::All => Resource::Ref(repository, branch),
+            ResetScope::Path(path) => Resource::Object(repository, branch, path.name()),
+            ResetScope::Prefix(prefix) => Resource::Prefix(repository, branch, prefix.name()),
+        })]
+    }
+}
+
+impl Permissions for wire::StatObjects {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        on_each(Action::ReadObject, &self.repository, &self.reference, &self.paths)
+    }
+}
+
+impl Permissions for local::ListDownloads {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let list = &self.0;
+        [list.permissions(), needs!(list; ReadObject: Prefix(repository, reference, prefix))].concat()
+    }
+}
+
+impl Permissions for wire::Search {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; ListObjects: Prefix(repository, reference, prefix));
+        if self.presign {
+            needed.extend(needs!(self; ReadObject: Prefix(repository, reference, prefix)));
+        }
+        needed
+    }
+}
+
+impl Permissions for wire::CreateUploads {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        on_each(
+            Action::WriteObject,
+            &self.repository,
+            &self.branch,
+            self.targets.iter().map(|target| &target.path),
+        )
+    }
+}
+
+impl Permissions for wire::LinkUploads {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        on_each(Action::WriteObject, &self.repository, &self.branch, self.links.iter().map(|link| &link.path))
+    }
+}
+
+impl Permissions for local::LinkEach {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        all(self.0.iter().flatten().map(|(link, _)| link))
+    }
+}
+
+impl Permissions for wire::DeleteObjects {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        on_each(Action::DeleteObject, &self.repository, &self.branch, &self.paths)
+    }
+}
+
+impl Permissions for wire::MoveDirectory {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self;
+            ReadObject: Prefix(repository, branch, source),
+            DeleteObject: Prefix(repository, branch, source),
+            WriteObject: Prefix(repository, branch, destination)
+        );
+        if self.overwrite {
+            needed.extend(needs!(self; DeleteObject: Prefix(repository, branch, destination)));
+        }
+        needed
+    }
+}
+
+impl Permissions for wire::ApplyOperation {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let on = |action, path| on_each(action, &self.repository, &self.branch, [path]);
+        match &self.operation {
+            Operation::Put(link) => on(Action::WriteObject, &link.path),
+            Operation::Delete(removal) => on(Action::DeleteObject, &removal.path),
+            Operation::Copy(copy) => {
+                let from = copy.reference.as_ref().map_or(self.branch.name(), Name::name);
+                let mut needed = on(Action::WriteObject, &copy.path);
+                needed.push(Action::ReadObject.on(Resource::Object(
+                    self.repository.name(),
+                    from,
+                    copy.source.name(),
+                )));
+                needed
+            }
+        }
+    }
+}
+
+impl Permissions for wire::Apply {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        [all(&self.operations), all(&self.preconditions)].concat()
+    }
+}
+
+impl Permissions for ApplyStep {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        match self {
+            Self::Object(operation) => operation.permissions(),
+            Self::Attributes(edit) => edit.permissions(),
+        }
+    }
+}
+
+impl Permissions for wire::ApplyWithAttributes {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        [all(&self.steps), all(&self.preconditions), all(&self.conditions)].concat()
+    }
+}
+
+impl Permissions for SetMember {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        match self {
+            Self::Commit(commit) => commit.permissions(),
+            Self::Merge(merge) => merge.permissions(),
+            Self::MergeWithChoices(merge) => merge.permissions(),
+            Self::HardReset(reset) => reset.permissions(),
+            Self::Tag(tag) => tag.permissions(),
+        }
+    }
+}
+
+impl Permissions for wire::CommitSet {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        all(&self.members)
+    }
+}
+
+impl Permissions for ListConflicts {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let (repository, source, branch) = match self {
+            Self::Merge(wire::MergeWithChoices { merge, .. }) => {
+                (&merge.repository, &merge.source, &merge.destination)
+            }
+            Self::CherryPick(wire::CherryPickWithOptions { pick, .. }) => {
+                (&pick.repository, &pick.reference, &pick.branch)
+            }
+            Self::Revert(wire::RevertWithOptions { revert, .. }) => {
+                (&revert.repository, &revert.reference, &revert.branch)
+            }
+        };
+        [source.name(), branch.name()]
+            .map(|side| Action::ListObjects.on(Resource::Ref(repository.name(), side)))
+            .into()
+    }
+}
+
+impl Permissions for wire::StartImportWithOptions {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let (repository, branch, mut needed) = (self.repository.name(), self.branch.name(), Vec::new());
+        for source in &self.sources {
+            needed.push(Action::ImportFromStorage.on(Resource::Storage(&source.uri)));
+            match source.kind {
+                ImportSourceKind::Object => needed.push(Action::WriteObject.on(Resource::Object(
+                    repository,
+                    branch,
+                    &source.destination,
+                ))),
+                // An import replaces the directory.
+                ImportSourceKind::Prefix => {
+                    let directory = Resource::Prefix(repository, branch, &source.destination);
+                    needed.extend([Action::WriteObject.on(directory), Action::DeleteObject.on(directory)]);
+                }
+            }
+        }
+        if self.commit.is_some() {
+            needed.extend(needs!(self; CreateCommit: Ref(repository, branch)));
+        }
+        needed
+    }
+}

@@ -1,0 +1,87 @@
+//! Requests that the gRPC contract has no type for.
+
+use braid_types::{BranchName, Error, RepositoryName, RequestId};
+use braid_wire::{CompletedPart, CopyObject, LinkUpload, ListObjects, UploadAddress, UploadTarget};
+use bytes::Bytes;
+
+/// Asks for the server's version and limits.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct GetServerInfo;
+
+/// Asks for the caller's identity.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct WhoAmI;
+
+/// Asks for the workers.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ListWorkers;
+
+/// Asks for the coordinators.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ListCoordinators;
+
+/// Independent links, each with its request id, or with the reason why it could not be parsed.
+#[derive(Debug, Clone)]
+pub(crate) struct LinkEach(pub(crate) Vec<Result<(LinkUpload, Option<RequestId>), Error>>);
+
+/// Asks for a page of a listing with a presigned URL for each object.
+#[derive(Debug, Clone)]
+pub struct ListDownloads(pub ListObjects);
+
+/// Begins an upload whose data passes through this process.
+#[derive(Debug, Clone)]
+pub struct BeginUpload {
+    /// The repository.
+    pub repository: RepositoryName,
+    /// The branch.
+    pub branch: BranchName,
+    /// The object. Its size only decides whether it can be inline.
+    pub target: UploadTarget,
+}
+
+/// Copies an object such that the copy has nothing of its source but the data.
+#[derive(Debug, Clone)]
+pub struct CopyData {
+    /// The source, the destination and its metadata.
+    pub copy: CopyObject,
+    /// The generation that the source must have.
+    pub generation: u64,
+    /// The MIME type of the copy; may be empty.
+    pub content_type: String,
+    /// The checksums of the data.
+    pub checksums: Bytes,
+}
+
+/// A request with checksums of data.
+///
+/// Checksums are opaque to the service, and empty if there are none. It cannot verify them, so only a caller in
+/// this process, which has seen the data, may state them.
+#[derive(Debug, Clone)]
+pub struct WithChecksums<R>(pub R, pub Bytes);
+
+/// Parts of a multipart upload.
+#[derive(Debug, Clone)]
+pub struct UploadedParts {
+    /// The upload.
+    pub upload: UploadAddress,
+    /// The parts.
+    pub parts: Vec<CompletedPart>,
+}
+
+/// One part of a multipart upload.
+#[derive(Debug, Clone)]
+pub struct UploadedPart {
+    /// The upload.
+    pub upload: UploadAddress,
+    /// The part.
+    pub part: CompletedPart,
+}
+
+/// Asks for a range file or a metarange file.
+#[derive(Debug, Clone)]
+pub struct ReadTreeFile {
+    /// The repository.
+    pub repository: RepositoryName,
+    /// The file's id, in hexadecimal.
+    pub id: String,
+}
