@@ -8,7 +8,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use tracing::Instrument;
 
 use crate::{
-    config_command, config_file, coordinator, demo, dev_s3, gateway, health, key, kv_check, logging,
+    config_command, config_file, coordinator, demo, dev_s3, gateway, health, help, key, kv_check, logging,
     metadata, storage_check, store, traces, up, values, worker,
 };
 
@@ -53,7 +53,7 @@ pub enum Command {
     Kv(kv_check::KvCommand),
     /// Check whether a server is running
     Health(health::Health),
-    /// Create an access key without a server: the first of a cluster, or a new one if it was lost
+    /// Create an access key without a server: a cluster's first, or a new one after a loss
     Key(key::Key),
     /// Show the main features on real files, on a temporary server
     Demo(demo::Demo),
@@ -90,7 +90,7 @@ impl Braid {
 
     /// Returns the commands and options as this process parses them.
     pub(crate) fn definition() -> clap::Command {
-        values::with_common_rules(Self::command())
+        help::with_groups(values::with_common_rules(Self::command()))
     }
 }
 

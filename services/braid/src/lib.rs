@@ -14,6 +14,7 @@ mod dev_s3;
 mod dispatch;
 mod gateway;
 mod health;
+mod help;
 mod http;
 mod http_span;
 mod installation;
