@@ -1,13 +1,15 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: cluster help verify fix test test-quick test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
+.PHONY: cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
+	@echo "make verify-all     'make verify', then the slow checks; CACHED=1 skips those that passed here with the same inputs"
 	@echo "make fix            formats and applies lint suggestions: writes only"
-	@echo "make test           all tests; needs Rust and a C compiler only"
-	@echo "make test-quick     tests of each crate, on one store instead of three: for work in progress"
-	@echo "make test-referee   RocksDB's tools and lakeFS's reader on range files, lakeFS's server on repositories; needs the sample files and Go"
+	@echo "make test           the tests of the workspace; with cargo-nextest, each has a time limit and its time is shown"
+	@echo "make test-quick     tests of each crate, without those that cross crates: for work in progress"
+	@echo "make test-stores    the catalog's tests on the embedded store and on TiKV's protocol"
+	@echo "make test-referee   RocksDB's tools and lakeFS's reader on range files, lakeFS's server on repositories; needs Go"
 	@echo "make test-faults    200 runs of transfers on a cluster under random faults; needs Rust and a C compiler only"
 	@echo "make test-histories 200 runs of clients of two nodes that die, under random faults: one order must explain all answers"
 	@echo "make test-interop   the TiKV client and its test server against the published client crate"
@@ -56,20 +58,31 @@ OTHER_WORKSPACES = fuzz tests/tikv-interop
 verify:
 	cargo fmt --all --check
 	set -e; for folder in $(OTHER_WORKSPACES); do cargo update --quiet --workspace --locked --manifest-path $$folder/Cargo.toml; done
-	cargo clippy --workspace --all-targets -- -D warnings
-	$(MAKE) test
-	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --document-private-items
+	@tests/timed clippy cargo clippy --workspace --all-targets -- -D warnings
+	@tests/timed build cargo test --workspace --no-run --quiet
+	@tests/timed test $(MAKE) test
+	@RUSTDOCFLAGS="-D warnings" tests/timed docs cargo doc --workspace --no-deps --document-private-items
+
+verify-all: verify
+	tests/slow-checks
 
 fix:
 	set -e; for folder in $(OTHER_WORKSPACES); do cargo update --quiet --workspace --manifest-path $$folder/Cargo.toml; done
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 
+NEXTEST = $(shell command -v cargo-nextest)
+RUN_TESTS = $(if $(NEXTEST),cargo nextest run,cargo test) --workspace
+
 test:
-	cargo test --workspace
+	$(RUN_TESTS)
+	$(if $(NEXTEST),cargo test --workspace --doc)
 
 test-quick:
-	cargo test --workspace --lib -- --skip tests::backend::
+	$(RUN_TESTS) --lib
+
+test-stores:
+	$(RUN_TESTS) --lib -- --ignored tests::backend::
 
 test-referee:
 	tests/referee/run.sh
@@ -96,7 +109,7 @@ test-tikv: export BRAID_TEST_PD = $(PD)
 test-tikv: export BRAID_TEST_RUN := $(shell date +%s)
 test-tikv:
 	@test -n "$(PD)" || { echo "name the cluster: make test-tikv PD=HOST:PORT" >&2; exit 2; }
-	cargo test --workspace --lib -- tikv::tests::conformance:: every_test_passes_on_a_cluster
+	cargo test --workspace --lib -- --include-ignored tikv::tests::conformance:: every_test_passes_on_a_cluster
 	cargo test --workspace --test all -- process::cluster:: process::demo_on_nodes:: process::workers::
 	cargo test --workspace --lib -- --ignored keys_of_this_run_are_removed
 

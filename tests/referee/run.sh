@@ -22,7 +22,6 @@ fail() {
 }
 
 require_tools() {
-    [ -d "$data/sst" ] || fail "no sample files in $data/sst: set BRAID_REFEREE_DATA to the folder that has sst/"
     command -v go >/dev/null || fail "go is not on the PATH: install Go 1.21 or later"
     command -v sst_dump >/dev/null && command -v ldb >/dev/null && command -v curl >/dev/null && return
     [ "$(id -u)" = 0 ] || fail "sst_dump, ldb or curl is missing: install the Debian packages rocksdb-tools and curl"
@@ -32,14 +31,20 @@ require_tools() {
 
 read_samples() {
     local tests
-    tests=$(cargo test -q -p braid-sstable -p braid-tree -- --ignored --list referee_ | grep -c ': test$') ||
+    if [ ! -d "$data/sst" ]; then
+        [ -z "${BRAID_REFEREE_DATA:-}" ] || fail "no sample files in $data/sst: set BRAID_REFEREE_DATA to the folder that has sst/"
+        echo "referee: skipped the tests on sample files of lakeFS and RocksDB: BRAID_REFEREE_DATA is not set"
+        return
+    fi
+    tests=$(cargo test -q --workspace --lib -- --ignored --list referee_ | grep -c ': test$') ||
         fail "no tests are named referee_"
-    BRAID_REFEREE_DATA=$data cargo test -q -p braid-sstable -p braid-tree -- --ignored referee_
+    BRAID_REFEREE_DATA=$data cargo test -q --workspace --lib -- --ignored referee_ | grep -v '^$\|^running 0\| 0 passed'
     echo "braid-sstable, braid-tree: $tests tests on tables of lakeFS and RocksDB"
 }
 
 write_tables() {
-    cargo run -q -p braid-sstable --example range_file -- "$1"
+    cargo build -q --workspace --example range_file
+    "$CARGO_TARGET_DIR/debug/examples/range_file" "$1"
 }
 
 build_pebble() {

@@ -80,11 +80,13 @@ fn run_everything_on(backend: &str) {
 }
 
 #[test]
+#[ignore = "takes minutes: `make test-stores` runs it"]
 fn every_test_passes_on_the_embedded_store() {
     run_everything_on("embedded");
 }
 
 #[test]
+#[ignore = "takes minutes: `make test-stores` runs it"]
 fn every_test_passes_on_a_cluster() {
     run_everything_on("tikv");
 }
