@@ -91,7 +91,6 @@ impl Server {
         readiness.kv_is_missing(format!("being opened: {place}"));
         let opened = wait_for_kv(&bootstrap, |missing| readiness.kv_is_missing(missing)).await;
         let OpenKv { kv, home } = opened?;
-        readiness.kv_is(Arc::clone(&kv), &home);
         let services = async {
             let keys = Arc::new(bootstrap.keys(&kv).await?);
             let first_key = if config.first_key { keys.create_first_admin().await? } else { None };
@@ -123,6 +122,8 @@ impl Server {
                 return Err(error);
             }
         };
+        // Only now can the gateway answer.
+        readiness.kv_is(Arc::clone(&kv), &home);
         let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http, local_cluster };
         on_failure.disarm();
         Ok(Self {
