@@ -18,6 +18,7 @@ const PAGES: [&str; 5] =
 const BEFORE: &str = r#"
 set -e
 cargo() { :; }
+make() { :; }
 braid() { if [ "$1" != up ]; then command braid "$@"; fi; }
 "#;
 
