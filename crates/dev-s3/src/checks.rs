@@ -1,7 +1,7 @@
 //! Validation of request headers for directory buckets.
 
 use axum::body::{Body, to_bytes};
-use braid_objects::protocol::Expected;
+use braid_s3_server::protocol::Expected;
 use http::{HeaderMap, HeaderName};
 use s3s::{S3Result, s3_error};
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Body;
-use braid_objects::protocol::Front;
+use braid_s3_server::protocol::Front;
 use braid_types::SeededRandom;
 use http::header::CONTENT_LENGTH;
 use http::request::Parts;

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use braid_objects::{
-    BucketRules, Buckets, InternalKey, LocalBuckets, LocalStore, ObjectError, ObjectStore, PutOptions,
-};
+use braid_objects::{Buckets, InternalKey, LocalBuckets, LocalStore, ObjectError, ObjectStore, PutOptions};
+use braid_s3_server::BucketRules;
 use braid_types::Random;
 use bytes::Bytes;
 use parking_lot::RwLock;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
-use braid_objects::protocol::{Encryption, Front};
 use braid_objects::{InternalKey, LocalStore, ObjectError, OpenError, S3Config, S3Credentials};
+use braid_s3_server::protocol::{Encryption, Front};
 use braid_types::{Clock, Random, SeededRandom};
 use http::header::{CONNECTION, EXPECT};
 use http::{HeaderValue, Request, Response};

@@ -1,24 +1,21 @@
-//! The object store port: S3, local disk with its own S3 endpoint, memory; presigned URLs.
+//! The object store port: S3, local disk, memory; presigned URLs.
 
-mod endpoint;
 mod error;
 mod key;
-mod local;
+pub mod local;
 mod memory;
 mod port;
 mod presign;
-pub mod protocol;
 mod range;
 mod s3;
 mod stores;
 mod stream;
 #[cfg(any(test, feature = "testing"))]
-mod testing;
+pub mod testing;
 mod transfers;
 mod uri;
 mod wrap;
 
-pub use endpoint::{BucketRules, S3Endpoint, local_s3, s3_endpoint};
 pub use error::ObjectError;
 pub use key::InternalKey;
 pub use local::{LocalBuckets, LocalStore, OpenError};
@@ -30,7 +27,7 @@ pub use port::{
 pub use range::ByteRange;
 pub use s3::{
     InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption, S3Timeouts,
-    check_ca_bundle,
+    check_ca_bundle, decode_name, encode_name,
 };
 pub use stores::{Buckets, Durability, FastCopies, SingleStore, StoreSet, Stores};
 pub use stream::{ByteStream, Reading, Source};

@@ -176,7 +176,7 @@ pub struct Page<T> {
 
 impl<T> Page<T> {
     /// Builds a page from the first `limit` items of `found`, which is ordered by `key`.
-    pub(crate) fn of(found: impl Iterator<Item = T>, limit: usize, key: impl Fn(&T) -> &str) -> Self {
+    pub fn of(found: impl Iterator<Item = T>, limit: usize, key: impl Fn(&T) -> &str) -> Self {
         let limit = limit.max(1);
         let mut items: Vec<T> = found.take(limit + 1).collect();
         let more = items.len() > limit;

@@ -10,7 +10,7 @@ use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use axum::{Json, Router};
 use braid_gateway::{Gateway, S3Gateway, serves_path};
-use braid_objects::S3Endpoint;
+use braid_s3_server::S3Endpoint;
 use futures::future::BoxFuture;
 use serde_json::json;
 use tower::Service;

@@ -11,7 +11,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::serve::ListenerExt;
 use axum::{Json, Router, ServiceExt};
-use braid_objects::{InternalKey, LocalStore, s3_endpoint};
+use braid_objects::{InternalKey, LocalStore};
+use braid_s3_server::s3_endpoint;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 

@@ -34,7 +34,7 @@ use s3s::service::S3ServiceBuilder;
 
 use braid_auth::Principal;
 use braid_metadata::Warnings;
-use braid_objects::protocol::{Encryption, Front};
+use braid_s3_server::protocol::{Encryption, Front};
 
 pub use front::S3Gateway;
 
@@ -47,7 +47,7 @@ struct LakeS3 {
     shared: Arc<Shared>,
 }
 
-braid_objects::s3_operations! { LakeS3:
+braid_s3_server::s3_operations! { LakeS3:
     get_object_attributes => attributes(GetObjectAttributesInput) -> GetObjectAttributesOutput;
     put_object_tagging => put_tags(PutObjectTaggingInput) -> PutObjectTaggingOutput;
     delete_object_tagging => delete_tags(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_objects::BucketRules;
+use braid_s3_server::BucketRules;
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::path::S3Path;
 use s3s::{S3Result, s3_error};

@@ -76,7 +76,7 @@ impl Operations {
 fn listed(name: String) -> Bucket {
     Bucket {
         name: Some(name),
-        creation_date: Some(braid_objects::protocol::timestamp(0)),
+        creation_date: Some(braid_s3_server::protocol::timestamp(0)),
         ..Bucket::default()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use braid_objects::protocol::{Contents, Lines, ListEntry, Names, from_token, page_limit};
+use braid_s3_server::protocol::{Contents, ListEntry, ListingPage, Names, from_token, page_limit};
 use s3s::dto::{
     ListMultipartUploadsInput, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input, ListObjectsV2Output,
 };
@@ -46,7 +46,7 @@ impl Operations {
             None => self.objects.begin(question, self.all_lines(&input, names).await?, length),
         };
         let contents = Contents { objects: Vec::new(), storage_class: CLASS };
-        let mut lines = Lines { contents, next: page.next, ..Lines::default() };
+        let mut lines = ListingPage { contents, next: page.next, ..ListingPage::default() };
         for line in page.lines {
             match line {
                 Line::Object(object) => lines.contents.objects.push(object),

@@ -8,7 +8,8 @@ mod uploads;
 
 use std::sync::Arc;
 
-use braid_objects::{LocalStore, local_s3};
+use braid_objects::LocalStore;
+use braid_s3_server::local_s3;
 use braid_types::Random;
 use http::{HeaderMap, Method, Uri};
 use parking_lot::RwLock;

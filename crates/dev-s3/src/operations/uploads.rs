@@ -1,6 +1,6 @@
 //! Multipart uploads.
 
-use braid_objects::protocol::{Names, page_limit, uploads_output};
+use braid_s3_server::protocol::{Names, page_limit, uploads_output};
 use s3s::dto::{
     CompleteMultipartUploadInput, CompleteMultipartUploadOutput, ListMultipartUploadsInput,
     ListMultipartUploadsOutput, ListPartsInput, MultipartUpload, Part,

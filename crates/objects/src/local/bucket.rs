@@ -25,7 +25,7 @@ pub struct LocalBuckets {
 }
 
 impl LocalBuckets {
-    /// Opens buckets of `store`. Presigned URLs begin with `public_url`, where [`s3_endpoint`](crate::s3_endpoint)
+    /// Opens buckets of `store`. Presigned URLs begin with `public_url`, where the store's S3 endpoint
     /// is served, and are signed with `key`.
     #[must_use]
     pub fn new(store: Arc<LocalStore>, public_url: &str, key: &InternalKey) -> Self {

@@ -19,7 +19,7 @@ const CHUNK: u64 = 256 << 10;
 /// A snapshot of an object. Its content stays readable while this value lives, even if the object is replaced
 /// or deleted.
 #[derive(Debug)]
-pub(crate) struct Content {
+pub struct Content {
     key: String,
     object: StoredObject,
     /// The content, if it was in the index.
@@ -50,12 +50,13 @@ impl Content {
         Self { key: key.to_owned(), object, small, reader }
     }
 
-    pub(crate) fn object(&self) -> &StoredObject {
+    /// Returns the object's metadata.
+    pub fn object(&self) -> &StoredObject {
         &self.object
     }
 
     /// Resolves `range` to offsets in this object.
-    pub(crate) fn resolve(&self, range: Option<ByteRange>) -> Result<Range<u64>, ObjectError> {
+    pub fn resolve(&self, range: Option<ByteRange>) -> Result<Range<u64>, ObjectError> {
         match range {
             None => Ok(0..self.object.size),
             Some(range) => range
@@ -65,7 +66,7 @@ impl Content {
     }
 
     /// Reads `range` into memory.
-    pub(crate) async fn read(self, range: Range<u64>) -> Result<Bytes, ObjectError> {
+    pub async fn read(self, range: Range<u64>) -> Result<Bytes, ObjectError> {
         if let Some(small) = self.small {
             return Ok(small.slice(in_memory(range.start)..in_memory(range.end)));
         }
@@ -83,7 +84,7 @@ impl Content {
     }
 
     /// Streams `range` in chunks, each read on demand.
-    pub(crate) fn stream(
+    pub fn stream(
         self,
         range: Range<u64>,
     ) -> impl Stream<Item = Result<Bytes, ObjectError>> + Send + Sync + 'static {

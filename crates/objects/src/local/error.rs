@@ -22,15 +22,32 @@ pub enum OpenError {
 
 /// Error from a request to the local store: an error of the port, or one specific to multipart uploads.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LocalError {
+pub enum LocalError {
+    /// An error of the port.
     #[error(transparent)]
     Object(#[from] ObjectError),
+    /// The upload is unknown.
     #[error("no upload \"{upload}\" of \"{key}\"")]
-    NoSuchUpload { key: String, upload: String },
+    NoSuchUpload {
+        /// The object's key.
+        key: String,
+        /// The upload's id.
+        upload: String,
+    },
+    /// A listed part is unknown.
     #[error("part {number} of \"{key}\" was not uploaded, or has another etag")]
-    InvalidPart { key: String, number: u16 },
+    InvalidPart {
+        /// The object's key.
+        key: String,
+        /// The part's number.
+        number: u16,
+    },
+    /// The listed parts are out of order.
     #[error("the parts of \"{key}\" are not in ascending order")]
-    PartOrder { key: String },
+    PartOrder {
+        /// The object's key.
+        key: String,
+    },
 }
 
 /// Converts a disk error that left the object at `key` unchanged.

@@ -5,27 +5,29 @@ use super::record::{ListedObject, decode};
 
 /// Parameters of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct ListingQuery {
+pub struct ListingQuery {
     /// The key prefix.
-    pub(crate) prefix: String,
+    pub prefix: String,
     /// Keys that contain this after the prefix are rolled up into a common prefix that ends with it.
-    pub(crate) delimiter: Option<String>,
+    pub delimiter: Option<String>,
     /// Start after this key or common prefix.
-    pub(crate) after: Option<String>,
+    pub after: Option<String>,
     /// Maximum number of entries.
-    pub(crate) limit: usize,
+    pub limit: usize,
 }
 
 /// An entry of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Listed {
+pub enum Listed {
+    /// An object with its key.
     Object(String, ListedObject),
     /// A common prefix, which stands for all keys that start with it.
     Prefix(String),
 }
 
 impl Listed {
-    pub(crate) fn name(&self) -> &str {
+    /// Returns the key or the prefix.
+    pub fn name(&self) -> &str {
         match self {
             Self::Object(name, _) | Self::Prefix(name) => name,
         }

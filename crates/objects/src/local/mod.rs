@@ -36,9 +36,9 @@ pub use change::Condition;
 pub use error::OpenError;
 pub use store::LocalStore;
 
-pub(crate) use content::Content;
-pub(crate) use error::LocalError;
-pub(crate) use listing::{Listed, ListingQuery};
-pub(crate) use multipart::{PartInfo, UploadInfo};
-pub(crate) use record::{Attributes, ListedObject, StoredObject};
-pub(crate) use upload::{Upload, Written};
+pub use content::Content;
+pub use error::LocalError;
+pub use listing::{Listed, ListingQuery};
+pub use multipart::{PartInfo, UploadInfo};
+pub use record::{Attributes, ListedObject, StoredObject};
+pub use upload::{Upload, Written};

@@ -9,24 +9,31 @@ use crate::{MAX_PAGE, ObjectError, check_key};
 
 /// A part of an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PartInfo {
-    pub(crate) number: u16,
-    pub(crate) size: u64,
-    pub(crate) etag: String,
-    pub(crate) modified: i64,
+pub struct PartInfo {
+    /// The number, from 1.
+    pub number: u16,
+    /// Size in bytes.
+    pub size: u64,
+    /// The entity tag, without quotes.
+    pub etag: String,
+    /// Seconds since 1970.
+    pub modified: i64,
 }
 
 /// An upload that is neither completed nor aborted.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct UploadInfo {
-    pub(crate) key: String,
-    pub(crate) upload: String,
-    pub(crate) started: i64,
+pub struct UploadInfo {
+    /// The object's key.
+    pub key: String,
+    /// The upload's id.
+    pub upload: String,
+    /// Seconds since 1970.
+    pub started: i64,
 }
 
 impl LocalStore {
     /// Starts an upload and returns its id.
-    pub(crate) async fn start_upload(
+    pub async fn start_upload(
         &self,
         bucket: &str,
         key: &str,
@@ -42,7 +49,7 @@ impl LocalStore {
 
     /// Stores content as a part of an upload, replacing any part with the same number. Returns its entity
     /// tag.
-    pub(crate) async fn put_part(
+    pub async fn put_part(
         &self,
         bucket: &str,
         key: &str,
@@ -65,7 +72,7 @@ impl LocalStore {
 
     /// Creates an object from parts (number and entity tag) if `condition` holds. Returns its entity tag,
     /// which is `tag` or derived from those of the parts. Unlisted parts are deleted.
-    pub(crate) async fn complete_upload(
+    pub async fn complete_upload(
         &self,
         bucket: &str,
         key: &str,
@@ -81,13 +88,13 @@ impl LocalStore {
     }
 
     /// Drops an upload and its parts.
-    pub(crate) async fn abort_upload(&self, bucket: &str, key: &str, upload: &str) -> Result<(), LocalError> {
+    pub async fn abort_upload(&self, bucket: &str, key: &str, upload: &str) -> Result<(), LocalError> {
         self.change(Change::AbortUpload { place: place(bucket, key), upload: upload.to_owned() }).await?;
         Ok(())
     }
 
     /// Returns the parts of an upload with numbers above `after`, in order.
-    pub(crate) async fn parts(
+    pub async fn parts(
         &self,
         bucket: &str,
         key: &str,
@@ -109,7 +116,7 @@ impl LocalStore {
 
     /// Returns a bucket's uploads whose keys start with `prefix`, in order, after the given key and upload
     /// id.
-    pub(crate) async fn uploads(
+    pub async fn uploads(
         &self,
         bucket: &str,
         prefix: &str,

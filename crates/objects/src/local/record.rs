@@ -53,26 +53,29 @@ pub(crate) struct Segment {
 
 /// Metadata that a writer supplies with an object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Attributes {
-    pub(crate) content_type: Option<String>,
+pub struct Attributes {
+    /// MIME type.
+    pub content_type: Option<String>,
     /// Other headers that are returned unchanged, such as `cache-control`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) headers: BTreeMap<String, String>,
+    pub headers: BTreeMap<String, String>,
     /// User metadata, without `x-amz-meta-`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) metadata: BTreeMap<String, String>,
+    pub metadata: BTreeMap<String, String>,
 }
 
 /// An object.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct StoredObject {
-    pub(crate) size: u64,
+pub struct StoredObject {
+    /// Size in bytes.
+    pub size: u64,
     /// Without quotes.
-    pub(crate) etag: String,
+    pub etag: String,
     /// Seconds since 1970.
-    pub(crate) modified: i64,
+    pub modified: i64,
+    /// What the writer supplied.
     #[serde(flatten)]
-    pub(crate) attributes: Attributes,
+    pub attributes: Attributes,
     /// The files whose concatenation is the object's content.
     pub(super) content: Vec<Segment>,
     /// Whether its content is in the index instead.
@@ -82,11 +85,15 @@ pub(crate) struct StoredObject {
 
 /// The fields of a [`StoredObject`] that a listing shows.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub(crate) struct ListedObject {
-    pub(crate) size: u64,
-    pub(crate) etag: String,
-    pub(crate) modified: i64,
-    pub(crate) content_type: Option<String>,
+pub struct ListedObject {
+    /// Size in bytes.
+    pub size: u64,
+    /// Without quotes.
+    pub etag: String,
+    /// Seconds since 1970.
+    pub modified: i64,
+    /// MIME type.
+    pub content_type: Option<String>,
 }
 
 /// A multipart upload that is neither completed nor aborted.

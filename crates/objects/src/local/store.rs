@@ -96,12 +96,12 @@ impl LocalStore {
     }
 
     /// Starts writing content for an object at `key`.
-    pub(crate) fn upload(&self, key: &str) -> Result<Upload, ObjectError> {
+    pub fn upload(&self, key: &str) -> Result<Upload, ObjectError> {
         self.begin_upload(key, self.small)
     }
 
     /// Starts writing content for a part of an object at `key`.
-    pub(crate) fn upload_part(&self, key: &str) -> Result<Upload, ObjectError> {
+    pub fn upload_part(&self, key: &str) -> Result<Upload, ObjectError> {
         self.begin_upload(key, 0)
     }
 
@@ -112,7 +112,7 @@ impl LocalStore {
     }
 
     /// Stores content as an object if `condition` holds. Returns its entity tag.
-    pub(crate) async fn put(
+    pub async fn put(
         &self,
         bucket: &str,
         key: &str,
@@ -142,7 +142,7 @@ impl LocalStore {
 
     /// Returns an object's metadata. This is one index lookup, usually in memory, and so cheaper than handing
     /// off to another thread.
-    pub(crate) fn object(&self, bucket: &str, key: &str) -> Result<StoredObject, ObjectError> {
+    pub fn object(&self, bucket: &str, key: &str) -> Result<StoredObject, ObjectError> {
         check_key(key)?;
         let found = self.index.read(|snapshot| snapshot.object(bucket, key));
         let found = found.map_err(|error| unreadable(key, error.to_string()))?;
@@ -150,7 +150,7 @@ impl LocalStore {
     }
 
     /// Opens an object for reading, with one index lookup.
-    pub(crate) fn content(&self, bucket: &str, key: &str) -> Result<Content, ObjectError> {
+    pub fn content(&self, bucket: &str, key: &str) -> Result<Content, ObjectError> {
         check_key(key)?;
         let at = place(bucket, key);
         let pinned = self.pins.pin(|| self.index.read(|snapshot| with_content(snapshot, &at)));
@@ -160,23 +160,14 @@ impl LocalStore {
     }
 
     /// Deletes an object if `condition` holds.
-    pub(crate) async fn delete(
-        &self,
-        bucket: &str,
-        key: &str,
-        condition: Condition,
-    ) -> Result<(), LocalError> {
+    pub async fn delete(&self, bucket: &str, key: &str, condition: Condition) -> Result<(), LocalError> {
         check_key(key)?;
         self.change(Change::Delete { place: place(bucket, key), condition }).await?;
         Ok(())
     }
 
     /// Lists a bucket.
-    pub(crate) async fn list(
-        &self,
-        bucket: &str,
-        mut query: ListingQuery,
-    ) -> Result<Page<Listed>, ObjectError> {
+    pub async fn list(&self, bucket: &str, mut query: ListingQuery) -> Result<Page<Listed>, ObjectError> {
         query.limit = query.limit.clamp(1, MAX_PAGE);
         let (limit, prefix, bucket) = (query.limit, query.prefix.clone(), bucket.to_owned());
         let lines = self.look(&prefix, move |snapshot| listing::list(snapshot, &bucket, &query)).await?;
@@ -184,12 +175,12 @@ impl LocalStore {
     }
 
     /// Returns the names of all non-empty buckets.
-    pub(crate) async fn buckets(&self) -> Result<Vec<String>, ObjectError> {
+    pub async fn buckets(&self) -> Result<Vec<String>, ObjectError> {
         self.look("", listing::buckets).await
     }
 
     /// Returns the current time, in seconds since 1970.
-    pub(crate) fn now(&self) -> i64 {
+    pub fn now(&self) -> i64 {
         self.clock.now().seconds
     }
 

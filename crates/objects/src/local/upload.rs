@@ -18,7 +18,7 @@ const GATHER_BYTES: usize = 256 << 10;
 
 /// Content being written to its own file. Dropping this removes the file.
 #[derive(Debug)]
-pub(crate) struct Upload {
+pub struct Upload {
     key: String,
     gathered: Vec<Bytes>,
     bytes: usize,
@@ -31,13 +31,14 @@ pub(crate) struct Upload {
 
 /// Content that is not referenced yet. It is durable unless it is small.
 #[derive(Debug)]
-pub(crate) struct Written {
+pub struct Written {
     /// Content to be stored in the index.
     pub(super) small: Option<Bytes>,
     pub(super) segment: Option<Segment>,
-    pub(crate) md5: [u8; 16],
+    /// The MD5 of the content.
+    pub md5: [u8; 16],
     /// Its entity tag, if that is not the MD5.
-    pub(crate) tag: Option<String>,
+    pub tag: Option<String>,
     pub(super) guard: Option<FileGuard>,
 }
 
@@ -69,7 +70,7 @@ impl Upload {
     ///
     /// # Errors
     /// [`ObjectError::NoSpace`] or another disk error; nothing more can be appended then.
-    pub(crate) async fn write(&mut self, bytes: Bytes) -> Result<(), ObjectError> {
+    pub async fn write(&mut self, bytes: Bytes) -> Result<(), ObjectError> {
         self.bytes += bytes.len();
         self.gathered.push(bytes);
         if self.bytes < GATHER_BYTES {
@@ -95,7 +96,7 @@ impl Upload {
     }
 
     /// Makes the content durable. Small object content becomes durable later, with the index.
-    pub(crate) async fn finish(mut self) -> Result<Written, ObjectError> {
+    pub async fn finish(mut self) -> Result<Written, ObjectError> {
         if self.has_begun || self.bytes == 0 || self.bytes > self.small {
             return self.finish_file().await;
         }

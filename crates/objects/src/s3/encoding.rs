@@ -6,7 +6,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'*').remove(b'/');
 
 /// Percent-encodes a name, as S3 does.
-pub(crate) fn encode_name(name: &str) -> String {
+pub fn encode_name(name: &str) -> String {
     // Most names have few such characters, like the `=` of a partition.
     let mut encoded = String::with_capacity(name.len() + 16);
     encoded.extend(utf8_percent_encode(name, ENCODED));
@@ -19,7 +19,7 @@ pub(super) fn is_encoded(name: &str) -> bool {
 }
 
 /// Decodes a name; `+` stands for a space. Returns `None` if the encoding is invalid.
-pub(crate) fn decode_name(encoded: &str) -> Option<String> {
+pub fn decode_name(encoded: &str) -> Option<String> {
     let mut name = Vec::with_capacity(encoded.len());
     let mut rest = encoded.as_bytes();
     while let Some(at) = memchr::memchr2(b'+', b'%', rest) {

@@ -37,7 +37,7 @@ pub use environment::NoCredentials;
 #[cfg(test)]
 pub(crate) use bucket::S3Bucket;
 pub(crate) use client::{client, in_region};
-pub(crate) use encoding::{decode_name, encode_name};
+pub use encoding::{decode_name, encode_name};
 pub(crate) use error::{no_credentials, request_error};
 pub(crate) use requester_pays::PAYER;
 pub(crate) use signing::SigningCredentials;

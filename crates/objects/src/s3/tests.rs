@@ -1,7 +1,10 @@
-//! Tests of responses that S3 may send but the local endpoint never does.
+//! The S3 client, over the local endpoint and with responses that only S3 sends.
 
+mod conformance;
+mod credentials;
 mod directory;
 mod put;
+mod retries;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +22,7 @@ use parking_lot::Mutex;
 
 use crate::presign::Presigner;
 use crate::testing::{
-    BUCKET, Served, Server, clock, clock_off_by, credentials, http, serve, serve_behind, serve_router,
+    BUCKET, Served, clock, clock_off_by, credentials, http, serve, serve_behind, serve_router,
 };
 use crate::{
     Buckets, ObjectError, ObjectStore, PartPlace, Prefixed, PresignGetOptions, PresignPutOptions, PutOptions,
@@ -48,7 +51,7 @@ async fn a_page_without_objects_is_not_the_last() {
         _ => page(&next("a"), ""),
     });
     let served = serve_router(Router::new().fallback_service(answer)).await;
-    let store = served.over_s3();
+    let store = served.over_s3(clock());
     let found = store.list("", None, 10).await.unwrap();
     assert_eq!((found.items[0].key.as_str(), found.items.len(), &found.next), ("a+b", 1, &None));
     assert!(store.list("lost", None, 10).await.is_err(), "what comes after is not known");
@@ -69,7 +72,7 @@ async fn a_whole_listing_follows_tokens_and_not_the_order_of_keys() {
         format!("<ListBucketResult>{more}<Contents><Key>{key}</Key></Contents></ListBucketResult>")
     });
     let served = serve_router(Router::new().fallback_service(answer)).await;
-    let found = served.over_s3().list_all("a").await.unwrap();
+    let found = served.over_s3(clock()).list_all("a").await.unwrap();
     assert!(found.iter().map(|object| &object.key).eq(["a.csv", "a/1"]));
 }
 
@@ -77,7 +80,7 @@ async fn a_whole_listing_follows_tokens_and_not_the_order_of_keys() {
 async fn a_store_that_ignores_conditions_is_found_out() {
     for (status, finds) in [(StatusCode::OK, "If-None-Match"), (StatusCode::NOT_IMPLEMENTED, "501")] {
         let served = serve_router(Router::new().fallback_service(any(async move || status))).await;
-        let error = served.over_s3().check_conditions("a/").await.unwrap_err();
+        let error = served.over_s3(clock()).check_conditions("a/").await.unwrap_err();
         assert!(matches!(&error, ObjectError::Unsupported { what, .. } if what.contains(finds)), "{error}");
     }
 }
@@ -98,14 +101,14 @@ async fn a_missing_bucket_is_not_reached_and_an_empty_one_is() {
         [(StatusCode::NOT_FOUND, "no such bucket"), (StatusCode::FORBIDDEN, "s3:ListBucket")]
     {
         let served = serve_router(Router::new().fallback_service(any(async move || status))).await;
-        let error = Prefixed::new(served.over_s3(), "lake/").reach().await.unwrap_err();
+        let error = Prefixed::new(served.over_s3(clock()), "lake/").reach().await.unwrap_err();
         assert!(error.to_string().contains(says), "{error}");
     }
 }
 
 /// Serves a bucket in Ireland as AWS does: a request signed for another region is rejected with the right
 /// region.
-async fn in_ireland() -> Server {
+async fn in_ireland() -> Served {
     let refuse = async |request: Request, next: Next| {
         let signed = request.headers().get("authorization").map(|value| value.to_str().unwrap().to_owned());
         let signed = signed.unwrap_or_else(|| request.uri().to_string().replace("%2F", "/"));
@@ -164,7 +167,7 @@ fn line(request: &Request) -> String {
 }
 
 /// Serves the local endpoint behind a layer that records requests.
-async fn listened() -> (Server, Said) {
+async fn listened() -> (Served, Said) {
     let said = Said::default();
     let writes_down = Arc::clone(&said);
     let listen = move |request: Request, next: Next| {
@@ -301,7 +304,7 @@ async fn names_are_decoded_only_if_the_store_says_that_it_encoded_them() {
             "<ListBucketResult>{encoding}<IsTruncated>false</IsTruncated><Contents><Key>a+b</Key></Contents></ListBucketResult>"
         );
         let served = serve_router(Router::new().fallback_service(any(async move || page))).await;
-        assert_eq!(served.over_s3().list("", None, 10).await.unwrap().items[0].key, key);
+        assert_eq!(served.over_s3(clock()).list("", None, 10).await.unwrap().items[0].key, key);
     }
 }
 
@@ -323,6 +326,6 @@ async fn an_upload_is_given_up_until_no_part_is_left() {
         }
     });
     let served = serve_router(Router::new().fallback_service(answer)).await;
-    served.over_s3().abort_upload("key", "u").await.unwrap();
+    served.over_s3(clock()).abort_upload("key", "u").await.unwrap();
     assert_eq!(*aborts.lock(), 2);
 }

@@ -60,6 +60,11 @@ enum Node {
 }
 
 impl Lossy {
+    /// Opens a store on this disk. The content of objects of at most `small` bytes is stored in the index.
+    pub fn store(&self, clock: Arc<dyn Clock>, small: usize) -> Arc<LocalStore> {
+        LocalStore::open_in(Arc::new(self.clone()), clock, small).expect("the disk works")
+    }
+
     /// Creates a disk that ignores one kind of sync.
     pub fn forgetting(synced: Synced) -> Self {
         let disk = Self::default();
@@ -142,8 +147,7 @@ impl Lossy {
     }
 
     /// Returns the number of files besides the index.
-    #[cfg(test)]
-    pub(crate) fn count_files(&self) -> usize {
+    pub fn count_files(&self) -> usize {
         let state = self.state.lock();
         state.names.iter().filter(|(path, node)| **node != Node::Folder && *path != "index.redb").count()
     }

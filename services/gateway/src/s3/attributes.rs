@@ -1,7 +1,7 @@
 //! `GetObjectAttributes`: the checksum, parts and size of an object, without its data.
 
 use axum::body::{Body, to_bytes};
-use braid_objects::protocol::{page_limit, timestamp, xml_etag};
+use braid_s3_server::protocol::{page_limit, timestamp, xml_etag};
 use http::Response;
 use s3s::dto::{
     GetObjectAttributesInput, GetObjectAttributesOutput, GetObjectAttributesParts, ObjectAttributes,

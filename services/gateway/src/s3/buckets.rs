@@ -1,7 +1,7 @@
 //! Buckets: the repositories.
 
 use braid_metadata::Service;
-use braid_objects::protocol::{from_token, page_limit, timestamp, token};
+use braid_s3_server::protocol::{from_token, page_limit, timestamp, token};
 use braid_types::{Code, RepositoryName};
 use braid_wire::GetRepository;
 use futures::{StreamExt, TryStreamExt};

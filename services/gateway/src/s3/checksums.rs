@@ -10,7 +10,7 @@ use std::ops::Range;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use braid_metadata::ObjectData;
-use braid_objects::protocol::Algorithm;
+use braid_s3_server::protocol::Algorithm;
 use futures::TryStreamExt;
 use s3s::dto::{Checksum, ChecksumAlgorithm, ChecksumType};
 use s3s::{S3Result, s3_error as refuse};

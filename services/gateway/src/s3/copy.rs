@@ -1,7 +1,7 @@
 //! Copying objects. Within a repository a copy shares the data of its source; between two, the data is copied.
 
 use braid_metadata::{CopyData, Service};
-use braid_objects::protocol::{ReadConditions, copied_output};
+use braid_s3_server::protocol::{ReadConditions, copied_output};
 use braid_types::{Code, Entry, Error};
 use braid_wire::{CopyObject, ObjectMetadata};
 use http::HeaderMap;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use braid_metadata::Service;
-use braid_objects::protocol::{WriteCondition, write_condition};
+use braid_s3_server::protocol::{WriteCondition, write_condition};
 use braid_types::{BranchName, Code, ObjectPath, RepositoryName};
 use braid_wire::{DeleteObject, DeleteObjects, GetRepository};
 use s3s::dto::{

@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 use axum::body::Body;
 use braid_metadata::Warnings;
 use braid_meters::Operations;
-use braid_objects::protocol::Front;
+use braid_s3_server::protocol::Front;
 use futures::future::BoxFuture;
 use http::header::HOST;
 use http::{HeaderMap, Request, Response};

@@ -7,7 +7,7 @@ use std::io;
 use std::sync::Arc;
 
 use braid_objects::Source;
-use braid_objects::protocol::{Algorithm, Expected};
+use braid_s3_server::protocol::{Algorithm, Expected};
 use bytes::Bytes;
 use futures::StreamExt;
 use http::{HeaderMap, StatusCode};

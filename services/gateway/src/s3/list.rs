@@ -1,7 +1,7 @@
 //! Listing, in both versions of the protocol: branches as the directories of a bucket, and paths below them.
 
 use braid_metadata::Service;
-use braid_objects::protocol::{Lines, ListEntry, Names, from_token, page_limit};
+use braid_s3_server::protocol::{ListEntry, ListingPage, Names, from_token, page_limit};
 use braid_types::{Code, PathPrefix, RefExpression, RepositoryName};
 use braid_wire::{GetRepository, ListItemView, ListObjects, ListPage};
 use futures::{StreamExt, TryStreamExt};
@@ -63,7 +63,12 @@ impl LakeS3 {
     }
 }
 
-async fn lines(service: &BoundService, query: Query, asked: Option<i32>, names: Names) -> S3Result<Lines> {
+async fn lines(
+    service: &BoundService,
+    query: Query,
+    asked: Option<i32>,
+    names: Names,
+) -> S3Result<ListingPage> {
     let repository = repository(&query.bucket)?;
     let address = list_address(&query.prefix)?;
     if asked == Some(0) {
@@ -71,7 +76,7 @@ async fn lines(service: &BoundService, query: Query, asked: Option<i32>, names: 
             .call(Service::get_repository, GetRepository { repository: repository.clone() })
             .await
             .map_err(|error| s3_error(&error))?;
-        return Ok(Lines::default());
+        return Ok(ListingPage::default());
     }
     match address {
         ListAddress::Refs(prefix) => branches(service, &repository, &prefix, &query, names).await,
@@ -83,7 +88,7 @@ async fn lines(service: &BoundService, query: Query, asked: Option<i32>, names: 
                 .call(Service::get_repository, GetRepository { repository })
                 .await
                 .map_err(|error| s3_error(&error))?;
-            Ok(Lines::default())
+            Ok(ListingPage::default())
         }
     }
 }
@@ -96,7 +101,7 @@ async fn branches(
     prefix: &str,
     query: &Query,
     names: Names,
-) -> S3Result<Lines> {
+) -> S3Result<ListingPage> {
     let after = query.after.clone().unwrap_or_default();
     let later = service.branches(repository, prefix).try_filter_map(|branch| {
         let name = format!("{}/", branch.name);
@@ -104,7 +109,7 @@ async fn branches(
     });
     let found: Vec<String> =
         later.take(query.limit + 1).try_collect().await.map_err(|error| s3_error(&error))?;
-    let mut lines = Lines::default();
+    let mut lines = ListingPage::default();
     if found.len() > query.limit {
         lines.next = found.get(query.limit - 1).cloned();
     }
@@ -126,12 +131,12 @@ async fn paths(
     prefix: PathPrefix,
     query: &Query,
     names: Names,
-) -> S3Result<Lines> {
+) -> S3Result<ListingPage> {
     let root = format!("{}/", reference.text());
     let after = match start(&root, query.after.as_deref())? {
         Start::Everywhere => None,
         Start::After(path) => Some(path),
-        Start::Nowhere => return Ok(Lines::default()),
+        Start::Nowhere => return Ok(ListingPage::default()),
     };
     let request = ListObjects {
         repository: repository.clone(),
@@ -145,16 +150,16 @@ async fn paths(
     let page = match service.for_listing().call(Service::list_objects_in_place, request).await {
         Ok(page) => page,
         // In S3, a prefix that matches nothing is an empty listing.
-        Err(error) if is_no_ref(error.code()) => return Ok(Lines::default()),
+        Err(error) if is_no_ref(error.code()) => return Ok(ListingPage::default()),
         Err(error) => return Err(s3_error(&error)),
     };
     listed(&page, &root, names)
 }
 
 /// Converts a page of the paths at a ref, whose keys begin with `root`.
-fn listed(page: &ListPage, root: &str, names: Names) -> S3Result<Lines> {
+fn listed(page: &ListPage, root: &str, names: Names) -> S3Result<ListingPage> {
     let next = page.next_after().map_err(|error| s3_error(&error))?.map(|last| [root, &last].concat());
-    let (mut lines, mut refusal) = (Lines { next, ..Lines::default() }, None);
+    let (mut lines, mut refusal) = (ListingPage { next, ..ListingPage::default() }, None);
     let visited = page.items.visit(0..page.items.count(), &mut |item| {
         let key = names.write([root, item.name()].concat());
         match item {

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use braid_objects::protocol::description;
+use braid_s3_server::protocol::description;
 use http::{HeaderMap, HeaderName, HeaderValue};
 use s3s::{S3Result, s3_error as refuse};
 

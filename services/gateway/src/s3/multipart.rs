@@ -1,7 +1,7 @@
 //! Multipart uploads: creating, completing and aborting.
 
 use braid_metadata::{Service, UploadedParts, WithChecksums};
-use braid_objects::protocol::{asked_parts, etag, write_condition, xml_text};
+use braid_s3_server::protocol::{asked_parts, etag, write_condition, xml_text};
 use braid_types::{IdentityHasher, RequestId};
 use braid_wire::{
     AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress,

@@ -1,7 +1,7 @@
 //! Parts of uploads: writing, copying, listing.
 
 use braid_metadata::{OpenMultipartUpload, Service, UploadedPart, UploadedParts, WithChecksums};
-use braid_objects::protocol::{
+use braid_s3_server::protocol::{
     Algorithm, ReadConditions, copied_part_output, copied_range, listed_part, page_limit, part_marker,
     part_number, part_output, parts_output,
 };

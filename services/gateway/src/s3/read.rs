@@ -2,7 +2,7 @@
 
 use braid_metadata::{ObjectData, Service};
 use braid_objects::ObjectError;
-use braid_objects::protocol::{
+use braid_s3_server::protocol::{
     ReadConditions, asked_range, content_range, etag, no_such_part, overridden, part_number, timestamp,
 };
 use braid_types::{RefExpression, RepositoryName};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_metadata::Service;
-use braid_objects::protocol::xml_text;
+use braid_s3_server::protocol::xml_text;
 use braid_types::AttributeEdit;
 use braid_wire::{ApplyStep, ApplyWithAttributes, EditAttributes};
 use http::{HeaderMap, HeaderValue};

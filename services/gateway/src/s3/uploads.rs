@@ -1,7 +1,7 @@
 //! Listing multipart uploads in progress.
 
 use braid_metadata::Service;
-use braid_objects::protocol::{Names, listed_upload, page_limit, uploads_output};
+use braid_s3_server::protocol::{Names, listed_upload, page_limit, uploads_output};
 use braid_types::{BranchName, Code, PathPrefix, RepositoryName};
 use braid_wire::{ListMultipartUploads, MultipartUpload as Found};
 use futures::TryStreamExt;

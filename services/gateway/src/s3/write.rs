@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_metadata::{BeginUpload, PendingUpload, Service, Staging};
-use braid_objects::protocol::{WriteCondition, etag, header_condition, put_output, write_condition};
+use braid_s3_server::protocol::{WriteCondition, etag, header_condition, put_output, write_condition};
 use braid_types::{BranchName, Code, Error, RefExpression};
 use braid_wire::{GetBranch, StatObject, UploadTarget};
 use http::HeaderMap;

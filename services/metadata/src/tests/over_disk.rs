@@ -1,7 +1,8 @@
 use std::sync::Arc;
 
 use braid_client::{Body, UploadOptions};
-use braid_objects::{InternalKey, LocalBuckets, LocalStore, StoreSet, s3_endpoint};
+use braid_objects::{InternalKey, LocalBuckets, LocalStore, StoreSet};
+use braid_s3_server::s3_endpoint;
 use braid_types::{Clock, ManualClock, SystemClock};
 use tokio::net::TcpListener;
 

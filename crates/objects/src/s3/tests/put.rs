@@ -121,7 +121,7 @@ async fn the_stores_clock_is_learnt_from_a_refusal() {
         async move { (if is_timely { StatusCode::OK } else { StatusCode::FORBIDDEN }, [("date", date)]) }
     };
     let served = serve_router(Router::new().fallback_service(any(respond))).await;
-    let store = served.over_s3();
+    let store = served.over_s3(clock());
     for requests in [2, 3] {
         store.put("key", Bytes::new(), PutOptions::if_absent()).await.unwrap();
         assert_eq!(*asked.lock(), requests);

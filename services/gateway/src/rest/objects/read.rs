@@ -4,7 +4,7 @@ use axum::body::Body;
 use axum::extract::Extension;
 use axum::response::{IntoResponse, Response};
 use braid_metadata::{ObjectData, Service};
-use braid_objects::protocol::{forbid_scripts, http_date, printable};
+use braid_s3_server::protocol::{forbid_scripts, http_date, printable};
 use braid_types::ObjectPath;
 use braid_wire::{GetDownloadUrl, Object, StatObject};
 use http::header::{

@@ -1,6 +1,6 @@
 //! The checksum of a multipart upload, from those of its parts, and its comparison with what the caller states.
 
-use braid_objects::protocol::Algorithm;
+use braid_s3_server::protocol::Algorithm;
 use s3s::dto::Checksum;
 use s3s::{S3Result, s3_error as refuse};
 

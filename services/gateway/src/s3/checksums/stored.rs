@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_objects::protocol::Algorithm;
+use braid_s3_server::protocol::Algorithm;
 use bytes::{Buf, BufMut, Bytes};
 use s3s::dto::Checksum;
 use s3s::{S3Result, s3_error as refuse};
