@@ -6,6 +6,7 @@ mod handlers;
 mod in_process;
 mod parse;
 mod render;
+mod router;
 mod serve;
 mod wrong_port;
 

@@ -1,259 +1,261 @@
 //! The methods of the contract. Each parses its request, calls the service's method of the same name, and
 //! renders the response.
 
-use std::sync::Arc;
-
-use braid_wire::proto::attribute_service_server::AttributeService;
-use braid_wire::proto::auth_service_server::AuthService;
-use braid_wire::proto::cluster_service_server::ClusterService;
-use braid_wire::proto::commit_service_server::CommitService;
-use braid_wire::proto::feed_service_server::FeedService;
-use braid_wire::proto::gc_service_server::GcService;
-use braid_wire::proto::history_service_server::HistoryService;
-use braid_wire::proto::import_service_server::ImportService;
-use braid_wire::proto::multipart_service_server::MultipartService;
-use braid_wire::proto::object_service_server::ObjectService;
-use braid_wire::proto::pull_request_service_server::PullRequestService;
-use braid_wire::proto::ref_service_server::RefService;
-use braid_wire::proto::repository_service_server::RepositoryService;
-use braid_wire::proto::search_service_server::SearchService;
-use braid_wire::proto::server_service_server::ServerService;
-use braid_wire::proto::settings_service_server::SettingsService;
-use braid_wire::{self as wire, proto, status_from_error};
-use tonic::{Request, Response};
+use braid_wire::{proto, rpc};
+use tonic::Response;
 
 use super::parse::{link_each, parse, write};
-use super::render::{
-    Answer, Answers, batches, batches_with_warning, empty, fitted, message, messages, with_warning,
-};
-use crate::caller::Caller;
+use super::render::{batches, batches_with_warning, empty, fitted, message, messages};
+use super::router::{Method, streaming, unary};
 use crate::service::Service;
 
-/// The gRPC services.
-pub(super) struct Handlers(pub(super) Arc<Service>);
-
-macro_rules! handlers {
-    (
-        $service:ident [$($stream:ident: $message:ty),* $(,)?]
-        $($method:ident($request:ident) -> $response:ty = $parse:ident, $render:expr;)*
-    ) => {
-        #[tonic::async_trait]
-        impl $service for Handlers {
-            $(type $stream = Answers<$message>;)*
-
-            $(async fn $method(&self, request: Request<proto::$request>) -> Answer<$response> {
-                let (caller, request) = $parse(request).map_err(|error| status_from_error(&error))?;
-                let result = self.0.$method(&caller, request).await;
-                let response = result.map_err(|error| status_from_error(&error))?;
-                let render: fn(&Caller, _) -> Answer<$response> = $render;
-                Ok(with_warning(&caller, render(&caller, response)?))
-            })*
-        }
-    };
+/// Returns the methods of all services.
+pub(super) fn methods() -> impl Iterator<Item = Method> {
+    let services = [
+        repository_service(),
+        ref_service(),
+        object_service(),
+        multipart_service(),
+        commit_service(),
+        history_service(),
+        search_service(),
+        attribute_service(),
+        feed_service(),
+        gc_service(),
+        import_service(),
+        pull_request_service(),
+        server_service(),
+        settings_service(),
+        auth_service(),
+        cluster_service(),
+    ];
+    services.into_iter().flatten()
 }
 
-handlers! { RepositoryService [
-        FsckStream: proto::FsckResponse,
-        MeasureRepositoryDataStream: proto::RepositoryDataResponse,
-        DeleteRepositoryDataStream: proto::RepositoryDataResponse,
-        DumpRefsStream: proto::DumpRefsResponse,
-        RestoreRefsStream: proto::RestoreRefsResponse,
+fn repository_service() -> Vec<Method> {
+    use rpc::repository_service::*;
+    vec![
+        unary(CREATE_REPOSITORY, write, Service::create_repository, message),
+        unary(GET_REPOSITORY, parse, Service::get_repository, message),
+        unary(LIST_REPOSITORIES, parse, Service::list_repositories, message),
+        unary(DELETE_REPOSITORY, write, Service::delete_repository, empty),
+        streaming(MEASURE_REPOSITORY_DATA, parse, Service::measure_repository_data, batches),
+        streaming(DELETE_REPOSITORY_DATA, write, Service::delete_repository_data, batches),
+        streaming(FSCK, parse, Service::fsck, batches),
+        streaming(DUMP_REFS, parse, Service::dump_refs, batches),
+        streaming(RESTORE_REFS, write, Service::restore_refs, batches_with_warning),
     ]
-    create_repository(CreateRepositoryRequest) -> proto::Repository = write, message;
-    get_repository(GetRepositoryRequest) -> proto::Repository = parse, message;
-    list_repositories(ListRepositoriesRequest) -> proto::ListRepositoriesResponse = parse, message;
-    delete_repository(DeleteRepositoryRequest) -> proto::DeleteRepositoryResponse = write, empty;
-    measure_repository_data(MeasureRepositoryDataRequest) -> Answers<proto::RepositoryDataResponse> =
-        parse, batches;
-    delete_repository_data(DeleteRepositoryDataRequest) -> Answers<proto::RepositoryDataResponse> =
-        write, batches;
-    fsck(FsckRequest) -> Answers<proto::FsckResponse> = parse, batches;
-    dump_refs(DumpRefsRequest) -> Answers<proto::DumpRefsResponse> = parse, batches;
-    restore_refs(RestoreRefsRequest) -> Answers<proto::RestoreRefsResponse> = write, batches_with_warning;
 }
 
-handlers! { RefService []
-    create_branch(CreateBranchRequest) -> proto::Branch = write, message;
-    get_branch(GetBranchRequest) -> proto::Branch = parse, message;
-    list_branches(ListBranchesRequest) -> proto::ListBranchesResponse = parse, message;
-    delete_branch(DeleteBranchRequest) -> proto::DeleteBranchResponse = write, empty;
-    reset_branch(ResetBranchRequest) -> proto::Branch = write, message;
-    hard_reset_branch(HardResetBranchRequest) -> proto::Branch = write, message;
-    create_tag(CreateTagRequest) -> proto::Tag = write, message;
-    get_tag(GetTagRequest) -> proto::Tag = parse, message;
-    list_tags(ListTagsRequest) -> proto::ListTagsResponse = parse, message;
-    delete_tag(DeleteTagRequest) -> proto::DeleteTagResponse = write, empty;
-    resolve_ref(ResolveRefRequest) -> proto::ResolvedRef = parse, message;
-    find_merge_base(FindMergeBaseRequest) -> proto::MergeBase = parse, message;
-}
-
-handlers! { ObjectService [
-        StreamObjectsStream: wire::ListBatch,
-        StreamDownloadsStream: proto::StreamDownloadsResponse,
-        StreamUsageStream: proto::StreamUsageResponse,
+fn ref_service() -> Vec<Method> {
+    use rpc::ref_service::*;
+    vec![
+        unary(CREATE_BRANCH, write, Service::create_branch, message),
+        unary(GET_BRANCH, parse, Service::get_branch, message),
+        unary(LIST_BRANCHES, parse, Service::list_branches, message),
+        unary(DELETE_BRANCH, write, Service::delete_branch, empty),
+        unary(RESET_BRANCH, write, Service::reset_branch, message),
+        unary(HARD_RESET_BRANCH, write, Service::hard_reset_branch, message),
+        unary(CREATE_TAG, write, Service::create_tag, message),
+        unary(GET_TAG, parse, Service::get_tag, message),
+        unary(LIST_TAGS, parse, Service::list_tags, message),
+        unary(DELETE_TAG, write, Service::delete_tag, empty),
+        unary(RESOLVE_REF, parse, Service::resolve_ref, message),
+        unary(FIND_MERGE_BASE, parse, Service::find_merge_base, message),
     ]
-    stat_object(StatObjectRequest) -> proto::Object = parse, message;
-    stat_objects(StatObjectsRequest) -> proto::StatObjectsResponse = parse, message;
-    list_objects(ListObjectsRequest) -> proto::ListObjectsResponse = parse, message;
-    stream_objects(StreamObjectsRequest) -> Answers<wire::ListBatch> = parse, messages;
-    get_usage(GetUsageRequest) -> proto::Usage = parse, message;
-    warm(WarmRequest) -> proto::WarmResponse = parse, message;
-    stream_usage(StreamUsageRequest) -> Answers<proto::StreamUsageResponse> = parse, batches;
-    create_upload(CreateUploadRequest) -> proto::Upload = parse, message;
-    create_uploads(CreateUploadsRequest) -> proto::CreateUploadsResponse =
-        parse, |caller, uploads| caller.check("uploads", message(caller, uploads)?);
-    link_upload(LinkUploadRequest) -> proto::Object = write, message;
-    link_uploads(LinkUploadsRequest) -> proto::LinkUploadsResponse = write, fitted;
-    link_each(LinkEachRequest) -> proto::LinkEachResponse = link_each, fitted;
-    link_object(LinkObjectRequest) -> proto::Object = write, message;
-    get_download_url(GetDownloadUrlRequest) -> proto::Download = parse, message;
-    stream_downloads(StreamDownloadsRequest) -> Answers<proto::StreamDownloadsResponse> = parse, batches;
-    delete_object(DeleteObjectRequest) -> proto::DeleteObjectResponse =
-        write, |_, existed| Ok(Response::new(proto::DeleteObjectResponse { existed }));
-    copy_object(CopyObjectRequest) -> proto::Object = write, message;
-    set_object_metadata(SetObjectMetadataRequest) -> proto::Object = write, message;
-    delete_objects(DeleteObjectsRequest) -> proto::DeleteObjectsResponse = write, message;
-    delete_prefix(DeletePrefixRequest) -> proto::DeletePrefixResponse =
-        write, |_, existed| Ok(Response::new(proto::DeletePrefixResponse { existed }));
-    move_object(MoveObjectRequest) -> proto::MoveObjectResponse = write, empty;
-    move_directory(MoveDirectoryRequest) -> proto::MoveDirectoryResponse = write, empty;
-    apply(ApplyRequest) -> proto::ApplyResponse = write, fitted;
 }
 
-handlers! { MultipartService []
-    create_multipart_upload(CreateMultipartUploadRequest) -> proto::MultipartUpload = parse, message;
-    get_multipart_upload(GetMultipartUploadRequest) -> proto::MultipartUpload = parse, message;
-    list_multipart_uploads(ListMultipartUploadsRequest) -> proto::ListMultipartUploadsResponse =
-        parse, message;
-    presign_parts(PresignPartsRequest) -> proto::PresignPartsResponse =
-        parse, |caller, parts| caller.check("parts", message(caller, parts)?);
-    list_parts(ListPartsRequest) -> proto::ListPartsResponse = parse, message;
-    complete_multipart_upload(CompleteMultipartUploadRequest) -> proto::Object = write, message;
-    abort_multipart_upload(AbortMultipartUploadRequest) -> proto::AbortMultipartUploadResponse = parse, empty;
-}
-
-handlers! { CommitService [
-        LogStream: proto::LogResponse,
-        DiffStream: proto::DiffResponse,
-        DiffBranchStream: proto::DiffResponse,
-        ListMergeConflictsStream: proto::ListMergeConflictsResponse,
-        ListConflictsStream: proto::ListMergeConflictsResponse,
+fn object_service() -> Vec<Method> {
+    use rpc::object_service::*;
+    vec![
+        unary(STAT_OBJECT, parse, Service::stat_object, message),
+        unary(STAT_OBJECTS, parse, Service::stat_objects, message),
+        unary(LIST_OBJECTS, parse, Service::list_objects, message),
+        streaming(STREAM_OBJECTS, parse, Service::stream_objects, messages),
+        unary(GET_USAGE, parse, Service::get_usage, message),
+        unary(WARM, parse, Service::warm, message),
+        streaming(STREAM_USAGE, parse, Service::stream_usage, batches),
+        unary(CREATE_UPLOAD, parse, Service::create_upload, message),
+        unary(CREATE_UPLOADS, parse, Service::create_uploads, |caller, uploads| {
+            caller.check("uploads", message(caller, uploads)?)
+        }),
+        unary(LINK_UPLOAD, write, Service::link_upload, message),
+        unary(LINK_UPLOADS, write, Service::link_uploads, fitted),
+        unary(LINK_EACH, link_each, Service::link_each, fitted),
+        unary(LINK_OBJECT, write, Service::link_object, message),
+        unary(GET_DOWNLOAD_URL, parse, Service::get_download_url, message),
+        streaming(STREAM_DOWNLOADS, parse, Service::stream_downloads, batches),
+        unary(DELETE_OBJECT, write, Service::delete_object, |_, existed| {
+            Ok(Response::new(proto::DeleteObjectResponse { existed }))
+        }),
+        unary(COPY_OBJECT, write, Service::copy_object, message),
+        unary(SET_OBJECT_METADATA, write, Service::set_object_metadata, message),
+        unary(DELETE_OBJECTS, write, Service::delete_objects, message),
+        unary(DELETE_PREFIX, write, Service::delete_prefix, |_, existed| {
+            Ok(Response::new(proto::DeletePrefixResponse { existed }))
+        }),
+        unary(MOVE_OBJECT, write, Service::move_object, empty),
+        unary(MOVE_DIRECTORY, write, Service::move_directory, empty),
+        unary(APPLY, write, Service::apply, fitted),
     ]
-    commit(CommitRequest) -> proto::Commit = write, message;
-    commit_paths(CommitPathsRequest) -> proto::Commit = write, message;
-    commit_tree(CommitTreeRequest) -> proto::Commit = write, message;
-    get_commit(GetCommitRequest) -> proto::Commit = parse, message;
-    get_durability(GetCommitRequest) -> proto::Durability =
-        parse, |_, durable| Ok(Response::new(proto::Durability { durable }));
-    log(LogRequest) -> Answers<proto::LogResponse> = parse, batches;
-    diff(DiffRequest) -> Answers<proto::DiffResponse> = parse, batches;
-    list_diff(ListDiffRequest) -> proto::ListDiffResponse = parse, message;
-    diff_branch(DiffBranchRequest) -> Answers<proto::DiffResponse> = parse, batches;
-    merge(MergeRequest) -> proto::Commit = write, message;
-    list_merge_conflicts(ListMergeConflictsRequest) -> Answers<proto::ListMergeConflictsResponse> =
-        parse, batches;
-    list_conflicts(ListConflictsRequest) -> Answers<proto::ListMergeConflictsResponse> = parse, batches;
-    revert(RevertRequest) -> proto::Commit = write, message;
-    cherry_pick(CherryPickRequest) -> proto::Commit = write, message;
-    commit_set(CommitSetRequest) -> proto::CommitSetResponse = write, fitted;
 }
 
-handlers! { HistoryService [
-        BlameStream: proto::BlameResponse,
-        ListCommitsContainingStream: proto::LogResponse,
-        PackStream: proto::PackResponse,
+fn multipart_service() -> Vec<Method> {
+    use rpc::multipart_service::*;
+    vec![
+        unary(CREATE_MULTIPART_UPLOAD, parse, Service::create_multipart_upload, message),
+        unary(GET_MULTIPART_UPLOAD, parse, Service::get_multipart_upload, message),
+        unary(LIST_MULTIPART_UPLOADS, parse, Service::list_multipart_uploads, message),
+        unary(PRESIGN_PARTS, parse, Service::presign_parts, |caller, parts| {
+            caller.check("parts", message(caller, parts)?)
+        }),
+        unary(LIST_PARTS, parse, Service::list_parts, message),
+        unary(COMPLETE_MULTIPART_UPLOAD, write, Service::complete_multipart_upload, message),
+        unary(ABORT_MULTIPART_UPLOAD, parse, Service::abort_multipart_upload, empty),
     ]
-    blame(BlameRequest) -> Answers<proto::BlameResponse> = parse, batches;
-    list_commits_containing(ListCommitsContainingRequest) -> Answers<proto::LogResponse> = parse, batches;
-    pack(PackRequest) -> Answers<proto::PackResponse> = parse, batches;
 }
 
-handlers! { SearchService []
-    search(SearchRequest) -> proto::SearchResults = parse, message;
-}
-
-handlers! { AttributeService []
-    apply_with_attributes(ApplyWithAttributesRequest) -> proto::ApplyResponse = write, fitted;
-    get_ref_attributes(GetRefAttributesRequest) -> proto::ObjectMetadata = parse, message;
-    edit_ref_attributes(EditRefAttributesRequest) -> proto::ObjectMetadata = write, message;
-}
-
-handlers! { FeedService [
-        WatchStream: proto::WatchResponse,
-        ListConsumersStream: proto::ListConsumersResponse,
-        ListWebhooksStream: proto::ListWebhooksResponse,
-        ReadDeadLettersStream: proto::ReadDeadLettersResponse,
+fn commit_service() -> Vec<Method> {
+    use rpc::commit_service::*;
+    vec![
+        unary(COMMIT, write, Service::commit, message),
+        unary(COMMIT_PATHS, write, Service::commit_paths, message),
+        unary(COMMIT_TREE, write, Service::commit_tree, message),
+        unary(GET_COMMIT, parse, Service::get_commit, message),
+        unary(GET_DURABILITY, parse, Service::get_durability, |_, durable| {
+            Ok(Response::new(proto::Durability { durable }))
+        }),
+        streaming(LOG, parse, Service::log, batches),
+        streaming(DIFF, parse, Service::diff, batches),
+        unary(LIST_DIFF, parse, Service::list_diff, message),
+        streaming(DIFF_BRANCH, parse, Service::diff_branch, batches),
+        unary(MERGE, write, Service::merge, message),
+        streaming(LIST_MERGE_CONFLICTS, parse, Service::list_merge_conflicts, batches),
+        streaming(LIST_CONFLICTS, parse, Service::list_conflicts, batches),
+        unary(REVERT, write, Service::revert, message),
+        unary(CHERRY_PICK, write, Service::cherry_pick, message),
+        unary(COMMIT_SET, write, Service::commit_set, fitted),
     ]
-    watch(WatchRequest) -> Answers<proto::WatchResponse> = parse, batches;
-    set_consumer(SetConsumerRequest) -> proto::SetConsumerResponse = write, empty;
-    delete_consumer(DeleteConsumerRequest) -> proto::DeleteConsumerResponse = write, empty;
-    list_consumers(ListConsumersRequest) -> Answers<proto::ListConsumersResponse> = parse, batches;
-    create_webhook(CreateWebhookRequest) -> proto::WebhookSecret = write, message;
-    get_webhook_secret(GetWebhookSecretRequest) -> proto::WebhookSecret = parse, message;
-    delete_webhook(DeleteWebhookRequest) -> proto::DeleteWebhookResponse = write, empty;
-    list_webhooks(ListWebhooksRequest) -> Answers<proto::ListWebhooksResponse> = parse, batches;
-    read_dead_letters(ReadDeadLettersRequest) -> Answers<proto::ReadDeadLettersResponse> = parse, batches;
 }
 
-handlers! { GcService [PlanGcStream: proto::PlanGcResponse]
-    plan_gc(PlanGcRequest) -> Answers<proto::PlanGcResponse> = parse, batches;
-    start_gc(StartGcRequest) -> proto::GcStatus = write, message;
-    get_gc_status(GetGcStatusRequest) -> proto::GcStatus = parse, message;
-    pause_gc(PauseGcRequest) -> proto::GcStatus = write, message;
-    undo_gc(UndoGcRequest) -> proto::RestoredCommits = parse, message;
-    export_gc_roots(ExportGcRootsRequest) -> proto::GcExport = parse, message;
+fn history_service() -> Vec<Method> {
+    use rpc::history_service::*;
+    vec![
+        streaming(BLAME, parse, Service::blame, batches),
+        streaming(LIST_COMMITS_CONTAINING, parse, Service::list_commits_containing, batches),
+        streaming(PACK, parse, Service::pack, batches),
+    ]
 }
 
-handlers! { ImportService []
-    start_import(StartImportRequest) -> proto::Import = write, message;
-    get_import(GetImportRequest) -> proto::Import = parse, message;
-    list_imports(ListImportsRequest) -> proto::ListImportsResponse = parse, message;
-    cancel_import(CancelImportRequest) -> proto::Import = write, message;
+fn search_service() -> Vec<Method> {
+    use rpc::search_service::*;
+    vec![unary(SEARCH, parse, Service::search, message)]
 }
 
-handlers! { PullRequestService []
-    create_pull_request(CreatePullRequestRequest) -> proto::PullRequest = write, message;
-    get_pull_request(GetPullRequestRequest) -> proto::PullRequest = parse, message;
-    list_pull_requests(ListPullRequestsRequest) -> proto::ListPullRequestsResponse = parse, message;
-    update_pull_request(UpdatePullRequestRequest) -> proto::PullRequest = write, message;
-    merge_pull_request(MergePullRequestRequest) -> proto::PullRequest = write, message;
+fn attribute_service() -> Vec<Method> {
+    use rpc::attribute_service::*;
+    vec![
+        unary(APPLY_WITH_ATTRIBUTES, write, Service::apply_with_attributes, fitted),
+        unary(GET_REF_ATTRIBUTES, parse, Service::get_ref_attributes, message),
+        unary(EDIT_REF_ATTRIBUTES, write, Service::edit_ref_attributes, message),
+    ]
 }
 
-handlers! { ServerService []
-    get_server_info(GetServerInfoRequest) -> proto::ServerInfo = parse, message;
-    who_am_i(WhoAmIRequest) -> proto::Identity = parse, message;
+fn feed_service() -> Vec<Method> {
+    use rpc::feed_service::*;
+    vec![
+        streaming(WATCH, parse, Service::watch, batches),
+        unary(SET_CONSUMER, write, Service::set_consumer, empty),
+        unary(DELETE_CONSUMER, write, Service::delete_consumer, empty),
+        streaming(LIST_CONSUMERS, parse, Service::list_consumers, batches),
+        unary(CREATE_WEBHOOK, write, Service::create_webhook, message),
+        unary(GET_WEBHOOK_SECRET, parse, Service::get_webhook_secret, message),
+        unary(DELETE_WEBHOOK, write, Service::delete_webhook, empty),
+        streaming(LIST_WEBHOOKS, parse, Service::list_webhooks, batches),
+        streaming(READ_DEAD_LETTERS, parse, Service::read_dead_letters, batches),
+    ]
 }
 
-handlers! { SettingsService []
-    set_read_only(SetReadOnlyRequest) -> proto::Repository = write, message;
-    set_default_branch(SetDefaultBranchRequest) -> proto::Repository = write, message;
-    get_repository_metadata(GetRepositoryMetadataRequest) -> proto::RepositoryMetadata = parse, message;
-    update_repository_metadata(UpdateRepositoryMetadataRequest) -> proto::RepositoryMetadata = write, message;
-    get_branch_protection(GetBranchProtectionRequest) -> proto::BranchProtection = parse, message;
-    set_branch_protection(SetBranchProtectionRequest) -> proto::BranchProtection = write, message;
-    get_retention(GetRetentionRequest) -> proto::Retention = parse, message;
-    set_retention(SetRetentionRequest) -> proto::Retention = write, message;
-    delete_retention(DeleteRetentionRequest) -> proto::DeleteRetentionResponse = write, empty;
-    get_options(GetOptionsRequest) -> proto::RepositoryOptions = parse, message;
-    update_options(UpdateOptionsRequest) -> proto::RepositoryOptions = write, message;
+fn gc_service() -> Vec<Method> {
+    use rpc::gc_service::*;
+    vec![
+        streaming(PLAN_GC, parse, Service::plan_gc, batches),
+        unary(START_GC, write, Service::start_gc, message),
+        unary(GET_GC_STATUS, parse, Service::get_gc_status, message),
+        unary(PAUSE_GC, write, Service::pause_gc, message),
+        unary(UNDO_GC, parse, Service::undo_gc, message),
+        unary(EXPORT_GC_ROOTS, parse, Service::export_gc_roots, message),
+    ]
 }
 
-handlers! { AuthService []
-    create_user(CreateUserRequest) -> proto::User = parse, message;
-    get_user(GetUserRequest) -> proto::User = parse, message;
-    list_users(ListUsersRequest) -> proto::ListUsersResponse = parse, message;
-    delete_user(DeleteUserRequest) -> proto::DeleteUserResponse = parse, empty;
-    create_access_key(CreateAccessKeyRequest) -> proto::NewAccessKey = parse, message;
-    get_access_key(GetAccessKeyRequest) -> proto::AccessKey = parse, message;
-    list_access_keys(ListAccessKeysRequest) -> proto::ListAccessKeysResponse = parse, message;
-    delete_access_key(DeleteAccessKeyRequest) -> proto::DeleteAccessKeyResponse = parse, empty;
+fn import_service() -> Vec<Method> {
+    use rpc::import_service::*;
+    vec![
+        unary(START_IMPORT, write, Service::start_import, message),
+        unary(GET_IMPORT, parse, Service::get_import, message),
+        unary(LIST_IMPORTS, parse, Service::list_imports, message),
+        unary(CANCEL_IMPORT, write, Service::cancel_import, message),
+    ]
 }
 
-handlers! { ClusterService []
-    list_workers(ListWorkersRequest) -> proto::ListWorkersResponse = parse, message;
-    set_worker_draining(SetWorkerDrainingRequest) -> proto::SetWorkerDrainingResponse = parse, empty;
-    list_coordinators(ListCoordinatorsRequest) -> proto::ListCoordinatorsResponse = parse, message;
-    add_coordinator(AddCoordinatorRequest) -> proto::AddCoordinatorResponse = parse, empty;
-    remove_coordinator(RemoveCoordinatorRequest) -> proto::RemoveCoordinatorResponse = parse, empty;
-    transfer_leadership(TransferLeadershipRequest) -> proto::TransferLeadershipResponse = parse, empty;
+fn pull_request_service() -> Vec<Method> {
+    use rpc::pull_request_service::*;
+    vec![
+        unary(CREATE_PULL_REQUEST, write, Service::create_pull_request, message),
+        unary(GET_PULL_REQUEST, parse, Service::get_pull_request, message),
+        unary(LIST_PULL_REQUESTS, parse, Service::list_pull_requests, message),
+        unary(UPDATE_PULL_REQUEST, write, Service::update_pull_request, message),
+        unary(MERGE_PULL_REQUEST, write, Service::merge_pull_request, message),
+    ]
+}
+
+fn server_service() -> Vec<Method> {
+    use rpc::server_service::*;
+    vec![
+        unary(GET_SERVER_INFO, parse, Service::get_server_info, message),
+        unary(WHO_AM_I, parse, Service::who_am_i, message),
+    ]
+}
+
+fn settings_service() -> Vec<Method> {
+    use rpc::settings_service::*;
+    vec![
+        unary(SET_READ_ONLY, write, Service::set_read_only, message),
+        unary(SET_DEFAULT_BRANCH, write, Service::set_default_branch, message),
+        unary(GET_REPOSITORY_METADATA, parse, Service::get_repository_metadata, message),
+        unary(UPDATE_REPOSITORY_METADATA, write, Service::update_repository_metadata, message),
+        unary(GET_BRANCH_PROTECTION, parse, Service::get_branch_protection, message),
+        unary(SET_BRANCH_PROTECTION, write, Service::set_branch_protection, message),
+        unary(GET_RETENTION, parse, Service::get_retention, message),
+        unary(SET_RETENTION, write, Service::set_retention, message),
+        unary(DELETE_RETENTION, write, Service::delete_retention, empty),
+        unary(GET_OPTIONS, parse, Service::get_options, message),
+        unary(UPDATE_OPTIONS, write, Service::update_options, message),
+    ]
+}
+
+fn auth_service() -> Vec<Method> {
+    use rpc::auth_service::*;
+    vec![
+        unary(CREATE_USER, parse, Service::create_user, message),
+        unary(GET_USER, parse, Service::get_user, message),
+        unary(LIST_USERS, parse, Service::list_users, message),
+        unary(DELETE_USER, parse, Service::delete_user, empty),
+        unary(CREATE_ACCESS_KEY, parse, Service::create_access_key, message),
+        unary(GET_ACCESS_KEY, parse, Service::get_access_key, message),
+        unary(LIST_ACCESS_KEYS, parse, Service::list_access_keys, message),
+        unary(DELETE_ACCESS_KEY, parse, Service::delete_access_key, empty),
+    ]
+}
+
+fn cluster_service() -> Vec<Method> {
+    use rpc::cluster_service::*;
+    vec![
+        unary(LIST_WORKERS, parse, Service::list_workers, message),
+        unary(SET_WORKER_DRAINING, parse, Service::set_worker_draining, empty),
+        unary(LIST_COORDINATORS, parse, Service::list_coordinators, message),
+        unary(ADD_COORDINATOR, parse, Service::add_coordinator, empty),
+        unary(REMOVE_COORDINATOR, parse, Service::remove_coordinator, empty),
+        unary(TRANSFER_LEADERSHIP, parse, Service::transfer_leadership, empty),
+    ]
 }

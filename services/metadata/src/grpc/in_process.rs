@@ -10,20 +10,21 @@ use braid_wire::status_from_error;
 use futures::future::BoxFuture;
 use http::{Request, Response};
 use tonic::body::Body;
-use tonic::service::Routes;
 use tower::Service;
+
+use super::router::Router;
 
 /// The services of a [`Metadata`](crate::Metadata). The caller authenticates the user and must put the
 /// [`Principal`] in the request's extensions. Requests from the network have only the extensions that a
 /// server in this process added.
 #[derive(Debug, Clone)]
 pub struct InProcess {
-    routes: Routes,
+    router: Router,
 }
 
 impl InProcess {
-    pub(crate) fn new(routes: Routes) -> Self {
-        Self { routes: routes.prepare() }
+    pub(super) fn new(router: Router) -> Self {
+        Self { router }
     }
 }
 
@@ -33,7 +34,7 @@ impl Service<Request<Body>> for InProcess {
     type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        Service::<Request<Body>>::poll_ready(&mut self.routes, context)
+        self.router.poll_ready(context)
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
@@ -42,6 +43,6 @@ impl Service<Request<Body>> for InProcess {
             let error = Error::new(Code::Unauthenticated, "principal", message);
             return Box::pin(ready(Ok(status_from_error(&error).into_http())));
         }
-        Box::pin(self.routes.call(request))
+        self.router.call(request)
     }
 }

@@ -6,26 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
-use braid_wire::proto::attribute_service_server::AttributeServiceServer;
-use braid_wire::proto::auth_service_server::AuthServiceServer;
-use braid_wire::proto::cluster_service_server::ClusterServiceServer;
-use braid_wire::proto::commit_service_server::CommitServiceServer;
-use braid_wire::proto::feed_service_server::FeedServiceServer;
-use braid_wire::proto::gc_service_server::GcServiceServer;
-use braid_wire::proto::history_service_server::HistoryServiceServer;
-use braid_wire::proto::import_service_server::ImportServiceServer;
-use braid_wire::proto::multipart_service_server::MultipartServiceServer;
-use braid_wire::proto::object_service_server::ObjectServiceServer;
-use braid_wire::proto::pull_request_service_server::PullRequestServiceServer;
-use braid_wire::proto::ref_service_server::RefServiceServer;
-use braid_wire::proto::repository_service_server::RepositoryServiceServer;
-use braid_wire::proto::search_service_server::SearchServiceServer;
-use braid_wire::proto::server_service_server::ServerServiceServer;
-use braid_wire::proto::settings_service_server::SettingsServiceServer;
-use braid_wire::proto::{MAX_HEADER_BYTES, MAX_MESSAGE_BYTES, public_descriptors};
+use braid_wire::proto::{MAX_HEADER_BYTES, public_descriptors};
+use futures::future::BoxFuture;
 use tokio::net::TcpListener;
-use tonic::server::NamedService;
-use tonic::service::{Routes, RoutesBuilder};
+use tonic::service::Routes;
 use tonic::transport::server::TcpIncoming;
 use tonic::transport::{self, Server, ServerTlsConfig};
 use tonic_health::ServingStatus;
@@ -33,8 +17,9 @@ use tonic_health::server::HealthReporter;
 use tower::layer::util::{Identity, Stack};
 
 use super::authentication::AuthenticationLayer;
-use super::handlers::Handlers;
+use super::handlers::methods;
 use super::in_process::InProcess;
+use super::router::Router;
 use crate::background;
 use crate::metadata::Metadata;
 use crate::service::call::Shutdown;
@@ -51,6 +36,9 @@ const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Middleware in front of the services. Calls are counted before authentication.
 type Layers = Stack<AuthenticationLayer, Stack<GrpcCalls, Identity>>;
+
+/// Completes when the server is to shut down.
+type Signal<'a> = BoxFuture<'a, ()>;
 
 /// An error that ended serving.
 #[derive(Debug, thiserror::Error)]
@@ -72,16 +60,28 @@ impl Metadata {
     ///
     /// # Errors
     /// [`ServeError::Transport`] immediately if the TLS identity is invalid.
-    pub async fn serve(
+    pub fn serve<'a>(
         self,
         listener: TcpListener,
-        shutdown: impl Future<Output = ()> + Send,
-    ) -> Result<(), ServeError> {
+        shutdown: impl Future<Output = ()> + Send + 'a,
+    ) -> BoxFuture<'a, Result<(), ServeError>> {
+        self.serve_boxed(listener, Box::pin(shutdown))
+    }
+
+    fn serve_boxed(
+        self,
+        listener: TcpListener,
+        shutdown: Signal<'_>,
+    ) -> BoxFuture<'_, Result<(), ServeError>> {
+        Box::pin(self.serve_until(listener, shutdown))
+    }
+
+    async fn serve_until(self, listener: TcpListener, shutdown: Signal<'_>) -> Result<(), ServeError> {
         let calls = self.service.shutdown.clone();
         // Stop all work when this future ends or is dropped.
         let _on_any_end = calls.draining.clone().drop_guard();
-        let (health, routes) = self.routes().await?;
-        let server = self.server()?.add_routes(routes);
+        let (health, router) = self.router().await?;
+        let server = self.server()?;
         let background = background::start(&self.service, &calls.draining);
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
         let begin_draining = async {
@@ -90,7 +90,7 @@ impl Metadata {
             health.set_service_status("", ServingStatus::NotServing).await;
             calls.draining.cancel();
         };
-        let serving = server.serve_with_incoming_shutdown(incoming, begin_draining);
+        let serving = server.serve_with_incoming_shutdown(router, incoming, begin_draining);
         let ended = drained(serving, &calls, self.service.settings.drain).await;
         calls.draining.cancel();
         background.ended().await;
@@ -99,7 +99,7 @@ impl Metadata {
 
     /// Returns the gRPC services without a server or authentication, for tests and benchmarks.
     pub fn in_process(&self) -> InProcess {
-        InProcess::new(self.services().routes())
+        InProcess::new(Router::new(self.service(), methods(), Routes::default()))
     }
 
     /// Runs the background tasks of a node until `shutdown` completes, then ends calls as [`Metadata::serve`]
@@ -130,7 +130,7 @@ impl Metadata {
         Ok(counted.layer(AuthenticationLayer::new(Arc::clone(&self.keys))))
     }
 
-    async fn routes(&self) -> Result<(HealthReporter, Routes), ServeError> {
+    async fn router(&self) -> Result<(HealthReporter, Router), ServeError> {
         let (health, health_service) = tonic_health::server::health_reporter();
         let descriptors = public_descriptors();
         let reflection = || {
@@ -138,55 +138,15 @@ impl Metadata {
                 .register_encoded_file_descriptor_set(&descriptors)
                 .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         };
-        for name in SERVICES {
+        // Python's library knows only the older version.
+        let reflection = Routes::new(reflection().build_v1()?).add_service(reflection().build_v1alpha()?);
+        let router = Router::new(self.service(), methods(), reflection.add_service(health_service));
+        for name in router.services() {
             health.set_service_status(name, ServingStatus::Serving).await;
         }
-        let mut routes = self.services();
-        routes.add_service(health_service);
-        // Python's library knows only the older version.
-        routes.add_service(reflection().build_v1()?).add_service(reflection().build_v1alpha()?);
-        Ok((health, routes.routes()))
+        Ok((health, router))
     }
 }
-
-/// The handlers of the contract's services, and their names.
-macro_rules! services {
-    ($($server:ident),*) => {
-        const SERVICES: &[&str] = &[$(<$server<Handlers> as NamedService>::NAME,)*];
-
-        impl Metadata {
-            fn services(&self) -> RoutesBuilder {
-                let mut routes = RoutesBuilder::default();
-                $(
-                    let service = $server::new(Handlers(self.service()))
-                        .max_decoding_message_size(MAX_MESSAGE_BYTES)
-                        .max_encoding_message_size(MAX_MESSAGE_BYTES);
-                    routes.add_service(service);
-                )*
-                routes
-            }
-        }
-    };
-}
-
-services!(
-    RepositoryServiceServer,
-    RefServiceServer,
-    ObjectServiceServer,
-    MultipartServiceServer,
-    CommitServiceServer,
-    HistoryServiceServer,
-    SearchServiceServer,
-    AttributeServiceServer,
-    FeedServiceServer,
-    GcServiceServer,
-    ImportServiceServer,
-    PullRequestServiceServer,
-    ServerServiceServer,
-    SettingsServiceServer,
-    AuthServiceServer,
-    ClusterServiceServer
-);
 
 /// Waits for `serving` to end, at most `drain` after draining began.
 async fn drained(

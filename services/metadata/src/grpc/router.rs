@@ -1,0 +1,196 @@
+//! Routing of calls to their methods.
+//!
+//! All methods pass the gRPC library with the same two types of message. Its generated servers would compile it once
+//! for each method.
+
+use std::collections::{BTreeSet, HashMap};
+use std::convert::Infallible;
+use std::fmt;
+use std::future::ready;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use braid_types::Error;
+use braid_wire::proto::MAX_MESSAGE_BYTES;
+use braid_wire::{rpc, status_from_error};
+use bytes::{Buf, Bytes};
+use futures::future::BoxFuture;
+use futures::{StreamExt, TryStreamExt, stream};
+use prost::Message;
+use tonic::body::Body;
+use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::server::Grpc;
+use tonic::service::Routes;
+use tonic::{Request, Status};
+
+use super::render::{Answer, Answers, with_warning};
+use crate::caller::Caller;
+use crate::service::{Reply, Service};
+
+/// A method of the contract.
+pub(super) struct Method {
+    path: &'static str,
+    handler: Handler,
+}
+
+/// Handles a call. On the wire, one response is a stream of one message.
+type Handler =
+    Arc<dyn Fn(Arc<Service>, Request<Bytes>) -> BoxFuture<'static, Answer<Outgoing>> + Send + Sync>;
+type Outgoing = Answers<Box<dyn Encode>>;
+
+type Parse<M, R> = fn(Request<M>) -> Result<(Caller, R), Error>;
+type Call<R, T> = for<'a> fn(&'a Service, &'a Caller, R) -> Reply<'a, T>;
+type Render<T, A> = fn(&Caller, T) -> Answer<A>;
+
+/// Defines a method with one response.
+#[expect(clippy::needless_pass_by_value, reason = "methods are constants")]
+pub(super) fn unary<M: Message + Default + 'static, R: Send + 'static, T: 'static, A: Message + 'static>(
+    method: rpc::Unary<M, A>,
+    parse: Parse<M, R>,
+    call: Call<R, T>,
+    render: Render<T, A>,
+) -> Method {
+    Method::new(method.path, parse, call, render, |message| one(Box::new(message)))
+}
+
+/// Defines a method that streams its responses.
+pub(super) fn streaming<
+    M: Message + Default + 'static,
+    R: Send + 'static,
+    T: 'static,
+    A: Message + 'static,
+>(
+    method: rpc::Streaming<M, A>,
+    parse: Parse<M, R>,
+    call: Call<R, T>,
+    render: Render<T, Answers<A>>,
+) -> Method {
+    Method::new(method.path, parse, call, render, |all| all.map_ok(|message| Box::new(message) as _).boxed())
+}
+
+fn one(message: Box<dyn Encode>) -> Outgoing {
+    stream::once(ready(Ok(message))).boxed()
+}
+
+impl Method {
+    fn new<M: Message + Default + 'static, R: Send + 'static, T: 'static, A: 'static>(
+        path: &'static str,
+        parse: Parse<M, R>,
+        call: Call<R, T>,
+        render: Render<T, A>,
+        send: fn(A) -> Outgoing,
+    ) -> Self {
+        let handler = move |service: Arc<Service>, request| -> BoxFuture<'static, _> {
+            Box::pin(async move {
+                let (caller, request) = parse(decode(request)?).map_err(|error| status_from_error(&error))?;
+                let response = call(&service, &caller, request).await;
+                let response = render(&caller, response.map_err(|error| status_from_error(&error))?)?;
+                Ok(with_warning(&caller, response.map(send)))
+            })
+        };
+        Self { path, handler: Arc::new(handler) }
+    }
+}
+
+fn decode<M: Message + Default>(request: Request<Bytes>) -> Result<Request<M>, Status> {
+    let (metadata, extensions, message) = request.into_parts();
+    // gRPC prescribes this status for a message that cannot be parsed.
+    let message = M::decode(message).map_err(|error| Status::internal(error.to_string()))?;
+    Ok(Request::from_parts(metadata, extensions, message))
+}
+
+/// Passes each call to its method.
+#[derive(Clone)]
+pub(super) struct Router {
+    service: Arc<Service>,
+    methods: Arc<HashMap<&'static str, Handler>>,
+    /// They get all other calls, and refuse the unknown ones.
+    others: Routes,
+}
+
+impl Router {
+    pub(super) fn new(service: Arc<Service>, methods: impl Iterator<Item = Method>, others: Routes) -> Self {
+        let methods = Arc::new(methods.map(|method| (method.path, method.handler)).collect());
+        Self { service, methods, others: others.prepare() }
+    }
+
+    /// Returns the names of the methods' services.
+    pub(super) fn services(&self) -> BTreeSet<&'static str> {
+        self.methods.keys().filter_map(|path| path.split('/').nth(1)).collect()
+    }
+}
+
+impl fmt::Debug for Router {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Router").finish_non_exhaustive()
+    }
+}
+
+impl tower::Service<http::Request<Body>> for Router {
+    type Response = http::Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
+
+    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+        let Some(handler) = self.methods.get(request.uri().path()).cloned() else {
+            return Box::pin(self.others.call(request));
+        };
+        let service = Arc::clone(&self.service);
+        let method = tower::service_fn(move |request| handler(Arc::clone(&service), request));
+        let limit = Some(MAX_MESSAGE_BYTES);
+        let mut grpc = Grpc::new(AnyMessage).apply_max_message_size_config(limit, limit);
+        Box::pin(async move { Ok(grpc.server_streaming(method, request).await) })
+    }
+}
+
+/// A message of any type.
+trait Encode: Send {
+    fn encode_to(&self, buffer: &mut EncodeBuf<'_>);
+}
+
+impl<M: Message> Encode for M {
+    fn encode_to(&self, buffer: &mut EncodeBuf<'_>) {
+        self.encode(buffer).expect("a growing buffer has room");
+    }
+}
+
+/// Leaves requests encoded, and encodes any response.
+struct AnyMessage;
+
+impl Codec for AnyMessage {
+    type Encode = Box<dyn Encode>;
+    type Decode = Bytes;
+    type Encoder = Self;
+    type Decoder = Self;
+
+    fn encoder(&mut self) -> Self {
+        Self
+    }
+
+    fn decoder(&mut self) -> Self {
+        Self
+    }
+}
+
+impl Encoder for AnyMessage {
+    type Item = Box<dyn Encode>;
+    type Error = Status;
+
+    fn encode(&mut self, message: Self::Item, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
+        message.encode_to(buffer);
+        Ok(())
+    }
+}
+
+impl Decoder for AnyMessage {
+    type Item = Bytes;
+    type Error = Status;
+
+    fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {
+        Ok(Some(buffer.copy_to_bytes(buffer.remaining())))
+    }
+}
