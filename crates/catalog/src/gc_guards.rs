@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use braid_gc::Address;
 use braid_kv::Transaction;
 use braid_tree::{FileId, TreeError, TreeId, open_tree};
-use braid_types::{Code, CommitId, Error, MetarangeId, Result, Time};
+use braid_types::{Code, CommitId, Error, MetarangeId, Reason, Result, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, future, stream};
 
@@ -102,7 +102,7 @@ pub(crate) fn deleting(repository: &str) -> Error {
     let message = format!(
         "garbage collection is deleting in repository '{repository}': wait for it, or run `braid gc pause {repository}`"
     );
-    Error::new(Code::Busy, repository, message)
+    Error::new(Code::Busy, repository, message).with_reason(Reason::CollectionRunning)
 }
 
 /// Whether trees that were written can be published.

@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use braid_client::TransferError;
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Reason};
 use serde::Serialize;
 
 use crate::exit::Exit;
@@ -93,6 +93,7 @@ impl Failure {
         let service = if let Self::Service(error) = self { Some(error) } else { None };
         let facts = Facts {
             code: self.code(),
+            reason: service.and_then(Error::reason).map(Reason::name),
             subject: service.map(Error::subject).unwrap_or_default(),
             message: &self.to_string(),
             retryable: service.is_some_and(Error::is_retryable),
@@ -124,6 +125,8 @@ struct Document<'a> {
 #[derive(Serialize)]
 struct Facts<'a> {
     code: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'a str>,
     subject: &'a str,
     message: &'a str,
     retryable: bool,
@@ -145,6 +148,8 @@ mod tests {
             "retryable": true, "may_have_happened": true,
         }});
         assert_eq!(document, expected);
+        let full = Failure::from(Error::new(Code::Busy, "", "").with_reason(Reason::QueueFull));
+        assert!(full.to_json().contains(r#""code":"busy","reason":"queue_full""#));
         let declined: serde_json::Value = serde_json::from_str(&Failure::Declined.to_json()).unwrap();
         assert_eq!(declined["error"]["code"], "declined");
         assert_eq!(declined["error"]["may_have_happened"], false);

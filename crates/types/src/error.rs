@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use crate::Reason;
+
 /// Result with Braid's error.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -15,6 +17,7 @@ pub struct Error(Box<Facts>);
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Facts {
     code: Code,
+    reason: Option<Reason>,
     subject: String,
     message: String,
     may_have_happened: bool,
@@ -25,7 +28,14 @@ impl Error {
     /// otherwise, the operation had no effect.
     pub fn new(code: Code, subject: impl Into<String>, message: impl Into<String>) -> Self {
         let may_have_happened = code == Code::OutcomeUnknown;
-        Self(Box::new(Facts { code, subject: subject.into(), message: message.into(), may_have_happened }))
+        let (subject, message) = (subject.into(), message.into());
+        Self(Box::new(Facts { code, reason: None, subject, message, may_have_happened }))
+    }
+
+    /// Says which of its code's causes the error has.
+    pub fn with_reason(mut self, reason: Reason) -> Self {
+        self.0.reason = Some(reason);
+        self
     }
 
     /// Marks the error as that of a write whose outcome is unknown.
@@ -37,6 +47,11 @@ impl Error {
     /// Returns the error code.
     pub fn code(&self) -> Code {
         self.0.code
+    }
+
+    /// Returns the cause, if one is known that is finer than the code.
+    pub fn reason(&self) -> Option<Reason> {
+        self.0.reason
     }
 
     /// Returns the rejected name, path or id.

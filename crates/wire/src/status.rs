@@ -3,7 +3,7 @@
 //! A status that Braid sends carries a `google.rpc.Status` in `grpc-status-details-bin`, with one
 //! [`ErrorDetail`] in it. A status without one comes from an intermediary or from the local transport.
 
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Reason};
 use prost::Message;
 use tonic::Status;
 
@@ -63,13 +63,17 @@ pub(crate) fn detail_of(error: &Error) -> ErrorDetail {
         message: error.message().to_owned(),
         retryable: error.is_retryable(),
         may_have_happened: error.may_have_happened(),
+        reason: error.reason().map(Reason::name).unwrap_or_default().to_owned(),
     }
 }
 
 /// Returns the error that came with `status`.
 pub(crate) fn error_from_detail(status: tonic::Code, detail: ErrorDetail) -> Error {
     let code = Code::from_name(&detail.code).unwrap_or_else(|| unknown_code(status, detail.retryable));
-    let error = Error::new(code, detail.subject, detail.message);
+    let mut error = Error::new(code, detail.subject, detail.message);
+    if let Some(reason) = Reason::from_name(&detail.reason) {
+        error = error.with_reason(reason);
+    }
     if detail.may_have_happened { error.that_may_have_happened() } else { error }
 }
 

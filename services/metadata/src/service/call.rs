@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_catalog::RequestContext;
-use braid_types::{Code, Error, RequestId};
+use braid_types::{Code, Error, Reason, RequestId};
 use braid_wire::{Call as Effect, Retries, RetryPolicy};
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
@@ -210,7 +210,8 @@ impl Service {
             return Ok(());
         };
         let message = format!("user '{}' lacks the permission {missing}", principal.user);
-        Err(Error::new(Code::PermissionDenied, missing.action.name(), message))
+        Err(Error::new(Code::PermissionDenied, missing.action.name(), message)
+            .with_reason(Reason::MissingPermission))
     }
 
     /// Runs a request in its span. It is not generic over requests, so it is compiled only once for each type of

@@ -32,6 +32,14 @@ fn the_page_has_every_error_code_with_its_status() {
     }
 }
 
+#[test]
+fn the_page_has_every_reason() {
+    let page = page();
+    for reason in braid_types::Reason::ALL {
+        assert!(page.contains(&format!("`{reason}`")), "grpc.md lacks {reason}");
+    }
+}
+
 /// The example runs in a shell, with a `grpcurl` that prints its arguments. The call is then made with them.
 #[tokio::test]
 async fn the_example_logs_in_and_lists_objects() {

@@ -95,5 +95,6 @@ async fn a_refusal_names_the_missing_permission_and_changes_nothing() {
     }
     let error = client.delete_objects(&lake(), &main_branch(), vec![path("a"), path("b")]).await.unwrap_err();
     assert_eq!(error.message(), "user 'ada' lacks the permission fs:DeleteObject on 'lake/main/b'");
+    assert_eq!(error.reason(), Some(braid_types::Reason::MissingPermission));
     assert!(client.delete_object(&lake(), &main_branch(), &path("a")).await.unwrap());
 }

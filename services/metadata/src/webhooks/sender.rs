@@ -7,7 +7,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use braid_auth::DerivedKeys;
 use braid_catalog::WebhookHandle;
-use braid_types::{Clock, Code, Error, limits};
+use braid_types::{Clock, Code, Error, Reason, limits};
 use braid_wire::WebhookSecret;
 use hmac::Mac;
 use reqwest::header::RETRY_AFTER;
@@ -79,7 +79,8 @@ impl WebhookSender {
             Code::PermissionDenied,
             host,
             format!("this server sends no webhooks to '{host}': start it with --webhook-hosts {host}"),
-        ))
+        )
+        .with_reason(Reason::HostNotAllowed))
     }
 
     pub(crate) fn secret(&self, webhook: &str) -> WebhookSecret {

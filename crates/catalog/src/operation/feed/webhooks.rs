@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use braid_kv::{ScanOptions, Transaction};
 use braid_types::{
-    Code, ConsumerName, DeadLetter, Error, IdentityHasher, Position, RepositoryName, Result, Time, WatchFrom,
-    Webhook, WebhookStatus, limits,
+    Code, ConsumerName, DeadLetter, Error, IdentityHasher, Position, Reason, RepositoryName, Result, Time,
+    WatchFrom, Webhook, WebhookStatus, limits,
 };
 use bytes::Bytes;
 
@@ -72,18 +72,18 @@ impl Context {
             txn.lock(crate::record::repository::key(&repository.name));
             let others =
                 scan_all(&txn, webhook::range(Some(&repository.id)), |key, _| Ok(key.clone())).await?;
-            let refuse = |code, has: String| {
-                Err(Error::new(
-                    code,
-                    name.as_str(),
-                    format!("repository '{}' already has {has}", repository.name),
-                ))
+            let refusal = |code, has: String| {
+                Error::new(code, name.as_str(), format!("repository '{}' already has {has}", repository.name))
             };
             if others.contains(&key) {
-                return refuse(Code::PreconditionFailed, format!("a webhook '{name}'"));
+                return Err(refusal(Code::PreconditionFailed, format!("a webhook '{name}'"))
+                    .with_reason(Reason::WebhookExists));
             }
             if others.len() >= limits::WEBHOOKS {
-                return refuse(Code::LimitExceeded, format!("the limit of {} webhooks", limits::WEBHOOKS));
+                return Err(refusal(
+                    Code::LimitExceeded,
+                    format!("the limit of {} webhooks", limits::WEBHOOKS),
+                ));
             }
             txn.put(key, record.to_row());
             request.record(self, &mut *txn, Answer::Done);

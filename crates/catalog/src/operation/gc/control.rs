@@ -1,7 +1,7 @@
 //! Starting, watching, pausing and undoing collections.
 
 use braid_types::{
-    Code, Error, Garbage, GcOptions, GcState, GcStatus, IdentityHasher, RepositoryName, Result, Time,
+    Code, Error, Garbage, GcOptions, GcState, GcStatus, IdentityHasher, Reason, RepositoryName, Result, Time,
 };
 use bytes::Bytes;
 
@@ -158,5 +158,5 @@ fn running(name: &RepositoryName) -> Error {
     let message = format!(
         "a garbage collection is running in repository '{name}': see `braid gc status {name}`, or run `braid gc pause {name}`"
     );
-    Error::new(Code::PreconditionFailed, name.as_str(), message)
+    Error::new(Code::PreconditionFailed, name.as_str(), message).with_reason(Reason::CollectionRunning)
 }

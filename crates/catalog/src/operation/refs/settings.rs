@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_kv::Transaction;
-use braid_types::{Code, Error, IdentityHasher, RepositoryName, RepositoryOptions, Result, limits};
+use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, RepositoryOptions, Result, limits};
 use bytes::Bytes;
 
 use crate::attempt::{Attempt, finish, retry};
@@ -237,7 +237,7 @@ fn refuse_other_revision(record: &RepositoryRecord, expected: Option<&str>) -> R
             let message = format!(
                 "the branch protection of repository '{name}' has revision '{found}', not '{expected}'"
             );
-            Err(Error::new(Code::PreconditionFailed, name, message))
+            Err(Error::new(Code::PreconditionFailed, name, message).with_reason(Reason::RevisionChanged))
         }
         _ => Ok(()),
     }

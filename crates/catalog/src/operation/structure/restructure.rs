@@ -14,7 +14,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use braid_kv::{Held, Snapshot, Transaction, prefetch_snapshot, prefetch_transaction};
 use braid_tree::Value;
-use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result, limits};
+use braid_types::{BranchName, Code, Error, Reason, RepositoryId, RepositoryName, Result, limits};
 use bytes::Bytes;
 use futures::join;
 
@@ -300,5 +300,5 @@ fn too_many_layers(branch: &BranchName) -> Error {
     let message = format!(
         "branch '{branch}' reached the limit of {most} uncommitted layers; commit it, or retry later"
     );
-    Error::new(Code::Busy, branch.as_str(), message)
+    Error::new(Code::Busy, branch.as_str(), message).with_reason(Reason::TooManyLayers)
 }

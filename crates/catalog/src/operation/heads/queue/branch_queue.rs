@@ -4,7 +4,7 @@ use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Error, Reason, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
@@ -234,5 +234,5 @@ fn too_many(at: &BranchAddress) -> Error {
         "{WAITING} requests are already waiting for branch '{}' of repository '{}': try again",
         at.branch, at.repository
     );
-    Error::new(Code::Busy, at.branch.as_str(), message)
+    Error::new(Code::Busy, at.branch.as_str(), message).with_reason(Reason::QueueFull)
 }

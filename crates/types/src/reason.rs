@@ -1,0 +1,52 @@
+//! Causes that share an error code.
+
+use std::fmt;
+
+macro_rules! reasons {
+    ($($(#[$doc:meta])* $reason:ident = $name:literal;)*) => {
+        /// The cause of a failure, where its [`Code`](crate::Code) has several. The codes are fixed, and reasons are added.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+        #[non_exhaustive]
+        pub enum Reason { $($(#[$doc])* $reason,)* }
+
+        impl Reason {
+            /// Every reason.
+            pub const ALL: &'static [Self] = &[$(Self::$reason,)*];
+
+            /// Returns the reason's name on the wire.
+            pub fn name(self) -> &'static str {
+                match self { $(Self::$reason => $name,)* }
+            }
+        }
+    };
+}
+
+reasons! {
+    /// The caller lacks the permission that is the error's subject.
+    MissingPermission = "missing_permission";
+    /// The server may not send to the webhook's host.
+    HostNotAllowed = "host_not_allowed";
+    /// The setting was changed after the revision that the request names.
+    RevisionChanged = "revision_changed";
+    /// A webhook of that name exists.
+    WebhookExists = "webhook_exists";
+    /// A garbage collection is running.
+    CollectionRunning = "collection_running";
+    /// Too many requests are waiting for the branch.
+    QueueFull = "queue_full";
+    /// The branch has too many uncommitted layers.
+    TooManyLayers = "too_many_layers";
+}
+
+impl Reason {
+    /// Returns the reason with this name.
+    pub fn from_name(name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|reason| reason.name() == name)
+    }
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
