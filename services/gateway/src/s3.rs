@@ -36,6 +36,8 @@ use braid_auth::Principal;
 use braid_metadata::Warnings;
 use braid_s3_server::protocol::{Encryption, Front};
 
+#[cfg(test)]
+pub(crate) use counting::OPERATIONS;
 pub use front::S3Gateway;
 
 use crate::bound_service::BoundService;

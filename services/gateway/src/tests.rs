@@ -2,6 +2,7 @@
 
 mod new_protocol;
 mod permissions;
+mod s3_permissions;
 
 use std::sync::Arc;
 
@@ -9,16 +10,25 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_auth::{Keys, MasterKey, Sessions};
+use braid_auth::{Keys, MasterKey, Principal, Sessions};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_kv::{Kv, Memory, MemorySettings};
-use braid_metadata::{Metadata, Policy};
+use braid_metadata::{Metadata, Permission, Policy};
 use braid_objects::{MemoryStore, SingleStore};
 use braid_types::{Clock, ManualClock, Random, SeededRandom, Time};
 use http::{Request, StatusCode};
 use tower::ServiceExt;
 
 use crate::{Gateway, Parts, Settings};
+
+#[derive(Debug)]
+struct DenyAll;
+
+impl Policy for DenyAll {
+    fn allows(&self, _: &Principal, _: &Permission<'_>) -> bool {
+        false
+    }
+}
 
 /// Returns a gateway, and the `Authorization` header of a user.
 async fn gateway(policy: Arc<dyn Policy>) -> (Gateway, String) {

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use braid_meters::Operations;
 
 /// The supported operations, by their protocol names.
-const NAMES: [&str; 24] = [
+pub(crate) const OPERATIONS: [&str; 24] = [
     "AbortMultipartUpload",
     "CompleteMultipartUpload",
     "CopyObject",
@@ -34,7 +34,7 @@ const NAMES: [&str; 24] = [
 
 /// Returns the operations, keyed by name.
 pub(super) fn operations() -> Operations {
-    Operations::new("s3", NAMES.map(|name| (name.to_owned(), name.to_owned())))
+    Operations::new("s3", OPERATIONS.map(|name| (name.to_owned(), name.to_owned())))
 }
 
 /// A request extension in which the operation is recorded once it is known.

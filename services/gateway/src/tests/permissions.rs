@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use braid_auth::Principal;
-use braid_metadata::{Permission, Policy};
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use super::{gateway, send};
+use super::{DenyAll, gateway, send};
 
 /// Operations that show and change nothing of a repository or a user, or that come before the login.
 const WITHOUT_PERMISSION: [&str; 8] = [
@@ -20,15 +18,6 @@ const WITHOUT_PERMISSION: [&str; 8] = [
     "setup",
     "setupCommPrefs",
 ];
-
-#[derive(Debug)]
-struct DenyAll;
-
-impl Policy for DenyAll {
-    fn allows(&self, _: &Principal, _: &Permission<'_>) -> bool {
-        false
-    }
-}
 
 /// Returns a body that is valid for an operation. Unknown fields are ignored, so most share one.
 fn body(operation: &str) -> Value {
