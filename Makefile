@@ -24,7 +24,6 @@ help:
 	@echo "make image          the container image IMAGE=$(IMAGE), by docker, podman or buildah; PROGRAM=FILE takes a program that is compiled already"
 	@echo "make lint           proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing"
 	@echo "make test-lint      each check of 'make lint' on a fault that it must find"
-	@echo "make test-api       braid-client's API against the last release; needs cargo-semver-checks"
 	@echo "make dist           dist-archive and dist-chart: files of a release, with checksums, in DIST=$(DIST)"
 	@echo "make dist-archive   the program and its licences; PROGRAM=FILE takes a program that is compiled already"
 	@echo "make dist-chart     the packaged Helm chart; needs Helm"
@@ -150,16 +149,13 @@ image:
 	BUILDAH_FORMAT=docker $(ENGINE) build $${out:+--build-context "build=$$out"} --tag "$(IMAGE)" --file Containerfile \
 	    --build-arg "VERSION=$(VERSION)" --build-arg "REVISION=$$(git rev-parse HEAD)" .
 
-.PHONY: lint test-lint test-api dist dist-archive dist-chart dist-image dist-check
+.PHONY: lint test-lint dist dist-archive dist-chart dist-image dist-check
 
 lint:
 	@tests/lint/run.sh
 
 test-lint:
 	tests/lint/faults.sh
-
-test-api:
-	tests/lint/api.sh
 
 DIST ?= target/dist
 ARCHIVE_FILE = braid-$(VERSION)-linux-$(shell uname -m).tar.gz

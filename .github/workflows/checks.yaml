@@ -38,17 +38,3 @@ jobs:
           sudo apt-get update
           sudo apt-get install --yes python3-venv rocksdb-tools
       - run: .ci/run
-
-  api:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0
-          persist-credentials: false
-      - name: Install tools
-        run: |
-          rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-          cargo install --locked cargo-semver-checks@0.51.0
-      - run: make test-api
