@@ -20,6 +20,7 @@ PUBLIC_PATHS = {
     "BoxFuture": "futures::future::BoxFuture",
     "Service": "tower::Service",
     "Status": "tonic::Status",
+    "StdError": "tonic::codegen::StdError",
     "AsyncRead": "tokio::io::AsyncRead",
     "AsyncWrite": "tokio::io::AsyncWrite",
 }
@@ -154,6 +155,9 @@ class Printer:
             case "borrowed_ref":
                 lifetime = f"{inner['lifetime']} " if inner["lifetime"] else ""
                 return f"&{lifetime}{'mut ' * inner['is_mutable']}{self.type(inner['type'])}"
+            case "function_pointer":
+                inputs = self.types(each for _, each in inner["sig"]["inputs"])
+                return f"fn({inputs}){self.output(inner['sig']['output'])}"
             case "qualified_path":
                 return f"{self.type(inner['self_type'])}::{inner['name']}"
         raise NotImplementedError(f"{self.name} has a type of the kind {kind}")
