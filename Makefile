@@ -1,6 +1,6 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
+.PHONY: cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
@@ -16,6 +16,7 @@ help:
 	@echo "make test-tikv-go   the TiKV client and its test server against TiKV's client for Go; nothing without Go"
 	@echo "make test-tikv PD=HOST:PORT  the same tests on a real TiKV cluster, with keys of their own, which are removed afterwards"
 	@echo "make test-clients   lakeFS's own clients, S3 clients and Spark against a started server; needs Python, apt, Java 17 and Maven"
+	@echo "make test-clients-access  rights, sign-in and TLS with published clients and an OIDC issuer; needs Python and npm"
 	@echo "make test-clients-lakefs  lakeFS's Python clients alone"
 	@echo "make test-clients-lakectl  lakeFS's command line, built from its Go module; nothing without Go"
 	@echo "make test-clients-s3  the S3 clients alone, and memory; MIB=10 FILES=100 LARGE_MIB=64 makes a short run"
@@ -46,6 +47,7 @@ help:
 	@echo "make bench-feed     benchmarks of the change feed's lag and cost"
 	@echo "make bench-search   benchmarks of searches among 1,000,000 objects"
 	@echo "make bench-inline   benchmarks of inline objects beside stored ones"
+	@echo "make bench-rights   reads under 100 statements beside those of an administrator, among 10,000 users and 1,000 policies"
 	@echo "make fuzz           fuzzes what reads stored bytes, for SECONDS=60 in all; needs Rust and a C++ compiler"
 	@echo "make soak           random faults in the middle of transfers and of work on a lake, SEEDS=1000 runs of each; FIRST_SEED=n SEEDS=1 does one again"
 	@echo "make cluster        a whole cluster on this machine, to try it: coordinators, workers, nodes and a gateway"
@@ -112,6 +114,9 @@ test-tikv:
 	cargo test --workspace --test all -- process::cluster:: process::demo_on_nodes:: process::workers::
 	cargo test --workspace --lib -- --ignored keys_of_this_run_are_removed
 
+test-clients-access:
+	tests/clients/access/run.sh
+
 test-clients-s3:
 	tests/clients/s3/run.sh
 
@@ -124,7 +129,7 @@ test-clients-spark:
 # Clients run against BRAID, or else against a program built for them.
 BUILD_BRAID = $(if $(BRAID),@true,cargo build -p braid)
 
-test-clients: test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark
+test-clients: test-clients-access test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark
 
 test-clients-lakefs:
 	$(BUILD_BRAID)
@@ -205,6 +210,9 @@ test-kubernetes:
 
 bench:
 	ENTRIES=$${ENTRIES:-1000000} cargo bench -p braid-benches
+
+bench-rights:
+	cargo bench -p braid-benches -- rights
 
 bench-gateway:
 	cargo bench -p braid-benches -- gateway

@@ -18,6 +18,7 @@ mod merging;
 mod mutations;
 mod pool;
 mod references;
+mod rights;
 mod search;
 mod small_objects;
 mod staging;
@@ -52,6 +53,7 @@ pub(crate) fn measure(figures: &mut Figures, suite: &str) -> anyhow::Result<()> 
         "merging" => serve(async |_, fleet, folder| merging::measure(figures, fleet, folder).await),
         "gateway" => serve(async |server, fleet, _| gateway::measure(figures, server, fleet).await),
         "references" => serve(async |_, fleet, _| references::measure(figures, fleet).await),
+        "rights" => serve(async |server, fleet, _| rights::measure(figures, server, fleet).await),
         "txn" => block_on(transactions::measure(figures)),
         "gc" => block_on(cluster::gc::measure(figures)),
         "history" => block_on(history::measure(figures)),

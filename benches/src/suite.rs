@@ -24,7 +24,7 @@ enum Suite {
 }
 
 /// The suites that run a whole server.
-const SERVERS: [&str; 12] = [
+const SERVERS: [&str; 13] = [
     "service",
     "merging",
     "references",
@@ -37,6 +37,7 @@ const SERVERS: [&str; 12] = [
     "feed",
     "search",
     "inline",
+    "rights",
 ];
 
 /// The error for an unknown suite name.

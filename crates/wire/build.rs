@@ -10,8 +10,10 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
 
-const CONTRACTS: [&str; 19] = [
+const CONTRACTS: [&str; 22] = [
+    "braid/v1/access.proto",
     "braid/v1/attributes.proto",
+    "braid/v1/audit.proto",
     "braid/v1/auth.proto",
     "braid/v1/cluster.proto",
     "braid/v1/commit.proto",
@@ -21,6 +23,7 @@ const CONTRACTS: [&str; 19] = [
     "braid/v1/gc.proto",
     "braid/v1/history.proto",
     "braid/v1/import.proto",
+    "braid/v1/login.proto",
     "braid/v1/multipart.proto",
     "braid/v1/object.proto",
     "braid/v1/pull.proto",

@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/lint/common.sh
 
-for tool in actionlint buf cargo-deny mypy ruff shellcheck; do has $tool || exit 0; done
+for tool in actionlint buf cargo-deny mypy npm ruff shellcheck; do has $tool || exit 0; done
 for release in $(releases); do has_release "$release" || exit 0; done
 
 work=$(mktemp -d)
@@ -64,7 +64,9 @@ printf '#!/bin/sh\ncd folder\n' >deploy/compose/start
 expect passes shell 'lint: shell'
 
 echo 'let a;' >new.js
-expect fails javascript ESLint
+expect fails javascript 'type checker'
+echo 'let a;' >tests/new.js
+expect fails javascript no-unused-vars
 
 sed -i 's/runs-on:/run-on:/' .github/workflows/checks.yaml
 expect fails workflows '"runs-on" section is missing'

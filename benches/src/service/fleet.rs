@@ -17,7 +17,12 @@ pub(super) struct Fleet {
 impl Fleet {
     /// Connects `count` clients, at least one, with one key.
     pub(super) async fn connect(server: &Server, count: usize) -> anyhow::Result<Self> {
-        let key = server.create_key("benchmark").await?;
+        Self::connect_as(server, "benchmark", count).await
+    }
+
+    /// The same for a user, who gets full access if it is new.
+    pub(super) async fn connect_as(server: &Server, user: &str, count: usize) -> anyhow::Result<Self> {
+        let key = server.create_key(user).await?;
         let config = ClientConfig {
             credentials: Some(Credentials::new(key.id, key.secret.expose())?),
             ..ClientConfig::new(format!("http://{}", server.grpc_address()))

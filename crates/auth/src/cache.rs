@@ -1,37 +1,59 @@
-//! Cache of recently read keys, so that not every call reads the store.
+//! Cache of recently read keys and rights, so that not every call reads the store.
 //!
-//! A deleted key is rejected on all nodes after at most one [`TIME_TO_LIVE`]. Only existing keys are cached,
-//! so callers cannot fill the cache by guessing.
+//! A deleted key or a changed right takes effect on all nodes after at most one [`TIME_TO_LIVE`]. Rights are valid as long as
+//! the revision stays the same, and that is read together with keys. Only what exists is cached, so callers cannot fill the
+//! cache by guessing.
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use braid_policy::{Rights, Rules};
 use braid_types::Time;
 use parking_lot::Mutex;
 
 use crate::Secret;
 
-/// Time for which a cached key is valid.
+/// Time for which a cached key or revision is valid.
 pub(crate) const TIME_TO_LIVE: Duration = Duration::from_secs(10);
 
-/// Maximum number of cached keys.
-const CAPACITY: usize = 10_000;
+/// Maximum number of cached keys, of users, and of policies.
+const CAPACITY: usize = 20_000;
 
 /// A key with its secret unsealed.
 #[derive(Debug)]
 pub(crate) struct OpenedKey {
     pub(crate) user: String,
     pub(crate) secret: Secret,
+    pub(crate) expires: Option<Time>,
+    /// Whether a use was noted since it was read.
+    pub(crate) is_noted: AtomicBool,
+}
+
+/// A user with its rights at a revision.
+#[derive(Debug)]
+pub(crate) struct Account {
+    pub(crate) id: u64,
+    pub(crate) origin: String,
+    pub(crate) rights: Rights,
+    pub(crate) revision: u64,
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct KeyCache(Mutex<HashMap<String, (Time, Arc<OpenedKey>)>>);
+pub(crate) struct Cache {
+    keys: Mutex<HashMap<String, (Time, Arc<OpenedKey>)>>,
+    /// The highest revision seen, and when the revision was last read.
+    revision: Mutex<(u64, Option<Time>)>,
+    accounts: Mutex<HashMap<String, Arc<Account>>>,
+    /// By name: the JSON and the rules of policies that are the same for all users.
+    policies: Mutex<HashMap<String, (String, Arc<Rules>)>>,
+}
 
-impl KeyCache {
+impl Cache {
     /// Returns the key if it was read at most [`TIME_TO_LIVE`] before `now`.
     pub(crate) fn get(&self, id: &str, now: Time) -> Option<Arc<OpenedKey>> {
-        let keys = self.0.lock();
+        let keys = self.keys.lock();
         let (read, key) = keys.get(id)?;
         is_fresh(*read, now).then(|| Arc::clone(key))
     }
@@ -39,20 +61,56 @@ impl KeyCache {
     /// Caches a key that was read at `now`. A full cache first evicts its stale entries, or all entries if
     /// none is stale.
     pub(crate) fn insert(&self, id: &str, key: Arc<OpenedKey>, now: Time) {
-        let mut keys = self.0.lock();
+        let mut keys = self.keys.lock();
         if keys.len() >= CAPACITY {
             keys.retain(|_, (read, _)| is_fresh(*read, now));
         }
-        if keys.len() >= CAPACITY {
-            keys.clear();
-        }
-        keys.insert(id.to_owned(), (now, key));
+        insert(&mut keys, id, (now, key));
     }
 
     /// Evicts a deleted key.
     pub(crate) fn remove(&self, id: &str) {
-        self.0.lock().remove(id);
+        self.keys.lock().remove(id);
     }
+
+    /// Returns the revision if it was read at most [`TIME_TO_LIVE`] before `now`.
+    pub(crate) fn revision(&self, now: Time) -> Option<u64> {
+        let (number, read) = *self.revision.lock();
+        read.is_some_and(|read| is_fresh(read, now)).then_some(number)
+    }
+
+    /// Notes a revision that was the latest at `read` or after it.
+    pub(crate) fn note_revision(&self, number: u64, read: Time) {
+        let mut known = self.revision.lock();
+        *known = (known.0.max(number), Some(read));
+    }
+
+    pub(crate) fn account(&self, user: &str, revision: u64) -> Option<Arc<Account>> {
+        self.accounts.lock().get(user).filter(|account| account.revision >= revision).cloned()
+    }
+
+    pub(crate) fn insert_account(&self, user: &str, account: Arc<Account>) {
+        insert(&mut self.accounts.lock(), user, account);
+    }
+
+    pub(crate) fn rules(&self, policy: &str, json: &str) -> Option<Arc<Rules>> {
+        self.policies
+            .lock()
+            .get(policy)
+            .filter(|(known, _)| known == json)
+            .map(|(_, rules)| Arc::clone(rules))
+    }
+
+    pub(crate) fn insert_rules(&self, policy: &str, json: &str, rules: Arc<Rules>) {
+        insert(&mut self.policies.lock(), policy, (json.to_owned(), rules));
+    }
+}
+
+fn insert<V>(map: &mut HashMap<String, V>, name: &str, value: V) {
+    if map.len() >= CAPACITY {
+        map.clear();
+    }
+    map.insert(name.to_owned(), value);
 }
 
 /// Returns whether an entry is still valid. An entry from the future (the clock was set back) is not.
@@ -65,12 +123,17 @@ mod tests {
     use super::*;
 
     fn key() -> Arc<OpenedKey> {
-        Arc::new(OpenedKey { user: "ada".to_owned(), secret: Secret::new("s".to_owned()) })
+        Arc::new(OpenedKey {
+            user: "ada".to_owned(),
+            secret: Secret::new("s".to_owned()),
+            expires: None,
+            is_noted: false.into(),
+        })
     }
 
     #[test]
     fn keys_grow_stale() {
-        let cache = KeyCache::default();
+        let cache = Cache::default();
         let read = Time::from_seconds(100);
         cache.insert("a", key(), read);
         assert!(cache.get("a", read).is_some());
@@ -81,11 +144,11 @@ mod tests {
 
     #[test]
     fn the_cache_is_bounded() {
-        let cache = KeyCache::default();
+        let cache = Cache::default();
         for index in 0..=CAPACITY {
             cache.insert(&index.to_string(), key(), Time::from_seconds(1));
         }
-        assert!(cache.0.lock().len() <= CAPACITY);
+        assert!(cache.keys.lock().len() <= CAPACITY);
         assert!(cache.get(&CAPACITY.to_string(), Time::from_seconds(1)).is_some());
     }
 }

@@ -16,6 +16,9 @@ pub(crate) trait Change: Send + Sync {
     /// The result of the change.
     type Answer: Send;
 
+    /// Whether its transaction waits for locks.
+    const MODE: Mode = Mode::Optimistic;
+
     /// Writes the change into `txn`. `again` is set after an attempt with an unknown outcome: the records
     /// found may then have been written by that attempt, and must be reported as this change's result.
     async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<Self::Answer, AuthError>;
@@ -30,7 +33,7 @@ pub(crate) async fn carry_out<C: Change>(
     let (mut attempt, mut again) = (0, false);
     loop {
         attempt += 1;
-        let mut txn = kv.begin(Mode::Optimistic).await?;
+        let mut txn = kv.begin(C::MODE).await?;
         let answer = change.attempt(&mut *txn, again).await?;
         match Ended::of(txn).await? {
             Ended::Committed => return Ok(answer),

@@ -93,6 +93,9 @@ pub enum AuthError {
         /// The cause.
         reason: String,
     },
+    /// A change of rights, or a sign-in, is refused.
+    #[error(transparent)]
+    Refused(#[from] Error),
     /// The store failed.
     #[error(transparent)]
     Kv(#[from] KvError),
@@ -115,6 +118,7 @@ impl From<AuthError> for Error {
             AuthError::Format { record, .. } => Error::new(Code::UnsupportedFormat, record, message),
             AuthError::Contended { record, .. } => Error::new(Code::Conflict, record, message),
             AuthError::Unknown { record, .. } => Error::new(Code::OutcomeUnknown, record, message),
+            AuthError::Refused(error) => error,
             AuthError::Kv(error) => error.into(),
         }
     }

@@ -1,4 +1,4 @@
-//! Creation and verification of access keys.
+//! The store of users, keys and rights, and the first access keys in it.
 
 #[cfg(test)]
 mod tests;
@@ -7,14 +7,20 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use braid_kv::{Kv, Transaction};
-use braid_types::{Clock, Random};
+use braid_policy::Rights;
+use braid_types::{Clock, Random, Time};
 use bytes::Bytes;
 
-use crate::cache::{KeyCache, OpenedKey};
+use crate::attempts::Attempts;
+use crate::cache::Cache;
 use crate::change::{Change, carry_out};
+use crate::installation::shut_out_older_versions;
 use crate::key_ring::KeyRing;
-use crate::record::{self, StoredKey, StoredUser};
+use crate::last_use::Uses;
+use crate::loader::find_user;
+use crate::record::{self, StoredKey, StoredRights, StoredUser};
 use crate::secret::random_key_id;
+use crate::tokens::Tokens;
 use crate::{AuthError, MasterKey, Secret};
 
 /// The name of the first administrator.
@@ -23,13 +29,17 @@ const FIRST_ADMIN_USER: &str = "admin";
 /// Maximum length of a user name, in bytes.
 const USER_BYTES: usize = 255;
 
-/// All access keys of an installation.
+/// All access keys of an installation, their users, and the rights of those.
 pub struct Keys {
     pub(crate) kv: Arc<dyn Kv>,
-    ring: KeyRing,
+    pub(crate) ring: KeyRing,
+    pub(crate) tokens: Tokens,
     pub(crate) clock: Arc<dyn Clock>,
-    random: Arc<dyn Random>,
-    pub(crate) cache: KeyCache,
+    pub(crate) random: Arc<dyn Random>,
+    pub(crate) cache: Cache,
+    pub(crate) attempts: Attempts,
+    pub(crate) uses: Uses,
+    pub(crate) no_rights: Rights,
 }
 
 /// A new access key. It is returned only once: the secret cannot be read again.
@@ -37,24 +47,6 @@ pub struct Keys {
 pub struct NewKey {
     /// The public half: `AKIAJ`, 14 upper-case letters or digits, `Q`.
     pub id: String,
-    /// The secret half.
-    pub secret: Secret,
-}
-
-/// An authenticated caller.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Principal {
-    /// The user's name: 1 to 255 bytes without control characters.
-    pub user: String,
-    /// The access key that was used.
-    pub key_id: String,
-}
-
-/// The data needed to verify an access key's signatures.
-#[derive(Debug, Clone)]
-pub struct SigningKey {
-    /// The key's owner.
-    pub principal: Principal,
     /// The secret half.
     pub secret: Secret,
 }
@@ -72,7 +64,9 @@ impl Keys {
         random: Arc<dyn Random>,
     ) -> Result<Self, AuthError> {
         let ring = KeyRing::open(&kv, master, Arc::clone(&random)).await?;
-        Ok(Self { kv, ring, clock, random, cache: KeyCache::default() })
+        let tokens = Tokens::new(&master.derive_all("sessions"), &master.derive_all("temporary keys"));
+        let (cache, attempts, uses) = Default::default();
+        Ok(Self { kv, ring, tokens, clock, random, cache, attempts, uses, no_rights: Rights::new([]) })
     }
 
     /// Returns the name of the installation. It is the same on all nodes and survives a rotation of the
@@ -86,7 +80,7 @@ impl Keys {
         self.ring.reseal(&self.kv).await
     }
 
-    /// Creates a key for `user`, and the user too if it does not exist.
+    /// Creates a key for `user`, and the user too, with full access, if it does not exist.
     pub async fn create(&self, user: &str) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = self.new_key();
@@ -123,74 +117,42 @@ impl Keys {
     }
 
     async fn put_new(&self, user: &str, key: &NewKey, marker: Marker) -> Result<bool, AuthError> {
-        let created = StoredUser::new(self.clock.now()).encode_value();
+        let created = self.new_user(None);
         let change = PutNew { keys: self, user, key, created: &created, marker };
         carry_out(&self.kv, user, &change).await
-    }
-
-    /// Verifies an access key and returns its principal.
-    ///
-    /// # Errors
-    /// [`AuthError::Unauthenticated`] if there is no such key or the secret is wrong, without saying which.
-    pub async fn authenticate(&self, id: &str, secret: &str) -> Result<Principal, AuthError> {
-        let key = self.opened(id).await?.ok_or(AuthError::Unauthenticated)?;
-        if !key.secret.is(secret) {
-            return Err(AuthError::Unauthenticated);
-        }
-        Ok(Principal { user: key.user.clone(), key_id: id.to_owned() })
-    }
-
-    /// Checks that a caller who was authenticated earlier still has the key.
-    ///
-    /// # Errors
-    /// [`AuthError::Unauthenticated`] if the key is gone, or is another user's.
-    pub async fn confirm(&self, principal: &Principal) -> Result<(), AuthError> {
-        let key = self.opened(&principal.key_id).await?;
-        key.filter(|key| key.user == principal.user).map(drop).ok_or(AuthError::Unauthenticated)
-    }
-
-    /// Returns the key that a caller claims to have signed with, to verify the signature.
-    ///
-    /// # Errors
-    /// [`AuthError::Unauthenticated`] if there is no such key.
-    pub async fn signing_key(&self, id: &str) -> Result<SigningKey, AuthError> {
-        let key = self.opened(id).await?.ok_or(AuthError::Unauthenticated)?;
-        let principal = Principal { user: key.user.clone(), key_id: id.to_owned() };
-        Ok(SigningKey { principal, secret: key.secret.clone() })
-    }
-
-    async fn opened(&self, id: &str) -> Result<Option<Arc<OpenedKey>>, AuthError> {
-        let now = self.clock.now();
-        if let Some(key) = self.cache.get(id, now) {
-            return Ok(Some(key));
-        }
-        let Some(value) = self.kv.snapshot().await?.get(&record::key(id)).await? else {
-            return Ok(None);
-        };
-        let key = Arc::new(self.unseal(id, &value)?);
-        self.cache.insert(id, Arc::clone(&key), now);
-        Ok(Some(key))
     }
 
     pub(crate) fn new_key(&self) -> NewKey {
         NewKey { id: random_key_id(&*self.random), secret: Secret::random(&*self.random) }
     }
 
-    /// Writes the records of a new key.
+    /// Returns an id for a user, a group or a policy. Those that are older or built in have 0.
+    pub(crate) fn new_id(&self) -> u64 {
+        u64::from_be_bytes(self.random.bytes()).max(1)
+    }
+
+    pub(crate) fn new_user(&self, rights: Option<StoredRights>) -> StoredUser {
+        let mut user = StoredUser::new(self.clock.now());
+        (user.id, user.rights) = (self.new_id(), rights);
+        user
+    }
+
+    /// Writes the records of a new key. The transaction must write or lock the user.
     pub(crate) async fn put(
         &self,
         txn: &mut dyn Transaction,
-        user: &str,
+        (name, user): (&str, &StoredUser),
         key: &NewKey,
+        expires: Option<Time>,
     ) -> Result<(), AuthError> {
-        let sealed = self.ring.seal(txn, user, key).await?;
-        record::put_key(txn, &key.id, &StoredKey::new(user, sealed, self.clock.now()));
+        let mut stored = StoredKey::new(name, self.ring.seal(txn, name, key).await?, self.clock.now());
+        stored.expires_seconds = expires.map(|time| time.seconds);
+        stored.is_restricted = expires.is_some() || user.rights.is_some();
+        if stored.is_restricted {
+            shut_out_older_versions(txn).await?;
+        }
+        record::put_key(txn, &key.id, &stored);
         Ok(())
-    }
-
-    fn unseal(&self, id: &str, value: &[u8]) -> Result<OpenedKey, AuthError> {
-        let stored = StoredKey::decode_value(id, value)?;
-        Ok(OpenedKey { secret: self.ring.unseal(id, &stored)?, user: stored.user })
     }
 }
 
@@ -208,7 +170,7 @@ struct PutNew<'a> {
     user: &'a str,
     key: &'a NewKey,
     keys: &'a Keys,
-    created: &'a Bytes,
+    created: &'a StoredUser,
     marker: Marker,
 }
 
@@ -225,11 +187,12 @@ impl Change for PutNew<'_> {
             Some(_) => {}
             None => txn.insert(marker, Bytes::copy_from_slice(self.key.id.as_bytes())),
         }
-        match txn.get(&user).await? {
+        let found = find_user(txn, self.user).await?;
+        match found {
             Some(_) => txn.lock(user),
-            None => txn.insert(user, self.created.clone()),
+            None => txn.insert(user, self.created.encode_value()),
         }
-        self.keys.put(txn, self.user, self.key).await?;
+        self.keys.put(txn, (self.user, found.as_ref().unwrap_or(self.created)), self.key, None).await?;
         Ok(true)
     }
 }

@@ -1,24 +1,37 @@
-//! The stored form of users and keys, all under table `a`:
+//! The stored form of users, keys, groups and policies, all under table `a`:
 //!
 //! | key | value |
 //! |---|---|
-//! | `a k <access key id>` | user, sealed secret, when it was made |
-//! | `a u <user>` | when the user was made |
+//! | `a k <access key id>` | user, sealed secret, when it was made and when it expires |
+//! | `a l <access key id>` | when it was last used |
+//! | `a u <user>` | when the user was made; its id, origin, groups, policies and grants |
+//! | `a g <group>` | its id, policies and grants; absent for a built-in group that was never changed |
+//! | `a m <group> 00 <group id> <user>` | nothing: lists the members |
+//! | `a p <policy>` | its id and its JSON |
+//! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
 //! | `a c` | a known text, sealed: tells a wrong master key at start-up |
 //! | `a n` | name of the installation as text, once its first master key was replaced |
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
-//! A value is a format byte, then protobuf.
+//! A value is a format byte, then protobuf. The format is 2 for a restricted user, for its keys and for a key that expires,
+//! so that a running process of an older version refuses them.
+
+mod access;
 
 use braid_kv::{KeyRange, Transaction};
 use braid_types::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 
+pub(crate) use self::access::{Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredRights};
 use crate::AuthError;
 
 const FORMAT: u8 = 1;
+const RESTRICTED_FORMAT: u8 = 2;
+
+/// The key of the revision, which every change of rights locks.
+pub(crate) const REVISION: &[u8] = b"ar";
 
 /// The key of the check record.
 pub(crate) const CHECK: &[u8] = b"ac";
@@ -36,6 +49,27 @@ pub(crate) fn key(id: &str) -> Bytes {
 
 pub(crate) fn parse_key(key: &[u8]) -> Result<String, AuthError> {
     key.strip_prefix(b"ak").and_then(text).ok_or_else(|| malformed("access key"))
+}
+
+pub(crate) fn last_use(id: &str) -> Bytes {
+    [b"al", id.as_bytes()].concat().into()
+}
+
+pub(crate) fn group(name: &str) -> Bytes {
+    [b"ag", name.as_bytes()].concat().into()
+}
+
+pub(crate) fn member(group: &Link, user: &str) -> Bytes {
+    [b"am", group.name.as_bytes(), b"\0", &group.id.to_be_bytes(), user.as_bytes()].concat().into()
+}
+
+pub(crate) fn policy(name: &str) -> Bytes {
+    [b"ap", name.as_bytes()].concat().into()
+}
+
+/// Returns the name with which a key ends, after the key of the empty name.
+pub(crate) fn name_after(empty: &[u8], key: &[u8]) -> Result<String, AuthError> {
+    key.strip_prefix(empty).and_then(text).ok_or_else(|| malformed("name"))
 }
 
 /// Returns the key of a user's record.
@@ -81,18 +115,29 @@ pub(crate) fn put_key(txn: &mut dyn Transaction, id: &str, stored: &StoredKey) {
     txn.put(owned(&stored.user, id), StoredUser::new(stored.created()).encode_value());
 }
 
-/// Creation time of a user or of a user's key.
+/// A user. With a time alone, it is also the value of a user's key and of a key's last use.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct StoredUser {
     #[prost(int64, tag = "1")]
     created_seconds: i64,
     #[prost(uint32, tag = "2")]
     created_nanos: u32,
+    /// Tells the user from earlier ones of its name.
+    #[prost(fixed64, tag = "3")]
+    pub(crate) id: u64,
+    /// Without it, the user has full access.
+    #[prost(message, optional, tag = "4")]
+    pub(crate) rights: Option<StoredRights>,
+    #[prost(message, repeated, tag = "5")]
+    pub(crate) groups: Vec<Link>,
+    /// Who vouches for a user that signs in by OIDC or with a certificate.
+    #[prost(string, tag = "6")]
+    pub(crate) origin: String,
 }
 
 impl StoredUser {
     pub(crate) fn new(created: Time) -> Self {
-        Self { created_seconds: created.seconds, created_nanos: created.nanos }
+        Self { created_seconds: created.seconds, created_nanos: created.nanos, ..Self::default() }
     }
 
     pub(crate) fn created(&self) -> Time {
@@ -100,7 +145,7 @@ impl StoredUser {
     }
 
     pub(crate) fn encode_value(&self) -> Bytes {
-        encode(self)
+        encode(self, self.rights.is_some())
     }
 
     /// Decodes the record of the user with this name.
@@ -120,12 +165,27 @@ pub(crate) struct StoredKey {
     created_seconds: i64,
     #[prost(uint32, tag = "4")]
     created_nanos: u32,
+    #[prost(int64, optional, tag = "5")]
+    pub(crate) expires_seconds: Option<i64>,
+    /// Whether it expires, or its user is restricted.
+    #[prost(bool, tag = "6")]
+    pub(crate) is_restricted: bool,
 }
 
 impl StoredKey {
     pub(crate) fn new(user: &str, sealed_secret: Vec<u8>, created: Time) -> Self {
         let user = user.to_owned();
-        Self { user, sealed_secret, created_seconds: created.seconds, created_nanos: created.nanos }
+        Self {
+            user,
+            sealed_secret,
+            created_seconds: created.seconds,
+            created_nanos: created.nanos,
+            ..Self::default()
+        }
+    }
+
+    pub(crate) fn expires(&self) -> Option<Time> {
+        self.expires_seconds.map(Time::from_seconds)
     }
 
     pub(crate) fn created(&self) -> Time {
@@ -133,7 +193,7 @@ impl StoredKey {
     }
 
     pub(crate) fn encode_value(&self) -> Bytes {
-        encode(self)
+        encode(self, self.is_restricted)
     }
 
     /// Decodes the record of the key with this id.
@@ -142,18 +202,22 @@ impl StoredKey {
     }
 }
 
-fn encode(message: &impl Message) -> Bytes {
+pub(crate) fn encode(message: &impl Message, is_restricted: bool) -> Bytes {
     let mut value = BytesMut::with_capacity(message.encoded_len() + 1);
-    value.put_u8(FORMAT);
+    value.put_u8(if is_restricted { RESTRICTED_FORMAT } else { FORMAT });
     message.encode(&mut value).expect("a growing buffer has room");
     value.freeze()
 }
 
-fn decode<M: Message + Default>(record: &str, value: &[u8]) -> Result<M, AuthError> {
+pub(crate) fn decode<M: Message + Default>(record: &str, value: &[u8]) -> Result<M, AuthError> {
     let corrupt = |reason| AuthError::Corrupt { record: record.to_owned(), reason };
     match value.split_first() {
-        Some((&FORMAT, message)) => M::decode(message).map_err(|error| corrupt(error.to_string())),
-        Some((&found, _)) => Err(AuthError::Format { record: record.to_owned(), found, supported: FORMAT }),
+        Some((&(FORMAT | RESTRICTED_FORMAT), message)) => {
+            M::decode(message).map_err(|error| corrupt(error.to_string()))
+        }
+        Some((&found, _)) => {
+            Err(AuthError::Format { record: record.to_owned(), found, supported: RESTRICTED_FORMAT })
+        }
         None => Err(corrupt("it is empty".to_owned())),
     }
 }
@@ -170,8 +234,8 @@ mod tests {
 
     #[test]
     fn a_newer_format_and_damage_are_told_apart() {
-        let newer = StoredKey::decode_value("K", &[2, 0]).unwrap_err();
-        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 2, supported: 1 });
+        let newer = StoredKey::decode_value("K", &[3, 0]).unwrap_err();
+        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 3, supported: 2 });
         for damaged in [&[][..], &[1, 0xff]] {
             let error = StoredKey::decode_value("K", damaged).unwrap_err();
             assert!(matches!(error, AuthError::Corrupt { .. }), "{error}");

@@ -5,13 +5,16 @@ mod tests;
 
 use async_trait::async_trait;
 use braid_kv::{ScanOptions, Snapshot, Transaction};
-use braid_types::Time;
+use braid_policy::Grant;
+use braid_types::{Code, Error, Time};
 use bytes::Bytes;
 
+use crate::access::{Edit, MOST_LINKS};
 use crate::change::{Change, carry_out};
+use crate::installation::shut_out_older_versions;
 use crate::keys::{Keys, check_user};
-use crate::record::{self, StoredKey, StoredUser};
-use crate::{AuthError, NewKey};
+use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
+use crate::{AuthError, NewKey, last_use, loader};
 
 /// Maximum number of users or keys per page.
 pub const MOST_LISTED: usize = 1000;
@@ -37,6 +40,10 @@ pub struct KeyInfo {
     pub user: String,
     /// Creation time.
     pub created: Time,
+    /// The time from which it is refused.
+    pub expires: Option<Time>,
+    /// Its last use. Other processes report theirs with a delay.
+    pub last_used: Option<Time>,
 }
 
 /// Selects a page of a list.
@@ -60,15 +67,27 @@ pub struct Part<T> {
 }
 
 impl Keys {
-    /// Creates a user without a key.
+    /// Creates a user without a key. It has these grants, or with `None` full access.
     ///
     /// # Errors
     /// [`AuthError::UserExists`].
-    pub async fn create_user(&self, name: &str) -> Result<User, AuthError> {
+    pub async fn create_user(&self, name: &str, grants: Option<&[Grant]>) -> Result<User, AuthError> {
         check_user(name)?;
-        let user = User { name: name.to_owned(), created: self.clock.now() };
-        carry_out(&self.kv, name, &CreateUser(&user)).await?;
-        Ok(user)
+        if grants.is_some_and(|grants| grants.len() > MOST_LINKS) {
+            return Err(Error::new(
+                Code::LimitExceeded,
+                name,
+                format!("a user can have {MOST_LINKS} grants"),
+            )
+            .into());
+        }
+        let rights = |grants: &[Grant]| StoredRights {
+            policies: Vec::new(),
+            grants: grants.iter().map(StoredGrant::new).collect(),
+        };
+        let user = self.new_user(grants.map(rights));
+        carry_out(&self.kv, name, &CreateUser(name, &user)).await?;
+        Ok(User { name: name.to_owned(), created: user.created() })
     }
 
     /// Returns the user with this name.
@@ -90,13 +109,14 @@ impl Keys {
         })
     }
 
-    /// Deletes a user and all its keys. Other nodes may accept these keys for a few more seconds.
+    /// Deletes a user with its keys and rights. Other nodes may accept these keys for a few more seconds.
     ///
     /// # Errors
-    /// [`AuthError::UserNotFound`].
+    /// [`AuthError::UserNotFound`]; a refusal if it is the last administrator.
     pub async fn delete_user(&self, name: &str) -> Result<(), AuthError> {
-        let keys = carry_out(&self.kv, name, &DeleteUser(name)).await?;
-        keys.iter().for_each(|id| self.cache.remove(id));
+        let keys = keys_of(&*self.reads().await?, name).await?;
+        self.revise(name, &DeleteUser(name)).await?;
+        keys.iter().for_each(|(id, _)| self.cache.remove(id));
         Ok(())
     }
 
@@ -104,9 +124,9 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`]; [`AuthError::TooManyKeys`].
-    pub async fn create_key_of(&self, user: &str) -> Result<NewKey, AuthError> {
+    pub async fn create_key_of(&self, user: &str, expires: Option<Time>) -> Result<NewKey, AuthError> {
         let key = self.new_key();
-        carry_out(&self.kv, user, &CreateKey { keys: self, user, key: &key }).await?;
+        carry_out(&self.kv, user, &CreateKey { keys: self, user, key: &key, expires }).await?;
         Ok(key)
     }
 
@@ -115,16 +135,8 @@ impl Keys {
     /// # Errors
     /// [`AuthError::KeyNotFound`], [`AuthError::UserNotFound`].
     pub async fn key_of(&self, user: &str, id: &str) -> Result<KeyInfo, AuthError> {
-        let snapshot = self.kv.snapshot().await?;
-        load_user(&*snapshot, user).await?;
-        let stored = snapshot.get(&record::key(id)).await?;
-        let stored = stored.map(|value| StoredKey::decode_value(id, &value)).transpose()?;
-        match stored.filter(|stored| stored.user == user) {
-            Some(stored) => {
-                Ok(KeyInfo { id: id.to_owned(), user: user.to_owned(), created: stored.created() })
-            }
-            None => Err(no_key(user, id)),
-        }
+        let found = self.keys_of(user, Span { prefix: id, after: "", limit: 1 }).await?;
+        found.items.into_iter().find(|key| key.id == id).ok_or_else(|| no_key(user, id))
     }
 
     /// Lists a user's keys, ordered by id.
@@ -132,22 +144,32 @@ impl Keys {
     /// # Errors
     /// [`AuthError::UserNotFound`].
     pub async fn keys_of(&self, user: &str, span: Span<'_>) -> Result<Part<KeyInfo>, AuthError> {
-        let snapshot = self.kv.snapshot().await?;
-        load_user(&*snapshot, user).await?;
-        let all = record::owned_range(user, span.prefix).after(&record::owned(user, span.after));
-        let rows = self.rows(&all, span.limit).await?;
-        part(rows, span.limit, |key, value| {
-            let created = StoredUser::decode_value(user, value)?.created();
-            Ok(KeyInfo { id: record::parse_owned(user, key)?, user: user.to_owned(), created })
-        })
+        let txn = self.reads().await?;
+        loader::load_user(&*txn, user).await?;
+        let mut keys = keys_of(&*txn, user).await?;
+        keys.retain(|(id, _)| id.starts_with(span.prefix) && id.as_str() > span.after);
+        let (more, mut items) = (keys.len() > span.limit, Vec::new());
+        keys.truncate(span.limit);
+        let uses = txn.get_many(&keys.iter().map(|(id, _)| record::last_use(id)).collect::<Vec<_>>()).await?;
+        for ((id, key), used) in keys.into_iter().zip(uses) {
+            let last_used = last_use::decode(&id, used.as_ref())?.max(self.uses.0.lock().get(&id).copied());
+            items.push(KeyInfo {
+                id,
+                created: key.created(),
+                expires: key.expires(),
+                user: key.user,
+                last_used,
+            });
+        }
+        Ok(Part { items, more })
     }
 
     /// Deletes one of a user's keys. Other nodes may accept it for a few more seconds.
     ///
     /// # Errors
-    /// [`AuthError::KeyNotFound`].
+    /// [`AuthError::KeyNotFound`]; a refusal if the last administrator could no longer sign in.
     pub async fn delete_key(&self, user: &str, id: &str) -> Result<(), AuthError> {
-        carry_out(&self.kv, id, &DeleteKey { user, id }).await?;
+        self.revise(id, &DeleteKey { user, id }).await?;
         self.cache.remove(id);
         Ok(())
     }
@@ -177,18 +199,35 @@ fn part<T>(
     Ok(Part { items, more })
 }
 
-struct CreateUser<'a>(&'a User);
+/// Reads all keys of a user, ordered by id.
+pub(crate) async fn keys_of(
+    txn: &dyn Transaction,
+    user: &str,
+) -> Result<Vec<(String, StoredKey)>, AuthError> {
+    // Keys that are created without a server are not counted against the limit.
+    let rows =
+        txn.scan(&record::owned_range(user, ""), ScanOptions::first(100 * MOST_KEYS).keys_only()).await?;
+    let ids = rows.iter().map(|(row, _)| record::parse_owned(user, row)).collect::<Result<Vec<_>, _>>()?;
+    let values = txn.get_many(&ids.iter().map(|id| record::key(id)).collect::<Vec<_>>()).await?;
+    let found = ids.into_iter().zip(values).filter_map(|(id, value)| Some((id, value?)));
+    found.map(|(id, value)| StoredKey::decode_value(&id, &value).map(|key| (id, key))).collect()
+}
+
+struct CreateUser<'a>(&'a str, &'a StoredUser);
 
 #[async_trait]
 impl Change for CreateUser<'_> {
     type Answer = ();
 
     async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<(), AuthError> {
-        let (key, value) = (record::user(&self.0.name), StoredUser::new(self.0.created).encode_value());
-        match txn.get(&key).await? {
-            Some(found) if again && found == value => {}
-            Some(_) => return Err(AuthError::UserExists { name: self.0.name.clone() }),
-            None => txn.insert(key, value),
+        let Self(name, user) = *self;
+        match loader::find_user(txn, name).await? {
+            Some(found) if again && found.id == user.id => {}
+            Some(_) => return Err(AuthError::UserExists { name: name.to_owned() }),
+            None => txn.insert(record::user(name), user.encode_value()),
+        }
+        if user.rights.is_some() {
+            shut_out_older_versions(txn).await?;
         }
         Ok(())
     }
@@ -197,29 +236,23 @@ impl Change for CreateUser<'_> {
 struct DeleteUser<'a>(&'a str);
 
 #[async_trait]
-impl Change for DeleteUser<'_> {
-    type Answer = Vec<String>;
-
-    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<Vec<String>, AuthError> {
-        let user = record::user(self.0);
-        if txn.get(&user).await?.is_none() {
-            return if again { Ok(Vec::new()) } else { Err(user_not_found(self.0)) };
+impl Edit for DeleteUser<'_> {
+    async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
+        for group in &loader::load_user(txn, self.0).await?.groups {
+            txn.delete(record::member(group, self.0));
         }
-        let mut ids = Vec::new();
-        for (row, _) in txn.scan(&record::owned_range(self.0, ""), ScanOptions::first(MOST_KEYS + 1)).await? {
-            let id = record::parse_owned(self.0, &row)?;
-            txn.delete(record::key(&id));
-            txn.delete(row);
-            ids.push(id);
+        for (id, _) in keys_of(txn, self.0).await? {
+            delete_key(txn, self.0, &id);
         }
-        txn.delete(user);
-        Ok(ids)
+        txn.delete(record::user(self.0));
+        Ok(())
     }
 }
 
 struct CreateKey<'a> {
     user: &'a str,
     key: &'a NewKey,
+    expires: Option<Time>,
     keys: &'a Keys,
 }
 
@@ -228,17 +261,14 @@ impl Change for CreateKey<'_> {
     type Answer = ();
 
     async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<(), AuthError> {
-        let user = record::user(self.user);
-        if txn.get(&user).await?.is_none() {
-            return Err(user_not_found(self.user));
-        }
+        let user = loader::load_user(txn, self.user).await?;
         // A concurrent deletion of the user would leave the key without an owner.
-        txn.lock(user);
+        txn.lock(record::user(self.user));
         let owned = record::owned_range(self.user, "");
         if txn.scan(&owned, ScanOptions::first(MOST_KEYS)).await?.len() == MOST_KEYS {
             return Err(AuthError::TooManyKeys { user: self.user.to_owned(), limit: MOST_KEYS });
         }
-        self.keys.put(txn, self.user, self.key).await
+        self.keys.put(txn, (self.user, &user), self.key, self.expires).await
     }
 }
 
@@ -248,24 +278,20 @@ struct DeleteKey<'a> {
 }
 
 #[async_trait]
-impl Change for DeleteKey<'_> {
-    type Answer = ();
-
-    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<(), AuthError> {
-        let owned = record::owned(self.user, self.id);
-        if txn.get(&owned).await?.is_none() {
-            return if again { Ok(()) } else { Err(no_key(self.user, self.id)) };
-        }
-        txn.delete(owned);
-        txn.delete(record::key(self.id));
+impl Edit for DeleteKey<'_> {
+    async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
+        txn.get(&record::owned(self.user, self.id)).await?.ok_or_else(|| no_key(self.user, self.id))?;
+        delete_key(txn, self.user, self.id);
         Ok(())
     }
 }
 
-fn no_key(user: &str, id: &str) -> AuthError {
-    AuthError::KeyNotFound { user: user.to_owned(), id: id.to_owned() }
+fn delete_key(txn: &mut dyn Transaction, user: &str, id: &str) {
+    [record::owned(user, id), record::key(id), record::last_use(id)]
+        .into_iter()
+        .for_each(|key| txn.delete(key));
 }
 
-fn user_not_found(name: &str) -> AuthError {
-    AuthError::UserNotFound { name: name.to_owned() }
+fn no_key(user: &str, id: &str) -> AuthError {
+    AuthError::KeyNotFound { user: user.to_owned(), id: id.to_owned() }
 }

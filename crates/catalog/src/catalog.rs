@@ -11,6 +11,7 @@ use crate::hooks::Hook;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::staging::stage::GroupCommits;
 use crate::part_workers::PartWorkers;
+use crate::restriction::ChangeGuard;
 
 /// All operations on repositories, refs and objects. Cheap to clone.
 ///
@@ -41,6 +42,15 @@ impl Catalog {
     #[must_use]
     pub fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
         Self::of(self.context.with_part_workers(workers))
+    }
+
+    /// Returns a catalog whose merges, reverts, cherry-picks and resets are held to the limits of `guard`.
+    #[must_use]
+    pub fn guarded(&self, guard: Arc<dyn ChangeGuard>) -> Self {
+        let mut guarded = self.clone();
+        guarded.context.guard = Some(Arc::clone(&guard));
+        guarded.heads.guard = Some(guard);
+        guarded
     }
 
     /// Sets the hooks, which are called in the given order.

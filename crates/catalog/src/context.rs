@@ -1,5 +1,6 @@
 //! Shared state of all operations: stores, clock, randomness, settings and caches.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use braid_files::FileStore;
 use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
 use braid_packs::{PackCache, Sizes};
+use braid_policy::PathFilter;
 use braid_search::Index;
 use braid_tree::{Pool, RangeStore, TreeFormat};
 use braid_types::{
@@ -20,6 +22,7 @@ use crate::hints::Hints;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
+use crate::restriction::ChangeGuard;
 use crate::storage::{Folder, Storage};
 use crate::tails::Tails;
 
@@ -155,6 +158,10 @@ pub struct Context {
     holder: Holder,
     pool: Pool,
     part_workers: Option<Arc<dyn PartWorkers>>,
+    /// The paths that listings, diffs, searches and totals show.
+    pub(crate) visible: PathFilter,
+    /// Limits what a reset may discard.
+    pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
 }
 
 impl Context {
@@ -178,6 +185,8 @@ impl Context {
                 threads => Pool::new(threads),
             },
             part_workers: None,
+            visible: PathFilter::ALL,
+            guard: None,
             parts,
             settings: Arc::new(settings),
         }
@@ -186,6 +195,11 @@ impl Context {
     /// Sets the workers that help to build large trees.
     pub(crate) fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
         Self { part_workers: Some(workers), ..self }
+    }
+
+    /// Returns a context whose listings, diffs, searches and totals show only the paths in `visible`.
+    pub fn showing(&self, visible: PathFilter) -> Cow<'_, Self> {
+        if visible.is_all() { Cow::Borrowed(self) } else { Cow::Owned(Self { visible, ..self.clone() }) }
     }
 
     /// Returns the workers that help to build large trees.

@@ -8,9 +8,10 @@ use crate::commands::find::{self};
 use crate::commands::watch::{self};
 use crate::commands::webhook::{self};
 use crate::commands::{
-    admin, apply, blame, branch, cat, checkout, cherry_pick, clone, commit, commit_set, completion, contains,
-    cp, diff, du, dump, fsck, gc, get, import, info, log, ls, merge, merge_base, mv, pack, pr, pull, put,
-    repo, reset, restore, revert, rm, show, stat, status, tag, user, warm, whoami,
+    admin, apply, audit, blame, branch, can_i, cat, checkout, cherry_pick, clone, commit, commit_set,
+    completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, log, login, ls,
+    merge, merge_base, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat, status,
+    tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -118,6 +119,26 @@ pub enum Command {
     Restore(restore::Restore),
     /// Create, list and delete users and access keys
     User(user::User),
+    /// Sign in through an OIDC issuer
+    Login(login::Login),
+    /// Forget the session of `braid login`
+    Logout(login::Logout),
+    /// Create short-lived credentials for a job
+    Token(token::Token),
+    /// Create, list and delete groups, and change their members
+    Group(group::Group),
+    /// Create, list, attach and delete policies
+    Policy(policy::Policy),
+    /// Give a user or a group a role
+    Grant(grant::Grant),
+    /// Take a role away
+    Revoke(grant::Revoke),
+    /// List who has which role
+    Grants(grant::Grants),
+    /// Tell whether an action is allowed, and why
+    CanI(can_i::CanI),
+    /// Show who changed what, and who was refused
+    Audit(audit::Audit),
     /// Show and change the processes of a cluster
     Admin(admin::Admin),
     /// Print a shell completion script
@@ -174,6 +195,16 @@ impl Command {
             Self::Dump(command) => command.run(session).await,
             Self::Restore(command) => Box::pin(command.run(session)).await,
             Self::User(command) => command.run(session).await,
+            Self::Login(command) => Box::pin(command.run(session)).await,
+            Self::Logout(command) => Box::pin(command.run(session)).await,
+            Self::Token(command) => Box::pin(command.run(session)).await,
+            Self::Group(command) => Box::pin(command.run(session)).await,
+            Self::Policy(command) => Box::pin(command.run(session)).await,
+            Self::Grant(command) => Box::pin(command.run(session)).await,
+            Self::Revoke(command) => Box::pin(command.run(session)).await,
+            Self::Grants(command) => Box::pin(command.run(session)).await,
+            Self::CanI(command) => Box::pin(command.run(session)).await,
+            Self::Audit(command) => Box::pin(command.run(session)).await,
             Self::Admin(command) => command.run(session).await,
             Self::Completion(_) => {
                 unreachable!("completion asks nothing of a server and runs without a session")

@@ -1,5 +1,6 @@
 //! Hints on what to try after a failure.
 
+use braid_types::Reason;
 use braid_types::{Code, Error};
 
 use crate::command::Command;
@@ -45,6 +46,17 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
     }
     if is_unreachable(error) {
         return unreachable(error.message(), &called.endpoint);
+    }
+    match error.reason() {
+        Some(Reason::MissingPermission) => {
+            return Some("`braid can-i` explains a decision; an administrator can use `braid grant`".into());
+        }
+        Some(Reason::CredentialsExpired) => {
+            return Some("sign in again with `braid login`, or get a new key or token".into());
+        }
+        Some(_) if error.code() == Code::Unauthenticated => return None,
+        Some(Reason::RightsChanged) => return None,
+        _ => {}
     }
     by_code(error.code(), called).map(str::to_owned)
 }

@@ -10,6 +10,7 @@ mod exit;
 mod failure;
 mod hint;
 mod io;
+mod moment;
 mod on_interrupt;
 mod options;
 mod run;

@@ -21,6 +21,18 @@ pub struct GlobalOptions {
     #[arg(long, global = true, value_name = "FILE")]
     pub secret_access_key_file: Option<PathBuf>,
 
+    /// File with a bearer token, in place of an access key [env: BRAID_TOKEN_FILE, or the token in BRAID_TOKEN]
+    #[arg(long, global = true, value_name = "FILE")]
+    pub token_file: Option<PathBuf>,
+
+    /// PEM file with a client certificate, in place of an access key [env: BRAID_CLIENT_CERT]
+    #[arg(long, global = true, value_name = "FILE")]
+    pub client_cert: Option<PathBuf>,
+
+    /// PEM file with its private key [env: BRAID_CLIENT_KEY]
+    #[arg(long, global = true, value_name = "FILE")]
+    pub client_key: Option<PathBuf>,
+
     /// PEM file with additional certificate authorities to trust [env: BRAID_CA_FILE]
     #[arg(long, global = true, value_name = "FILE")]
     pub ca_file: Option<PathBuf>,

@@ -15,6 +15,7 @@ use crate::io::Io;
 use crate::on_interrupt::OnInterrupt;
 use crate::options::{GlobalOptions, OutputFormat};
 use crate::session::Session;
+use crate::settings::config_and_session;
 use crate::settings::{cache_folder, client_config};
 use crate::similar::suggestion;
 
@@ -45,8 +46,13 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         let ended = command.run(root, &mut console).await;
         return finish(ended, &mut console, None).await;
     }
-    let config = match client_config(&options, &environment) {
-        Ok(config) => config,
+    // These two must work also when the file of the session is damaged.
+    let configured = match command {
+        Command::Login(_) | Command::Logout(_) => config_and_session(&options, &environment),
+        _ => client_config(&options, &environment).map(|config| (config, None)),
+    };
+    let (config, login_file) = match configured {
+        Ok(configured) => configured,
         Err(failure) => return finish(Err(failure), &mut console, None).await,
     };
     let mut advice = None;
@@ -70,6 +76,7 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
                 clock,
                 random,
                 cache,
+                login_file: login_file.map(|file| (file, config.credentials.is_some())),
                 on_interrupt,
             };
             let ended = unless_interrupted(interrupted, Box::pin(command.run(session))).await;

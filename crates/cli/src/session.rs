@@ -1,14 +1,18 @@
 //! Shared state of a command.
 
+use std::path::Path;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use braid_client::Client;
 use braid_types::{Clock, Random};
 use tokio::io::AsyncRead;
+use tokio::io::AsyncReadExt;
 
 use crate::console::Console;
+use crate::failure::Failure;
 use crate::on_interrupt::OnInterrupt;
+use crate::text_file::text_of;
 
 /// Shared state of a command.
 pub(crate) struct Session<'a> {
@@ -23,5 +27,29 @@ pub(crate) struct Session<'a> {
     pub(crate) random: Arc<dyn Random>,
     /// The user's cache folder, if there is one.
     pub(crate) cache: Option<PathBuf>,
+    /// The file for the session of `braid login`, and whether other credentials go before it.
+    pub(crate) login_file: Option<(PathBuf, bool)>,
     pub(crate) on_interrupt: OnInterrupt,
+}
+
+/// Maximum size of a policy or a token that is read. The server's limits are lower.
+const TEXT_BYTES: u64 = 4 << 20;
+
+impl Session<'_> {
+    /// Reads a small text file, or standard input for `-`.
+    pub(crate) async fn read_text(&mut self, file: &Path) -> Result<String, Failure> {
+        let (mut content, shown) = (Vec::new(), file.display());
+        let read = async {
+            match file == Path::new("-") {
+                true => (&mut self.stdin).take(TEXT_BYTES + 1).read_to_end(&mut content).await,
+                false => {
+                    tokio::fs::File::open(file).await?.take(TEXT_BYTES + 1).read_to_end(&mut content).await
+                }
+            }
+        };
+        if read.await.map_err(Failure::local(format!("read '{shown}'")))? as u64 > TEXT_BYTES {
+            return Err(Failure::Unfit(format!("'{shown}' has more than {TEXT_BYTES} bytes")));
+        }
+        text_of(content).map_err(|reason| Failure::Unfit(format!("'{shown}' {reason}")))
+    }
 }

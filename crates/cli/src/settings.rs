@@ -1,4 +1,4 @@
-//! Endpoint and credentials. In rising precedence: defaults, configuration file, environment, flags.
+//! Endpoint and credentials. In rising precedence: defaults, the session of `braid login`, configuration file, environment, flags.
 
 #[cfg(test)]
 mod tests;
@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use braid_client::{ClientConfig, Credentials, DEFAULT_ENDPOINT, TlsOptions};
+use md5::{Digest, Md5};
 use serde::Deserialize;
 
 use crate::failure::Failure;
@@ -23,6 +24,11 @@ struct Layer {
     secret_access_key: Option<String>,
     secret_access_key_file: Option<PathBuf>,
     ca_file: Option<PathBuf>,
+    #[serde(skip)]
+    token: Option<String>,
+    token_file: Option<PathBuf>,
+    client_cert: Option<PathBuf>,
+    client_key: Option<PathBuf>,
 }
 
 /// Returns the client configuration from the options, the environment and the configuration file. For
@@ -45,13 +51,28 @@ pub(crate) fn client_config(
     options: &GlobalOptions,
     environment: &Environment,
 ) -> Result<ClientConfig, Failure> {
+    let (mut config, session) = config_and_session(options, environment)?;
+    if let (None, Some(file)) = (&config.credentials, session.filter(|file| file.exists())) {
+        config.credentials = Some(Credentials::token(&secret_in(&file)?)?);
+    }
+    Ok(config)
+}
+
+/// Returns the configuration without the session of `braid login`, and the file of that session.
+pub(crate) fn config_and_session(
+    options: &GlobalOptions,
+    environment: &Environment,
+) -> Result<(ClientConfig, Option<PathBuf>), Failure> {
     let file = from_file(options.config.as_deref(), environment)?;
     let settings = from_options(options).over(from_environment(environment)).over(file);
     let mut config = ClientConfig::new(settings.endpoint.as_deref().unwrap_or(DEFAULT_ENDPOINT));
     config.tls =
         TlsOptions { ca_certificates: settings.ca_file.as_deref().map(read).transpose()?, ..config.tls };
     config.credentials = settings.credentials()?;
-    Ok(config)
+    // A token goes only to the server that issued it.
+    let name = hex::encode(Md5::digest(config.endpoints.join(",")));
+    let session = default_file(environment).map(|file| file.with_file_name("sessions").join(name));
+    Ok((config, session))
 }
 
 fn from_options(options: &GlobalOptions) -> Layer {
@@ -61,6 +82,10 @@ fn from_options(options: &GlobalOptions) -> Layer {
         secret_access_key: None,
         secret_access_key_file: options.secret_access_key_file.clone(),
         ca_file: options.ca_file.clone(),
+        token: None,
+        token_file: options.token_file.clone(),
+        client_cert: options.client_cert.clone(),
+        client_key: options.client_key.clone(),
     }
 }
 
@@ -72,6 +97,10 @@ fn from_environment(environment: &Environment) -> Layer {
         secret_access_key: text("BRAID_SECRET_ACCESS_KEY"),
         secret_access_key_file: None,
         ca_file: text("BRAID_CA_FILE").map(PathBuf::from),
+        token: text("BRAID_TOKEN"),
+        token_file: text("BRAID_TOKEN_FILE").map(PathBuf::from),
+        client_cert: text("BRAID_CLIENT_CERT").map(PathBuf::from),
+        client_key: text("BRAID_CLIENT_KEY").map(PathBuf::from),
     }
 }
 
@@ -113,8 +142,18 @@ fn parse(path: &Path, content: Vec<u8>) -> Result<Layer, Failure> {
 }
 
 impl Layer {
-    /// Overlays this layer on `below`. The two ways to give the secret count as one setting.
-    fn over(self, below: Self) -> Self {
+    /// Overlays this layer on `below`. The two ways to give the secret count as one setting. A layer that names a kind of
+    /// credentials hides the other kinds below it.
+    fn over(self, mut below: Self) -> Self {
+        let has_token = self.token.is_some() || self.token_file.is_some();
+        let has_key = self.access_key_id.is_some() || self.secret_access_key_file.is_some();
+        let has_certificate = self.client_cert.is_some();
+        if has_token || has_key || has_certificate {
+            (below.token, below.token_file) = (None, None);
+        }
+        if has_certificate && !has_key {
+            (below.access_key_id, below.secret_access_key, below.secret_access_key_file) = (None, None, None);
+        }
         let has_secret = self.secret_access_key.is_some() || self.secret_access_key_file.is_some();
         let secret = if has_secret { &self } else { &below };
         let secret_access_key = secret.secret_access_key.clone();
@@ -125,14 +164,31 @@ impl Layer {
             secret_access_key,
             secret_access_key_file,
             ca_file: self.ca_file.or(below.ca_file),
+            token: self.token.or(below.token),
+            token_file: self.token_file.or(below.token_file),
+            client_cert: self.client_cert.or(below.client_cert),
+            client_key: self.client_key.or(below.client_key),
         }
     }
 
+    /// A token goes before a key, so that a job does not use the key of its launcher; a key goes before a certificate.
     fn credentials(self) -> Result<Option<Credentials>, Failure> {
+        if let Some(token) = self.token.clone().map(Ok).or_else(|| self.token_file.as_deref().map(secret_in))
+        {
+            return Ok(Some(Credentials::token(&token?)?));
+        }
         let secret = self.secret()?;
         match (self.access_key_id, secret) {
             (Some(id), Some(secret)) => Ok(Some(Credentials::new(id, secret)?)),
-            (None, None) => Ok(None),
+            (None, None) => match (&self.client_cert, &self.client_key) {
+                (Some(certificates), Some(key)) => {
+                    Ok(Some(Credentials::certificate(read(certificates)?, read(key)?)))
+                }
+                (None, None) => Ok(None),
+                _ => Err(Failure::Setting(
+                    "a client certificate needs both --client-cert and --client-key".into(),
+                )),
+            },
             (Some(id), None) => {
                 Err(Failure::Setting(format!("access key '{id}' has no secret: set BRAID_SECRET_ACCESS_KEY")))
             }

@@ -6,6 +6,7 @@ use braid_wire::{
     AccessKey, AccessKeys, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
     ListAccessKeys, ListUsers, NewAccessKey, User, Users, proto,
 };
+use braid_wire::{AccessKeyInfos, CreateExpiringAccessKey, IssuedAccessKey};
 
 use crate::call::{answer, done};
 use crate::client::Client;
@@ -61,6 +62,31 @@ impl Client {
 
     /// Lists a page of a user's keys, ordered by id.
     pub async fn list_access_keys(&self, request: ListAccessKeys) -> Result<AccessKeys, Error> {
+        answer(self.read(proto::ListAccessKeysRequest::from(request), auth_service::LIST_ACCESS_KEYS).await?)
+    }
+
+    /// As [`create_access_key`](Self::create_access_key), and tells whether the key got the end of the caller's.
+    pub async fn issue_access_key(&self, user: &str) -> Result<IssuedAccessKey, Error> {
+        let request = CreateAccessKey { user: user.to_owned() };
+        done(self.once(proto::CreateAccessKeyRequest::from(request), auth_service::CREATE_ACCESS_KEY).await?)
+    }
+
+    /// Creates a key that expires. The request is sent once.
+    pub async fn create_expiring_access_key(
+        &self,
+        request: CreateExpiringAccessKey,
+    ) -> Result<IssuedAccessKey, Error> {
+        done(
+            self.once(
+                proto::CreateExpiringAccessKeyRequest::from(request),
+                auth_service::CREATE_EXPIRING_ACCESS_KEY,
+            )
+            .await?,
+        )
+    }
+
+    /// Lists a page of a user's keys with their end and their last use.
+    pub async fn list_access_key_infos(&self, request: ListAccessKeys) -> Result<AccessKeyInfos, Error> {
         answer(self.read(proto::ListAccessKeysRequest::from(request), auth_service::LIST_ACCESS_KEYS).await?)
     }
 

@@ -13,6 +13,7 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
 use tower::ServiceExt;
 
 use crate::config::{ClientConfig, TlsOptions};
+use crate::credentials::Credentials;
 use crate::liveness::{MonitoredSocket, PING_INTERVAL};
 use crate::nodes::Node;
 
@@ -40,14 +41,27 @@ pub(crate) fn nodes(config: &ClientConfig) -> Result<Vec<Node>, Error> {
     config.endpoints.iter().map(node).collect()
 }
 
+/// Refuses an endpoint to which credentials would go over the network unencrypted.
+pub(crate) fn check_private(endpoint: &str) -> Result<(), Error> {
+    let uri = parse(endpoint)?;
+    if uri.scheme() == Some(&http::uri::Scheme::HTTPS) || is_loopback(&uri) {
+        return Ok(());
+    }
+    Err(invalid(
+        endpoint,
+        "credentials are only sent over https, or to this machine; give an https:// endpoint",
+    ))
+}
+
 fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
     let uri = parse(endpoint)?;
     let encrypted = uri.scheme() == Some(&http::uri::Scheme::HTTPS);
-    if config.credentials.is_some() && !encrypted && !is_loopback(&uri) {
-        return Err(invalid(
-            endpoint,
-            "credentials are only sent over https, or to this machine; give an https:// endpoint",
-        ));
+    if config.credentials.is_some() {
+        check_private(endpoint)?;
+    }
+    let identity = config.credentials.as_ref().and_then(Credentials::identity);
+    if identity.is_some() && !encrypted {
+        return Err(invalid(endpoint, "a client certificate needs an https:// endpoint"));
     }
     let mut connection = Endpoint::from(uri)
         .user_agent(USER_AGENT)
@@ -61,7 +75,7 @@ fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
         .http2_adaptive_window(true);
     if encrypted {
         connection = connection
-            .tls_config(tls(&config.tls))
+            .tls_config(identity.into_iter().fold(tls(&config.tls), ClientTlsConfig::identity))
             .map_err(|error| invalid(endpoint, &format!("invalid TLS options: {error}")))?;
     }
     let monitor = |socket: TokioIo<TcpStream>| TokioIo::new(MonitoredSocket::new(socket.into_inner()));

@@ -39,6 +39,7 @@ pub struct Client {
 struct Shared {
     transport: Transport,
     authorization: Option<MetadataValue<Ascii>>,
+    endpoints: Vec<String>,
     timeouts: Timeouts,
     retry: RetryPolicy,
     http: transfer::HttpClient,
@@ -136,7 +137,8 @@ impl Client {
         let http = transfer::http_client(config)?;
         let shared = Shared {
             transport,
-            authorization: config.credentials.as_ref().map(Credentials::header),
+            authorization: config.credentials.as_ref().and_then(Credentials::header),
+            endpoints: config.endpoints.clone(),
             timeouts: config.timeouts,
             retry: config.retry,
             http,
@@ -176,6 +178,11 @@ impl Client {
 
     pub(crate) fn authorization(&self) -> Option<&MetadataValue<Ascii>> {
         self.shared.authorization.as_ref()
+    }
+
+    /// Refuses to sign in over the network unencrypted.
+    pub(crate) fn check_private(&self) -> Result<(), Error> {
+        self.shared.endpoints.iter().try_for_each(|endpoint| channel::check_private(endpoint))
     }
 
     pub(crate) fn timeouts(&self) -> Timeouts {

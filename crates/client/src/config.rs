@@ -17,7 +17,7 @@ pub struct ClientConfig {
     /// The nodes of the service, one or more: `http://host:port`, or `https://host:port` for TLS. Calls are
     /// spread over all of them and avoid unreachable ones.
     pub endpoints: Vec<String>,
-    /// The access key to call with; `None` is anonymous. Over plain HTTP it is sent only to this machine.
+    /// The credentials to call with; `None` is anonymous. Over plain HTTP they are sent only to this machine.
     pub credentials: Option<Credentials>,
     /// The timeouts.
     pub timeouts: Timeouts,
@@ -41,7 +41,8 @@ impl ClientConfig {
     }
 
     /// Reads the configuration from the command line's environment variables: `BRAID_ENDPOINT` (default:
-    /// [`DEFAULT_ENDPOINT`]), `BRAID_ACCESS_KEY_ID`, `BRAID_SECRET_ACCESS_KEY` and `BRAID_CA_FILE`.
+    /// [`DEFAULT_ENDPOINT`]), `BRAID_ACCESS_KEY_ID`, `BRAID_SECRET_ACCESS_KEY` and `BRAID_CA_FILE`. In place
+    /// of the key, there can be `BRAID_TOKEN`, or `BRAID_CLIENT_CERT` and `BRAID_CLIENT_KEY`; a token takes precedence.
     ///
     /// # Errors
     /// `invalid_argument` names the variable that is missing or invalid.
@@ -53,9 +54,17 @@ impl ClientConfig {
         let set = |name| variable(name).filter(|value| !value.is_empty());
         let mut config = Self::new(set("BRAID_ENDPOINT").as_deref().unwrap_or(DEFAULT_ENDPOINT));
         let (id, secret) = ("BRAID_ACCESS_KEY_ID", "BRAID_SECRET_ACCESS_KEY");
+        let (certificate, key) = ("BRAID_CLIENT_CERT", "BRAID_CLIENT_KEY");
         config.credentials = match (set(id), set(secret)) {
+            _ if let Some(token) = set("BRAID_TOKEN") => Some(Credentials::token(&token)?),
             (Some(id), Some(secret)) => Some(Credentials::new(id, secret)?),
-            (None, None) => None,
+            (None, None) => match (set(certificate), set(key)) {
+                (Some(chain), Some(private)) => {
+                    Some(Credentials::certificate(read(certificate, &chain)?, read(key, &private)?))
+                }
+                (None, None) => None,
+                _ => return Err(invalid(certificate, "and BRAID_CLIENT_KEY must both be set")),
+            },
             (Some(_), None) => return Err(invalid(secret, "is not set, but BRAID_ACCESS_KEY_ID is")),
             (None, Some(_)) => return Err(invalid(id, "is not set, but BRAID_SECRET_ACCESS_KEY is")),
         };

@@ -37,7 +37,9 @@
 //! }
 //! ```
 
+mod access;
 mod attributes;
+mod audit;
 mod auth;
 mod call;
 mod channel;
@@ -55,6 +57,7 @@ mod gc;
 mod history;
 mod imports;
 mod liveness;
+mod login;
 mod multipart;
 mod nodes;
 mod objects;
@@ -77,31 +80,37 @@ mod tests;
 pub use braid_types as types;
 pub use braid_types::PackProgress;
 pub use braid_wire::{
-    AccessKey, AccessKeys, Apply, ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes, Blame,
-    BlameLine, Branch, BranchProtection, BranchRetention, CherryPick, CherryPickWithOptions,
-    ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers, CommitBranch, CommitInfo,
-    CommitPaths, CommitSet, CommitTree, CompleteMultipartUpload, CompletedPart, ConflictChoice,
-    CoordinatorRole, Copy, CopyObject, CreateBranch, CreateMultipartUpload, CreatePullRequest,
-    CreateRepository, CreateTag, CreateWebhook, DeleteConsumer, DeletePrefix, DeleteWebhook, Diff,
-    DiffBranch, DiffEntry, DiffItem, DiffKind, DiffMode, DiffSummary, DirectUpload, Download, DumpEvent,
-    DumpRefs, DumpedRefs, EditAttributes, EditRefAttributes, EncodedListItem, Event, ExportGcRoots,
-    FaultSubject, Fsck, FsckEvent, FsckFault, FsckProgress, GcExport, GetGcStatus, GetOptions,
-    GetRefAttributes, GetUsage, GetWebhookSecret, HardResetBranch, Identity, Import, ImportCommit,
-    ImportSource, ImportSourceKind, ImportStatus, Limits, Link, LinkObject, ListAccessKeys, ListBranches,
-    ListCommitsContaining, ListConflicts, ListConsumers, ListDiff, ListImports, ListItem, ListItemEncoder,
-    ListItemView, ListItems, ListMergeConflicts, ListMultipartUploads, ListObjects, ListPage, ListParts,
-    ListPullRequests, ListRepositories, ListTags, ListUsers, ListWebhooks, Log, Merge, MergeBase,
+    Access, AccessDecision, AccessKey, AccessKeyInfo, AccessKeyInfos, AccessKeys, AccessMatch, AddGrant,
+    AddGroupMember, Apply, ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes, AttachPolicy,
+    AuditRecord, Blame, BlameLine, Branch, BranchProtection, BranchRetention, CheckAccess, CherryPick,
+    CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers,
+    CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitTree, CompleteMultipartUpload, CompletedPart,
+    ConflictChoice, CoordinatorRole, Copy, CopyObject, CreateBranch, CreateExpiringAccessKey, CreateGroup,
+    CreateMultipartUpload, CreatePolicy, CreatePullRequest, CreateRepository, CreateTag, CreateToken,
+    CreateUserWithGrants, CreateWebhook, DeleteConsumer, DeleteGroup, DeletePolicy, DeletePrefix,
+    DeleteWebhook, DetachPolicy, DeviceLogin, DeviceLoginState, Diff, DiffBranch, DiffEntry, DiffItem,
+    DiffKind, DiffMode, DiffSummary, DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, EditAttributes,
+    EditRefAttributes, EncodedListItem, Event, ExchangeToken, ExportGcRoots, FaultSubject, Fsck, FsckEvent,
+    FsckFault, FsckProgress, GcExport, GetAccess, GetGcStatus, GetGroup, GetOptions, GetPolicy,
+    GetRefAttributes, GetUsage, GetWebhookSecret, Grant, Group, Groups, HardResetBranch, Identity, Import,
+    ImportCommit, ImportSource, ImportSourceKind, ImportStatus, IssuedAccessKey, Limits, Link, LinkObject,
+    ListAccessKeys, ListBranches, ListCommitsContaining, ListConflicts, ListConsumers, ListDiff,
+    ListGroupMembers, ListGroups, ListImports, ListItem, ListItemEncoder, ListItemView, ListItems,
+    ListMergeConflicts, ListMultipartUploads, ListObjects, ListPage, ListParts, ListPolicies,
+    ListPullRequests, ListRepositories, ListTags, ListUsers, ListWebhooks, Log, Login, Merge, MergeBase,
     MergeConflict, MergePullRequest, MergePullRequestWithChoices, MergeSide, MergeStrategy, MergeWithChoices,
     MoveDirectory, MoveObject, MultipartUpload, MultipartUploads, NewAccessKey, Object, ObjectMetadata,
     ObjectSummary, ObjectView, Operation, Pack, Page, Part, PartTarget, PartUpload, Parts, PauseGc,
-    PickOptions, PlanGc, Precondition, PrefixChanges, PrefixUsage, PullRequest, PullRequestFilter,
-    PullRequestStatus, QueryCondition, ReadDeadLetters, RefKind, RefsManifest, RefsProgress, Removal,
-    Repository, RepositoryDataProgress, ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits,
-    RestoredRefs, Retention, RetryPolicy, Revert, RevertWithOptions, Rule, Search, SearchHit, SearchResults,
-    ServerInfo, SetBranchProtection, SetConsumer, SetMember, StartGc, StartImport, StartImportWithOptions,
-    StreamDownloads, StreamObjects, StreamUsage, Tag, UndoGc, UpdateOptions, UpdatePullRequest,
-    UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users, Warm, Warmed, Watch,
-    WebhookSecret, WorkerFigures, WorkerState, cloud_event, gather_pages,
+    PickOptions, PlanGc, Policies, Policy, PollDeviceLogin, Precondition, PrefixChanges, PrefixUsage,
+    PullRequest, PullRequestFilter, PullRequestStatus, QueryCondition, ReadAudit, ReadDeadLetters, RefKind,
+    RefsManifest, RefsProgress, Removal, RemoveGrant, RemoveGroupMember, Repository, RepositoryDataProgress,
+    ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits, RestoredRefs, Retention,
+    RetryPolicy, Revert, RevertWithOptions, Rule, Search, SearchHit, SearchResults, Secret, ServerInfo,
+    SetBranchProtection, SetConsumer, SetMember, StartDeviceLogin, StartGc, StartImport,
+    StartImportWithOptions, StreamDownloads, StreamObjects, StreamUsage, Subject, SubjectGrant, Tag,
+    TemporaryCredentials, UndoGc, UpdateOptions, UpdatePolicy, UpdatePullRequest, UpdateRepositoryMetadata,
+    Upload, UploadAddress, UploadTarget, Usage, User, Users, Warm, Warmed, Watch, WebhookSecret,
+    WorkerFigures, WorkerState, cloud_event, gather_pages,
 };
 pub use call::Entries;
 pub use client::Client;

@@ -25,21 +25,17 @@ pub struct InvalidAddress {
 /// # Errors
 /// If it is not `HOST:PORT`.
 pub fn check_address(process: &'static str, address: &str) -> Result<(), InvalidAddress> {
-    endpoint(process, address, "http").map(|_| ())
+    endpoint(process, address).map(|_| ())
 }
 
-pub(crate) fn endpoint(
-    process: &'static str,
-    address: &str,
-    scheme: &str,
-) -> Result<Endpoint, InvalidAddress> {
+pub(crate) fn endpoint(process: &'static str, address: &str) -> Result<Endpoint, InvalidAddress> {
     let invalid = || InvalidAddress { process, address: address.to_owned() };
     let has_port =
         address.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
     if !has_port || address.contains('/') {
         return Err(invalid());
     }
-    let endpoint = Endpoint::from_shared(format!("{scheme}://{address}")).map_err(|_| invalid())?;
+    let endpoint = Endpoint::from_shared(format!("http://{address}")).map_err(|_| invalid())?;
     Ok(endpoint
         .connect_timeout(CONNECT_TIMEOUT)
         .tcp_nodelay(true)

@@ -1,12 +1,15 @@
 //! The key with which processes of one installation authenticate each other.
 
-use std::fmt;
 use std::sync::Arc;
+use std::{fmt, io};
 
+use braid_tls::Connection;
+use futures::Stream;
 use subtle::ConstantTimeEq;
+use tokio::net::TcpListener;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 use tonic::service::Interceptor;
-use tonic::transport::{self, Endpoint, Server};
+use tonic::transport::{Channel, Server};
 use tonic::{Request, Status};
 use tracing::{debug_span, field};
 
@@ -42,29 +45,29 @@ impl InstallationKey {
         Self { tls, ..self }
     }
 
-    /// Returns the endpoint of a process of the given kind at `HOST:PORT`.
+    /// Returns a channel to a process of the given kind at `HOST:PORT`. It connects on first use.
     ///
     /// # Errors
     /// If the address is invalid.
-    pub fn endpoint(&self, process: &'static str, address: &str) -> Result<Endpoint, InvalidAddress> {
-        let Some(tls) = &self.tls else { return endpoint(process, address, "http") };
-        let invalid = |_| InvalidAddress { process, address: address.to_owned() };
-        tls.protect(endpoint(process, address, "https")?).map_err(invalid)
+    pub fn channel(&self, process: &'static str, address: &str) -> Result<Channel, InvalidAddress> {
+        let endpoint = endpoint(process, address)?;
+        Ok(self.tls.as_ref().map_or_else(|| endpoint.connect_lazy(), |tls| tls.channel(&endpoint)))
+    }
+
+    /// Returns the connections for a [`server`](Self::server).
+    pub fn incoming(&self, listener: TcpListener) -> impl Stream<Item = io::Result<Connection>> + use<> {
+        braid_tls::incoming(listener, self.tls.as_ref().map(|tls| tls.server.clone()))
     }
 
     /// Creates a server for processes of the installation.
-    ///
-    /// # Errors
-    /// Never fails with a validated certificate.
-    pub fn server(&self) -> Result<Server, transport::Error> {
-        let server = self.tls.as_ref().map_or_else(|| Ok(Server::builder()), PeerTls::server)?;
-        Ok(server.trace_fn(|call| {
+    pub fn server(&self) -> Server {
+        Server::builder().trace_fn(|call| {
             let name = call.uri().path().trim_start_matches('/');
             let span =
                 debug_span!("peer.call", otel.name = name, otel.kind = "server", trace_id = field::Empty);
             braid_trace_context::extract(&span, call.headers());
             span
-        }))
+        })
     }
 
     /// Adds the cause of a connection failure to a call's status if either side uses encryption. The original

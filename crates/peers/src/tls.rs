@@ -1,44 +1,44 @@
 //! Mutual TLS between processes, with certificates from one authority.
 
 use std::error::Error;
+use std::path::Path;
 use std::{fmt, io};
 
-use tonic::transport::{self, Certificate, ClientTlsConfig, Endpoint, Identity, Server, ServerTlsConfig};
+use braid_tls::{ClientTls, Clients, InvalidTls, Protocol, ServerTls, TlsFiles};
+use hyper_util::rt::TokioIo;
+use tokio::net::TcpStream;
+use tonic::transport::{Channel, Endpoint, Uri};
 use tonic::{Code, ConnectError, Status};
 
 /// A certificate, its private key, and the authority that signs the certificates of all peers.
 #[derive(Clone)]
 pub struct PeerTls {
-    client: ClientTlsConfig,
-    server: ServerTlsConfig,
+    client: ClientTls,
+    pub(crate) server: ServerTls,
 }
 
 impl PeerTls {
-    /// Parses PEM input. `certificates` is the certificate and its chain.
+    /// Reads the PEM files. New connections use them as they are then.
     ///
     /// # Errors
-    /// If the input is invalid, or the key belongs to another certificate.
-    pub fn from_pem(
-        certificates: &[u8],
-        private_key: &[u8],
-        authority: &[u8],
-    ) -> Result<Self, transport::Error> {
-        let identity = Identity::from_pem(certificates, private_key);
-        let authority = Certificate::from_pem(authority);
-        let client = ClientTlsConfig::new().ca_certificate(authority.clone()).identity(identity.clone());
-        let server = ServerTlsConfig::new().identity(identity).client_ca_root(authority);
-        let tls = Self { client, server };
-        tls.protect(Endpoint::from_static("https://localhost"))?;
-        tls.server()?;
-        Ok(tls)
+    /// If a file is invalid, or the key belongs to another certificate.
+    pub fn load(files: &TlsFiles, authority: &Path) -> Result<Self, InvalidTls> {
+        let server = ServerTls::load(files, &Clients::Required(authority.to_owned()), Protocol::Grpc)?;
+        Ok(Self { client: ClientTls::load(files, authority)?, server })
     }
 
-    pub(crate) fn protect(&self, endpoint: Endpoint) -> Result<Endpoint, transport::Error> {
-        endpoint.tls_config(self.client.clone())
-    }
-
-    pub(crate) fn server(&self) -> Result<Server, transport::Error> {
-        Server::builder().tls_config(self.server.clone())
+    /// Returns a channel that connects on first use, and adds TLS itself.
+    pub(crate) fn channel(&self, endpoint: &Endpoint) -> Channel {
+        let client = self.client.clone();
+        endpoint.connect_with_connector_lazy(tower::service_fn(move |uri: Uri| {
+            let client = client.clone();
+            async move {
+                let stream =
+                    TcpStream::connect(uri.authority().map_or("", |authority| authority.as_str())).await?;
+                stream.set_nodelay(true)?;
+                client.connect(uri.host().unwrap_or_default(), stream).await.map(TokioIo::new)
+            }
+        }))
     }
 }
 

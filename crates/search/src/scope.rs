@@ -69,6 +69,16 @@ impl Index {
 }
 
 impl Matches {
+    /// Keeps only the matches whose paths `is_kept` accepts. It is asked in order.
+    pub fn retain(&mut self, mut is_kept: impl FnMut(&[u8]) -> bool) -> Result<()> {
+        let mut marks = std::mem::take(&mut self.marks);
+        if marks.contains(&true) {
+            self.zip_paths(&mut marks, |path, mark| *mark = *mark && is_kept(path))?;
+        }
+        self.marks = marks;
+        Ok(())
+    }
+
     /// Returns a lower bound of the visible paths.
     pub(crate) fn first_path(&self) -> Cow<'_, [u8]> {
         self.scope.visible((&self.index.0.first_path).max(&self.scope.from))

@@ -53,14 +53,14 @@ impl Changed {
 
 impl PrefixChanges {
     /// Creates counts of `paths` differences of one kind.
-    pub(crate) fn of(prefix: Bytes, kind: DifferenceKind, paths: u64) -> Self {
+    pub fn of(prefix: Bytes, kind: DifferenceKind, paths: u64) -> Self {
         let mut changes = Self { prefix, added: 0, removed: 0, changed: 0, conflicts: 0 };
         changes.count(kind, paths);
         changes
     }
 
     /// Counts one more path.
-    pub(crate) fn count_path(&mut self, kind: DifferenceKind, conflict: bool) {
+    pub fn count_path(&mut self, kind: DifferenceKind, conflict: bool) {
         self.count(kind, 1);
         self.conflicts += u64::from(conflict);
     }

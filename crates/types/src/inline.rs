@@ -6,6 +6,9 @@ use base64::engine::general_purpose::STANDARD;
 /// Prefix of every inline address. On its own, it is the upload address of an inline object.
 pub const PREFIX: &str = "data:;base64,";
 
+/// The address of an inline object for a caller who may not read it.
+pub const WITHHELD: &str = "withheld:";
+
 /// Returns the address that holds `data`.
 pub fn address(data: &[u8]) -> String {
     [PREFIX, &STANDARD.encode(data)].concat()

@@ -24,6 +24,26 @@ macro_rules! reasons {
 reasons! {
     /// The caller lacks the permission that is the error's subject.
     MissingPermission = "missing_permission";
+    /// There is no such group.
+    GroupNotFound = "group_not_found";
+    /// A group of that name exists.
+    GroupExists = "group_exists";
+    /// There is no such policy.
+    PolicyNotFound = "policy_not_found";
+    /// A policy of that name exists.
+    PolicyExists = "policy_exists";
+    /// The change would leave the installation without an administrator.
+    LastAdministrator = "last_administrator";
+    /// The access key or the token has expired.
+    CredentialsExpired = "credentials_expired";
+    /// The client certificate is expired, revoked or not trusted.
+    CertificateRefused = "certificate_refused";
+    /// The token of an OIDC issuer is not accepted.
+    TokenRefused = "token_refused";
+    /// Too many attempts to sign in have failed.
+    TooManyAttempts = "too_many_attempts";
+    /// The caller's rights changed while a response was streamed.
+    RightsChanged = "rights_changed";
     /// The server may not send to the webhook's host.
     HostNotAllowed = "host_not_allowed";
     /// The setting was changed after the revision that the request names.

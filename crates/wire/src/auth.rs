@@ -124,7 +124,7 @@ pub struct DeleteAccessKey {
 }
 
 message!(User = User { name, created_at: required });
-message!(AccessKey = AccessKey { id, user, created_at: required });
+message!(AccessKey = AccessKey { id, user, created_at: required; expires_at, last_used_at });
 message!(NewAccessKey = NewAccessKey { key: required, secret });
 message!(CreateUser = CreateUserRequest { name });
 message!(GetUser = GetUserRequest { name });

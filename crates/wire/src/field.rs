@@ -228,6 +228,35 @@ macro_rules! message {
 }
 pub(crate) use message;
 
+/// Defines a struct that can get more fields, with its conversions. It has a constructor or derives `Default`.
+macro_rules! record {
+    ($(#[$meta:meta])* $name:ident = $proto:ident {
+        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
+    }) => {
+        $(#[$meta])*
+        #[derive(Debug, Clone, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub struct $name {
+            $($(#[$doc])* pub $field: $type,)*
+        }
+
+        crate::field::message!($name = $proto { $($field $(: $kind)?),* });
+    };
+    ($(#[$meta:meta])* $name:ident = $proto:ident {
+        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
+    } with new) => {
+        crate::field::record! { $(#[$meta])* $name = $proto { $($(#[$doc])* $field: $type $(as $kind)?,)* } }
+
+        impl $name {
+            /// Creates it from its fields.
+            pub fn new($($field: impl Into<$type>),*) -> Self {
+                Self { $($field: $field.into()),* }
+            }
+        }
+    };
+}
+pub(crate) use record;
+
 /// Exposes a message's [`Field`] to other crates as `TryFrom` and `From`.
 macro_rules! conversions {
     ($name:ident = $proto:ident) => {

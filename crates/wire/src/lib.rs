@@ -1,8 +1,10 @@
 //! Braid's gRPC contract: the generated code, the typed requests and responses, and the only conversions
 //! between them.
 
+mod access;
 mod apply;
 mod attributes;
+mod audit;
 mod auth;
 mod cloud_event;
 mod cluster;
@@ -17,10 +19,12 @@ mod gather_pages;
 mod gc;
 mod history;
 mod import;
+mod key_info;
 mod link_each;
 mod list_batch;
 mod list_item;
 mod list_page;
+mod login;
 mod merge;
 mod methods;
 mod multipart;
@@ -39,6 +43,7 @@ mod request_ids;
 mod retry;
 pub mod rpc;
 mod search;
+mod secret;
 mod server;
 mod settings;
 mod status;
@@ -51,10 +56,17 @@ mod warning;
 #[cfg(test)]
 mod tests;
 
+pub use access::{
+    Access, AccessDecision, AccessMatch, AddGrant, AddGroupMember, AttachPolicy, CheckAccess, CreateGroup,
+    CreatePolicy, CreateUserWithGrants, DeleteGroup, DeletePolicy, DetachPolicy, GetAccess, GetGroup,
+    GetPolicy, Grant, Group, Groups, ListGroupMembers, ListGroups, ListPolicies, Policies, Policy,
+    RemoveGrant, RemoveGroupMember, Subject, SubjectGrant, UpdatePolicy,
+};
 pub use apply::{Apply, ApplyOperation, ApplyResult, Copy, Operation, Precondition, Removal, Rule};
 pub use attributes::{
     ApplyStep, ApplyWithAttributes, EditAttributes, EditRefAttributes, GetRefAttributes, QueryCondition,
 };
+pub use audit::{AuditRecord, ReadAudit};
 pub use auth::{
     AccessKey, AccessKeys, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
     ListAccessKeys, ListUsers, NewAccessKey, User, Users,
@@ -84,10 +96,15 @@ pub use import::{
     CancelImport, GetImport, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,
     StartImport, StartImportWithOptions,
 };
+pub use key_info::{AccessKeyInfo, AccessKeyInfos, CreateExpiringAccessKey, IssuedAccessKey};
 pub use link_each::{LinkAnswer, encoded_link_bytes};
 pub use list_batch::ListBatch;
 pub use list_item::{EncodedListItem, ListItem, ListItemEncoder, ListItemView};
 pub use list_page::{DiffSummary, DirectLists, ListItems, ListPage};
+pub use login::{
+    CreateToken, DeviceLogin, DeviceLoginState, ExchangeToken, Login, PollDeviceLogin, StartDeviceLogin,
+    TemporaryCredentials,
+};
 pub use merge::{CherryPick, ListMergeConflicts, Merge, MergeConflict, MergeStrategy, Revert};
 pub use methods::methods;
 pub use multipart::{
@@ -119,6 +136,7 @@ pub use repository::{
 pub use request_ids::RequestIds;
 pub use retry::{Retries, RetryPolicy};
 pub use search::{Search, SearchHit, SearchResults};
+pub use secret::Secret;
 pub use server::{Identity, Limits, ServerInfo};
 pub use settings::{
     BranchProtection, BranchRetention, DeleteRetention, GetBranchProtection, GetOptions,

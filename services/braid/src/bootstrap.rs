@@ -1,11 +1,11 @@
 //! The parts that every server process opens first: data folder, master key, key-value store.
 
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use braid_auth::installation::{self, InstallationError};
 use braid_auth::{Keys, MasterKey};
 use braid_kv::{Embedded, EmbeddedSettings, Kv, Tikv, TikvSettings, TikvUri};
 use braid_objects::LocalStore;
@@ -13,7 +13,6 @@ use braid_types::{Clock, Random, SystemClock, SystemRandom};
 
 use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
-use crate::installation::{self, InstallationError};
 use crate::storage::{LocalEndpoint, internal_key};
 
 /// Data folder, master key and address of the key-value store of a server process.
@@ -104,16 +103,15 @@ impl Bootstrap {
         Ok(Keys::open(Arc::clone(kv), &self.master, clock, random).await?)
     }
 
-    /// Returns the data folder's object store, served at `http`, if there is a data folder.
+    /// Returns the data folder's object store, served at the URL `endpoint`, if there is a data folder.
     pub(crate) fn local_endpoint(
         &self,
-        http: SocketAddr,
+        endpoint: String,
         public_url: Option<String>,
     ) -> anyhow::Result<Option<LocalEndpoint>> {
         let Some(folder) = &self.folder else {
             return Ok(None);
         };
-        let endpoint = format!("http://{http}");
         let store = LocalStore::open(&folder.objects(), Arc::clone(&self.clock))
             .context("cannot open the object store")?;
         let public_url = public_url.unwrap_or_else(|| endpoint.clone());

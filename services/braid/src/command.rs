@@ -195,7 +195,7 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 17] = [
+    const NO_TEXT: [&str; 26] = [
         "http",
         "endpoint",
         "access-key-id",
@@ -212,7 +212,16 @@ mod tests {
         "peers",
         "advertise",
         "webhook-hosts",
+        "oidc-issuers",
+        "trusted-proxies",
         "zone",
+        "role",
+        "repo",
+        "ref",
+        "issuer",
+        "user",
+        "group",
+        "action",
     ];
 
     #[test]
@@ -224,15 +233,16 @@ mod tests {
             is_pair || of_text.iter().any(|text| option.get_value_parser().type_id() == *text)
         };
         let root = Braid::command();
-        let mut checked = 0;
+        let (mut checked, mut lacking) = (0, Vec::new());
         for command in all_commands(&root) {
             for option in command.get_opts().filter(|option| is_text(option)) {
                 let name = option.get_long().expect("options have long names");
                 let is_taken = option.is_allow_hyphen_values_set() || NO_TEXT.contains(&name);
-                assert!(is_taken, "--{name} of {} needs `allow_hyphen_values`", command.get_name());
+                lacking.extend((!is_taken).then(|| format!("--{name} of {}", command.get_name())));
                 checked += 1;
             }
         }
+        assert!(lacking.is_empty(), "these need `allow_hyphen_values`: {lacking:?}");
         assert!(checked > 30, "{checked}");
     }
 }

@@ -7,8 +7,11 @@ use std::time::Duration;
 use braid_auth::MasterKey;
 use braid_cache::FileCacheOptions;
 use braid_kv::TikvUri;
-use braid_metadata::TlsIdentity;
+use braid_metadata::{AuditSettings, Settings};
+use braid_oidc::IssuerConfig;
 use braid_peers::PeerTls;
+use braid_tls::ServerTls;
+use ipnet::IpNet;
 
 use crate::storage::StorageConfig;
 
@@ -36,7 +39,11 @@ pub struct ServerConfig {
     /// Hosts that webhooks may be sent to.
     pub webhook_hosts: Vec<String>,
     /// TLS identity of the gRPC port; without it, connections are not encrypted.
-    pub tls: Option<TlsIdentity>,
+    pub tls: Option<ServerTls>,
+    /// TLS of the HTTP port, and the monitoring port.
+    pub web: HttpConfig,
+    /// Sign-in, rights and the audit log.
+    pub access: AccessConfig,
     /// Base of the local store's presigned URLs; `None` uses the HTTP address.
     pub public_url: Option<String>,
     /// Storage for data and committed trees.
@@ -53,6 +60,38 @@ pub struct ServerConfig {
     pub worker_name: Option<String>,
     /// The cache of a worker that runs in this process, with a coordinator; needs the data folder.
     pub local_worker: Option<FileCacheOptions>,
+}
+
+/// Configuration of the HTTP ports.
+#[derive(Debug, Clone, Default)]
+pub struct HttpConfig {
+    /// Their certificate; without it, connections are not encrypted.
+    pub tls: Option<ServerTls>,
+    /// Address of a second port, which alone serves metrics and readiness.
+    pub monitoring: Option<SocketAddr>,
+}
+
+/// Configuration of sign-in, rights and the audit log. The fields are those of the service's settings.
+#[derive(Debug, Clone)]
+pub struct AccessConfig {
+    /// Whether a user without a role can get full access.
+    pub default_full_access: bool,
+    /// The OIDC issuers.
+    pub issuers: Vec<IssuerConfig>,
+    /// Lifetime of their users' sessions.
+    pub session_lifetime: Duration,
+    /// Proxies whose `X-Forwarded-For` is believed.
+    pub trusted_proxies: Vec<IpNet>,
+    /// Settings of the audit log.
+    pub audit: AuditSettings,
+}
+
+impl Default for AccessConfig {
+    fn default() -> Self {
+        let Settings { default_full_access, issuers, session_lifetime, trusted_proxies, audit, .. } =
+            Settings::default();
+        Self { default_full_access, issuers, session_lifetime, trusted_proxies, audit }
+    }
 }
 
 /// Location of mutable state.
@@ -80,6 +119,8 @@ impl ServerConfig {
             s3_domain: None,
             webhook_hosts: Vec::new(),
             tls: None,
+            web: HttpConfig::default(),
+            access: AccessConfig::default(),
             public_url: None,
             storage: StorageConfig::Local,
             workers: Vec::new(),

@@ -25,8 +25,16 @@ const TOOLS: [&str; 2] = ["key", "kv"];
 const STORE: [&str; 2] = ["data", "kv"];
 
 /// Client settings, which servers ignore: `--config` also names the clients' file.
-const CLIENTS: [&str; 5] =
-    ["endpoint", "access_key_id", "secret_access_key", "secret_access_key_file", "ca_file"];
+const CLIENTS: [&str; 8] = [
+    "endpoint",
+    "access_key_id",
+    "secret_access_key",
+    "secret_access_key_file",
+    "ca_file",
+    "token_file",
+    "client_cert",
+    "client_key",
+];
 
 /// The default configuration file.
 const DEFAULT_FILE: &str = "braid.toml";

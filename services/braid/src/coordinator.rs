@@ -6,13 +6,17 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use braid_coordinator::{Coordinator, CoordinatorOptions};
+use braid_tls::Clients;
 use braid_types::{SystemClock, SystemRandom};
 use clap::Args;
 use tokio_util::sync::CancellationToken;
 
 use crate::dispatch::Dispatch;
-use crate::options::{ClusterTls, MasterKeyOptions, MetricOptions, advertised};
+use crate::http::Ports;
+use crate::options::{MasterKeyOptions, MetricOptions, advertised};
 use crate::server::reachable;
+use crate::tls_options::ClusterTls;
+use crate::tls_options::HttpOptions;
 use crate::{http, logging, metrics, ring, shutdown};
 
 /// Starts a coordinator of a cluster. Run 1, 3 or 5: a majority of them must run.
@@ -58,6 +62,9 @@ pub struct CoordinatorNode {
     http: SocketAddr,
 
     #[command(flatten)]
+    web: HttpOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -69,7 +76,10 @@ impl CoordinatorNode {
         let tls = self.tls.given()?;
         let scheme = if tls.is_some() { "https" } else { "http" };
         let key = ring::installation_key(&self.master_key.required()?, ring::COORDINATORS, tls);
-        let (grpc, web) = (http::bind(self.grpc, "gRPC").await?, http::bind(self.http, "HTTP").await?);
+        let (grpc, web) = (
+            http::bind(self.grpc, "gRPC").await?,
+            Ports::bind(self.http, &self.web.given(&Clients::Anonymous)?).await?,
+        );
         let address = advertised(self.advertise.as_deref(), grpc.local_addr()?)?;
         let peers = if self.peers.is_empty() { vec![address.clone()] } else { self.peers };
         let data = self.data.display().to_string();
@@ -83,11 +93,12 @@ impl CoordinatorNode {
 
         println!("Braid {} coordinator is up.", env!("CARGO_PKG_VERSION"));
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
-        println!("  HTTP     http://{}", reachable(web.local_addr()?));
+        println!("  HTTP     {}", web.addresses.url());
+        web.addresses.print_monitoring();
         println!("  address  {address}");
         println!("  data     {data}");
         let dispatch = Dispatch::new(http::health(), None, None);
-        let web = tokio::spawn(http::serve(web, dispatch, stop.clone()));
+        let web = tokio::spawn(web.serve(dispatch, stop.clone()));
         let served = coordinator.serve(grpc, shutdown::told()).await;
         stop.cancel();
         web.await.context("the HTTP server panicked")??;

@@ -9,7 +9,7 @@ use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use axum::{Json, Router};
-use braid_gateway::{Gateway, S3Gateway, serves_path};
+use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer};
 use braid_s3_server::S3Endpoint;
 use futures::future::BoxFuture;
 use serde_json::json;
@@ -69,12 +69,20 @@ pub(crate) struct Dispatch {
     checks: Router,
     store: Option<Arc<ServedStore>>,
     gateway: Option<GatewaySlot>,
+    /// Whether it serves metrics and readiness.
+    monitors: bool,
 }
 
 impl Dispatch {
     /// Creates a router for these services. Requests for any other service get a 404.
     pub(crate) fn new(checks: Router, store: Option<ServedStore>, gateway: Option<GatewaySlot>) -> Self {
-        Self { checks, store: store.map(Arc::new), gateway }
+        Self { checks, store: store.map(Arc::new), gateway, monitors: true }
+    }
+
+    /// Returns a router without metrics and readiness, and one with nothing else.
+    pub(crate) fn split(self) -> (Self, Self) {
+        let monitoring = Self::new(self.checks.clone(), None, None);
+        (Self { monitors: false, ..self }, monitoring)
     }
 
     async fn answer(self, mut request: Request<Body>) -> Response<Body> {
@@ -88,7 +96,8 @@ impl Dispatch {
             match destination {
                 Destination::Api => self.api(request).await,
                 Destination::S3 => self.s3(request).await,
-                Destination::Meters => what_is_counted().await,
+                Destination::Meters if self.monitors => what_is_counted().await,
+                Destination::Meters => StatusCode::NOT_FOUND.into_response(),
                 Destination::Store => match self.store {
                     Some(store) => {
                         forget_other_credentials(&mut request);
@@ -133,6 +142,9 @@ impl Service<Request<Body>> for Dispatch {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
+        if !self.monitors && request.uri().path() == READY_PATH {
+            return Box::pin(std::future::ready(Ok(StatusCode::NOT_FOUND.into_response())));
+        }
         if [HEALTH_PATH, READY_PATH].contains(&request.uri().path()) {
             return Box::pin(self.checks.call(request));
         }
@@ -178,23 +190,6 @@ fn destination(
 async fn what_is_counted() -> Response<Body> {
     let Some(page) = metrics::page().await else { return StatusCode::NOT_FOUND.into_response() };
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page).into_response()
-}
-
-/// Returns the access key id from a request's AWS signature.
-fn signer<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
-    presigned_by(uri).or_else(|| {
-        let value = headers.get(AUTHORIZATION)?.to_str().ok()?;
-        let four =
-            value.strip_prefix("AWS4-HMAC-SHA256 ").and_then(|fields| fields.split("Credential=").nth(1));
-        let two = value.strip_prefix("AWS ");
-        four.or(two)?.split(['/', ':', ',']).next()
-    })
-}
-
-fn presigned_by(uri: &Uri) -> Option<&str> {
-    let mut pairs = uri.query()?.split('&').filter_map(|pair| pair.split_once('='));
-    let (_, value) = pairs.find(|(name, _)| ["X-Amz-Credential", "AWSAccessKeyId"].contains(name))?;
-    value.split(['/', '%']).next()
 }
 
 /// Removes other credentials from a presigned request. Clients redirected to a presigned URL on the same host

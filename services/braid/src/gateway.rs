@@ -6,16 +6,16 @@ use braid_kv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 
+use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
 use crate::options::{GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WorkerOptions, listed};
-use crate::server::reachable;
+use crate::tls_options::HttpOptions;
 use crate::{logging, serve};
 
 /// Starts a gateway of a cluster, which serves lakeFS's REST API and the S3 API. Gateways are stateless: run any number of
 /// them.
 ///
-/// All nodes share the TiKV cluster, the storage and the master key. A gateway includes the metadata service. For TLS, put a proxy
-/// in front of it.
+/// All nodes share the TiKV cluster, the storage and the master key. A gateway includes the metadata service.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  braid gateway --kv tikv://pd1:2379,pd2:2379?keyspace=lake \
                         --storage s3://bucket/prefix --master-key-file master.key --http 0.0.0.0:8000")]
@@ -47,6 +47,12 @@ pub struct GatewayNode {
     gateway: GatewayOptions,
 
     #[command(flatten)]
+    web: HttpOptions,
+
+    #[command(flatten)]
+    access: AccessOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -58,7 +64,8 @@ impl GatewayNode {
         let (kv, storage) = (self.kv.to_string(), self.storage.to_string());
         serve::run(self.config().await?, |server| {
             println!("Braid {} gateway is up.", env!("CARGO_PKG_VERSION"));
-            println!("  HTTP     http://{}", reachable(server.http_address()));
+            println!("  HTTP     {}", server.http.url());
+            server.http.print_monitoring();
             println!("  kv       {kv}");
             println!("  storage  {storage}");
         })
@@ -67,7 +74,11 @@ impl GatewayNode {
 
     async fn config(self) -> anyhow::Result<ServerConfig> {
         let (master_key, storage) = (self.master_key.required()?, self.s3.storage(&self.storage).await?);
+        let web = self.web.given(&self.access.clients())?;
+        let access = self.access.given(web.tls.is_some())?;
         Ok(ServerConfig {
+            web,
+            access,
             grpc: None,
             http: self.http,
             gateway: true,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -29,6 +29,10 @@ pub struct Health {
     /// Also check readiness: whether it reaches the key-value store and the storage
     #[arg(long)]
     ready: bool,
+
+    /// Use TLS, without checking the certificate [default: if BRAID_HTTP_TLS_CERT is set]
+    #[arg(long)]
+    tls: bool,
 }
 
 impl Health {
@@ -38,7 +42,9 @@ impl Health {
         // The variable may hold the wildcard address that the server listens on.
         let address =
             self.http.parse().map_or(self.http, |address: SocketAddr| reachable(address).to_string());
-        let answer = timeout(TIMEOUT, ask(&address, path)).await;
+        let is_encrypted =
+            self.tls || std::env::var_os("BRAID_HTTP_TLS_CERT").is_some_and(|file| !file.is_empty());
+        let answer = timeout(TIMEOUT, ask(&address, path, is_encrypted)).await;
         let answer = answer.with_context(|| format!("the server at {address} does not answer"))?;
         let answer = answer.with_context(|| format!("no server can be reached at {address}"))?;
         let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));
@@ -51,8 +57,20 @@ impl Health {
 }
 
 /// Sends a request and returns the whole response. With HTTP 1.0, it ends when the connection closes.
-async fn ask(address: &str, path: &str) -> std::io::Result<String> {
-    let mut connection = TcpStream::connect(address).await?;
+async fn ask(address: &str, path: &str, is_encrypted: bool) -> std::io::Result<String> {
+    let connection = TcpStream::connect(address).await?;
+    if !is_encrypted {
+        return exchange(connection, address, path).await;
+    }
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
+    exchange(braid_tls::connect_unverified(host, connection).await?, address, path).await
+}
+
+async fn exchange(
+    mut connection: impl AsyncRead + AsyncWrite + Unpin,
+    address: &str,
+    path: &str,
+) -> std::io::Result<String> {
     connection.write_all(format!("GET {path} HTTP/1.0\r\nhost: {address}\r\n\r\n").as_bytes()).await?;
     let mut answer = Vec::new();
     connection.take(ANSWER_BYTES).read_to_end(&mut answer).await?;
@@ -67,16 +85,17 @@ mod tests {
     use tokio_util::sync::CancellationToken;
 
     use super::*;
+    use crate::config::HttpConfig;
     use crate::dispatch::Dispatch;
     use crate::http;
 
     /// Starts a server that is healthy but not ready, and returns its port.
     async fn server(stop: &CancellationToken) -> u16 {
-        let listener = http::bind("127.0.0.1:0".parse().unwrap(), "HTTP").await.unwrap();
-        let port = listener.local_addr().unwrap().port();
+        let ports = http::Ports::bind("127.0.0.1:0".parse().unwrap(), &HttpConfig::default()).await.unwrap();
+        let port = ports.addresses.main.port();
         let unready = get(|| async { (StatusCode::SERVICE_UNAVAILABLE, "no store") });
         let router = http::health().merge(Router::new().route("/readyz", unready));
-        tokio::spawn(http::serve(listener, Dispatch::new(router, None, None), stop.clone()));
+        tokio::spawn(ports.serve(Dispatch::new(router, None, None), stop.clone()));
         port
     }
 
@@ -84,7 +103,7 @@ mod tests {
     async fn a_server_that_runs_may_not_be_ready() {
         let stop = CancellationToken::new();
         let port = server(&stop).await;
-        let ask = |host: &str, ready| Health { http: format!("{host}:{port}"), ready }.run();
+        let ask = |host: &str, ready| Health { http: format!("{host}:{port}"), ready, tls: false }.run();
         for host in ["127.0.0.1", "localhost", "0.0.0.0"] {
             ask(host, false).await.unwrap();
         }
@@ -95,7 +114,7 @@ mod tests {
     #[tokio::test]
     async fn nobody_there_is_not_healthy() {
         let unused = http::bind("127.0.0.1:0".parse().unwrap(), "HTTP").await.unwrap().local_addr().unwrap();
-        let error = Health { http: unused.to_string(), ready: false }.run().await.unwrap_err();
+        let error = Health { http: unused.to_string(), ready: false, tls: false }.run().await.unwrap_err();
         assert!(error.to_string().contains("no server can be reached at"), "{error}");
     }
 }

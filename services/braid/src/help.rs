@@ -2,14 +2,15 @@
 
 use clap::Command;
 
-const GROUPS: [(&str, &str); 8] = [
+const GROUPS: [(&str, &str); 9] = [
     ("Start", "demo up repo whoami info completion"),
     ("Objects", "put get cat stat ls find du attr rm mv cp apply import warm"),
     ("Versions", "branch tag commit commit-set merge pr revert cherry-pick"),
     ("History", "diff log show blame contains merge-base"),
     ("Working copies", "clone status pull checkout reset"),
     ("Change feed", "watch consumer webhook"),
-    ("Administration", "user key gc fsck pack dump restore admin"),
+    ("Access", "login logout token user group policy grant revoke grants can-i audit key"),
+    ("Administration", "gc fsck pack dump restore admin"),
     ("Servers", "metadata gateway worker coordinator store config storage kv health dev-s3"),
 ];
 

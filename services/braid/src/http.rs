@@ -9,17 +9,20 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use axum::serve::ListenerExt;
 use axum::{Json, Router, ServiceExt};
 use braid_objects::{InternalKey, LocalStore};
 use braid_s3_server::s3_endpoint;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
+use crate::config::HttpConfig;
 use crate::dispatch::{Dispatch, ServedStore};
 use crate::readiness::Readiness;
+use crate::server::reachable;
 use crate::storage::LOCAL_BUCKET;
-use continuing::{Connections, Continuing, Interim};
+use braid_tls::ServerTls;
+use continuing::{Accepted, Connections, Continuing};
+use futures::future::OptionFuture;
 
 pub(crate) const HEALTH_PATH: &str = "/healthz";
 pub(crate) const READY_PATH: &str = "/readyz";
@@ -63,14 +66,59 @@ pub(crate) fn served(store: Arc<LocalStore>, key: &InternalKey) -> ServedStore {
     ServedStore { endpoint, key_id: key.access_key_id.clone() }
 }
 
-/// Serves until `stop`, then waits for transfers in flight.
-pub(crate) async fn serve(
-    listener: TcpListener,
-    dispatch: Dispatch,
-    stop: CancellationToken,
-) -> std::io::Result<()> {
-    // The connection still works if the option cannot be set.
-    let listener = listener.tap_io(|connection| drop(connection.set_nodelay(true)));
-    let service = Continuing(dispatch).into_make_service_with_connect_info::<Interim>();
-    axum::serve(Connections(listener), service).with_graceful_shutdown(stop.cancelled_owned()).await
+/// The HTTP port, and the monitoring port if there is one.
+pub(crate) struct Ports {
+    main: TcpListener,
+    monitoring: Option<TcpListener>,
+    tls: Option<ServerTls>,
+    pub(crate) addresses: Addresses,
+}
+
+/// Where the HTTP ports listen.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Addresses {
+    pub(crate) main: SocketAddr,
+    monitoring: Option<SocketAddr>,
+    scheme: &'static str,
+}
+
+impl Addresses {
+    /// Returns the URL of the HTTP port for a client on this machine.
+    pub(crate) fn url(&self) -> String {
+        format!("{}://{}", self.scheme, reachable(self.main))
+    }
+
+    /// Prints the line of the monitoring port in a server's greeting, if there is one.
+    pub(crate) fn print_monitoring(&self) {
+        if let Some(address) = self.monitoring {
+            println!("  monitoring  {}://{}", self.scheme, reachable(address));
+        }
+    }
+}
+
+impl Ports {
+    pub(crate) async fn bind(address: SocketAddr, config: &HttpConfig) -> anyhow::Result<Self> {
+        let main = bind(address, "HTTP").await?;
+        let monitoring = OptionFuture::from(config.monitoring.map(|address| bind(address, "monitoring")))
+            .await
+            .transpose()?;
+        let addresses = Addresses {
+            main: main.local_addr()?,
+            monitoring: monitoring.as_ref().map(TcpListener::local_addr).transpose()?,
+            scheme: if config.tls.is_some() { "https" } else { "http" },
+        };
+        Ok(Self { main, monitoring, tls: config.tls.clone(), addresses })
+    }
+
+    /// Serves until `stop`, then waits for transfers in flight.
+    pub(crate) async fn serve(self, dispatch: Dispatch, stop: CancellationToken) -> std::io::Result<()> {
+        let serve = |listener, dispatch| {
+            let service = Continuing(dispatch).into_make_service_with_connect_info::<Accepted>();
+            let serving = axum::serve(Connections(listener, self.tls.clone()), service);
+            serving.with_graceful_shutdown(stop.clone().cancelled_owned()).into_future()
+        };
+        let Some(monitoring) = self.monitoring else { return serve(self.main, dispatch).await };
+        let (for_users, for_monitoring) = dispatch.split();
+        tokio::try_join!(serve(self.main, for_users), serve(monitoring, for_monitoring)).map(drop)
+    }
 }

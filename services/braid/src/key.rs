@@ -1,7 +1,9 @@
 //! `braid key`: management of access keys directly in the store, with or without running servers.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use braid_audit::{AuditLog, Priority, Record, Target};
 use braid_auth::{AuthError, Keys, NewKey};
 use braid_kv::TikvUri;
 use clap::{Args, Subcommand};
@@ -41,7 +43,7 @@ struct Create {
     #[command(flatten)]
     store: Store,
 
-    /// User that the key is for; created if it does not exist
+    /// User that the key is for; created with full access if it does not exist
     #[arg(long, value_name = "NAME", default_value = "admin", allow_hyphen_values = true)]
     user: String,
 }
@@ -72,7 +74,9 @@ impl Key {
                 println!("  export BRAID_SECRET_ACCESS_KEY={}", key.secret.expose());
             }
             Action::Reseal(store) => {
-                let count = with_keys(&store, async |keys| keys.reseal().await).await?;
+                let count =
+                    with_keys(&store, ("key.reseal", Target::default()), async |keys| keys.reseal().await)
+                        .await?;
                 println!("All access keys ({count}) are sealed under the first master key.");
             }
         }
@@ -81,12 +85,17 @@ impl Key {
 }
 
 async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
-    with_keys(&create.store, async |keys| keys.create(&create.user).await).await
+    let (action, other) = ("auth:CreateCredentials".to_owned(), format!("user '{}'", create.user));
+    with_keys(&create.store, ("key.create", Target { action, other, ..Target::default() }), async |keys| {
+        keys.create(&create.user).await
+    })
+    .await
 }
 
-/// Opens the store, runs `work`, and closes the store.
+/// Opens the store, runs `work`, records that in the audit log, and closes the store.
 async fn with_keys<T>(
     store: &Store,
+    (operation, target): (&str, Target),
     work: impl AsyncFnOnce(Keys) -> Result<T, AuthError>,
 ) -> anyhow::Result<T> {
     let bootstrap = match &store.kv {
@@ -107,6 +116,18 @@ async fn with_keys<T>(
     };
     let kv = bootstrap.open_kv().await?.kv;
     let done = work(bootstrap.keys(&kv).await?).await;
+    if done.is_ok() {
+        let log = AuditLog::new(Arc::clone(&kv), bootstrap.clock, bootstrap.random);
+        let (operation, result, detail) =
+            (operation.to_owned(), "ok".to_owned(), "with the master key".to_owned());
+        log.add(
+            Record { operation, result, detail, targets: vec![target], ..Record::default() },
+            Priority::High,
+        );
+        if let Err(error) = log.flush().await {
+            tracing::warn!(%error, "the change is not in the audit log");
+        }
+    }
     kv.close().await;
     Ok(done?)
 }

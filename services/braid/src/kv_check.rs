@@ -1,12 +1,12 @@
 //! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade.
 
 use braid_auth::MasterKey;
+use braid_auth::installation::{self, InstallationError};
 use braid_kv::TikvUri;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::KvConfig;
-use crate::installation::{self, InstallationError};
 use crate::logging;
 use crate::options::MasterKeyOptions;
 
@@ -97,9 +97,9 @@ mod tests {
         assert!(error.to_string().contains("the master key does not match the one"), "{error}");
 
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x02whatever"));
+        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x04whatever"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
         let error = has_records(place.uri(), key("5")).await.unwrap_err();
-        assert!(error.to_string().contains("have format 2"), "{error}");
+        assert!(error.to_string().contains("have format 4"), "{error}");
     }
 }

@@ -1,5 +1,6 @@
 //! The `braid` binary: servers that start in process, the demonstration, and the command line.
 
+mod access_options;
 mod bootstrap;
 mod cache_options;
 mod cluster;
@@ -17,7 +18,6 @@ mod health;
 mod help;
 mod http;
 mod http_span;
-mod installation;
 mod key;
 mod kv_check;
 mod local_cluster;
@@ -33,6 +33,7 @@ mod shutdown;
 mod storage;
 mod storage_check;
 mod store;
+mod tls_options;
 mod traces;
 mod up;
 mod values;
@@ -40,7 +41,7 @@ mod worker;
 mod worker_jobs;
 
 pub use command::{Braid, Command, run};
-pub use config::{KvConfig, ServerConfig};
+pub use config::{AccessConfig, HttpConfig, KvConfig, ServerConfig};
 pub use data_folder::{DataFolder, DataFolderError};
 pub use metrics::{Kind, METRICS, Metric, Unit};
 pub use server::Server;

@@ -8,7 +8,8 @@ mod text;
 use std::io::IsTerminal;
 use std::str::FromStr;
 
-use tracing::Subscriber;
+use tracing::{Level, Metadata, Subscriber};
+use tracing_subscriber::filter::{FilterExt, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
@@ -50,13 +51,19 @@ pub(crate) fn start(service: &'static str, level: &str) {
         Ok(traces) => (traces, None),
         Err(reason) => (None, Some(reason)),
     };
-    let lines =
-        lines(format.unwrap_or_default()).with_filter(filter.unwrap_or_else(|| EnvFilter::new(level)));
+    let filter = filter.unwrap_or_else(|| EnvFilter::new(level)).and(filter_fn(has_no_secrets));
+    let lines = lines(format.unwrap_or_default()).with_filter(filter);
     // If several tests share a process, the first call wins.
     drop(registry().with(lines).with(traces).try_init());
     for reason in [wrong_filter, wrong_format, wrong_traces].into_iter().flatten() {
         tracing::warn!("{reason}");
     }
+}
+
+/// Excludes the levels at which libraries print whole requests, with their credentials.
+fn has_no_secrets(line: &Metadata<'_>) -> bool {
+    let is_at = |library, level| line.target().starts_with(library) && *line.level() >= level;
+    !is_at("s3s", Level::DEBUG) && !is_at("aws_", Level::TRACE)
 }
 
 /// Returns the value of a variable, or the reason it is ignored.

@@ -4,11 +4,12 @@ use braid_kv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 
+use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
 use crate::options::{
     ClusterOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions, WorkerOptions, listed,
 };
-use crate::server::reachable;
+use crate::tls_options::HttpOptions;
 use crate::{logging, serve};
 
 /// Starts a metadata node of a cluster. Nodes are stateless: run any number of them.
@@ -50,6 +51,12 @@ pub struct MetadataNode {
     s3: S3Options,
 
     #[command(flatten)]
+    web: HttpOptions,
+
+    #[command(flatten)]
+    access: AccessOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -62,7 +69,8 @@ impl MetadataNode {
         serve::run(self.config().await?, |server| {
             println!("Braid {} metadata node is up.", env!("CARGO_PKG_VERSION"));
             println!("  gRPC     {}", server.grpc_url());
-            println!("  HTTP     http://{}", reachable(server.http_address()));
+            println!("  HTTP     {}", server.http.url());
+            server.http.print_monitoring();
             println!("  kv       {kv}");
             println!("  storage  {storage}");
         })
@@ -71,12 +79,16 @@ impl MetadataNode {
 
     async fn config(self) -> anyhow::Result<ServerConfig> {
         let (master_key, storage) = (self.master_key.required()?, self.s3.storage(&self.storage).await?);
+        let (web, tls) = (self.web.given(&self.access.clients())?, self.listen.tls(&self.access.clients())?);
+        let access = self.access.given(web.tls.is_some() || tls.is_some())?;
         Ok(ServerConfig {
+            web,
+            access,
             mvcc_retention: self.cluster.retention(),
             webhook_hosts: listed(&self.webhooks.webhook_hosts),
             grpc: Some(self.listen.grpc),
             http: self.listen.http,
-            tls: self.listen.tls()?,
+            tls,
             workers: listed(&self.workers.workers),
             cluster_tls: self.workers.cluster.tls.given()?,
             coordinators: listed(&self.workers.cluster.coordinators),

@@ -1,22 +1,22 @@
 //! Options that several commands share.
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
 use braid_auth::MasterKey;
 use braid_cli::to_utf8;
-use braid_metadata::TlsIdentity;
 use braid_objects::{
     Durability, FastCopies, InvalidStorageUri, S3Config, S3Encryption, StorageUri, is_directory_bucket,
 };
-use braid_peers::PeerTls;
+use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::{parse_duration_in, parse_switch};
 use clap::{ArgAction, Args, ValueEnum};
 
 use crate::metrics;
 use crate::storage::StorageConfig;
+use crate::tls_options::{ClusterTls, load};
 use crate::values::{domain, listed_host, switch, url};
 
 /// Variable that holds the master key itself, as an alternative to a file.
@@ -44,12 +44,9 @@ pub(crate) struct Listen {
 }
 
 impl Listen {
-    /// Loads the TLS identity of the gRPC port.
-    pub(crate) fn tls(&self) -> anyhow::Result<Option<TlsIdentity>> {
-        let (Some(certificates), Some(key)) = (&self.tls_cert, &self.tls_key) else {
-            return Ok(None);
-        };
-        Ok(Some(TlsIdentity { certificates: read_pem(certificates)?, private_key: read_pem(key)? }))
+    /// Loads the certificate of the gRPC port.
+    pub(crate) fn tls(&self, clients: &Clients) -> anyhow::Result<Option<ServerTls>> {
+        load(self.tls_cert.as_deref(), self.tls_key.as_deref(), clients, Protocol::Grpc)
     }
 }
 
@@ -165,42 +162,6 @@ pub(crate) struct RingOptions {
 /// Returns the addresses of a list, skipping empty ones, such as that of an empty variable.
 pub(crate) fn listed(addresses: &[String]) -> Vec<String> {
     addresses.iter().map(|address| address.trim().to_owned()).filter(|address| !address.is_empty()).collect()
-}
-
-/// TLS options for connections between the processes of a cluster.
-#[derive(Debug, Args)]
-pub(crate) struct ClusterTls {
-    /// PEM file with the certificate chain of this process, for encrypted connections between nodes, workers and coordinators. It names
-    /// the host of the process, and all of them need one
-    #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_CERT", requires = "cluster_tls_key")]
-    cluster_tls_cert: Option<PathBuf>,
-
-    /// PEM file with the certificate's private key
-    #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_KEY", requires = "cluster_tls_ca")]
-    cluster_tls_key: Option<PathBuf>,
-
-    /// PEM file with the authority that signed the certificates of all processes of the cluster
-    #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_CA", requires = "cluster_tls_cert")]
-    cluster_tls_ca: Option<PathBuf>,
-}
-
-impl ClusterTls {
-    /// Loads the certificate, if one was given.
-    pub(crate) fn given(&self) -> anyhow::Result<Option<PeerTls>> {
-        let (Some(certificates), Some(key), Some(authority)) =
-            (&self.cluster_tls_cert, &self.cluster_tls_key, &self.cluster_tls_ca)
-        else {
-            return Ok(None);
-        };
-        let tls = PeerTls::from_pem(&read_pem(certificates)?, &read_pem(key)?, &read_pem(authority)?);
-        let files = [certificates, key, authority].map(|file| format!("'{}'", file.display())).join(", ");
-        tls.map(Some).with_context(|| format!("invalid certificate, key or authority in {files}"))
-    }
-}
-
-fn read_pem(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let content = std::fs::read(file);
-    content.map(to_utf8).with_context(|| format!("cannot read the TLS file '{}'", file.display()))
 }
 
 /// Returns the advertised address of a server that listens at `grpc`.

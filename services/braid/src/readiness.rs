@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_auth::installation::{self, InstallationError};
 use braid_kv::Kv;
 use braid_objects::ObjectStore;
 use parking_lot::RwLock;
@@ -10,8 +11,6 @@ use serde::Serialize;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
-
-use crate::installation::{self, InstallationError};
 
 /// Timeout for probing one dependency.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -5,22 +5,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use braid_auth::{DerivedKeys, Keys, NewKey, Sessions};
+use braid_auth::installation::InstallationError;
+use braid_auth::{Keys, NewKey};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::Gateway;
 use braid_kv::Kv;
-use braid_metadata::{Cluster, Metadata, Parts, Settings};
+use braid_metadata::{Cluster, Metadata, Parts, Service, Settings};
 use braid_objects::Stores;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::bootstrap::{Bootstrap, OpenKv};
-use crate::config::ServerConfig;
+use crate::config::{AccessConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, GatewaySlot};
-use crate::http;
-use crate::installation::InstallationError;
+use crate::http::{self, Addresses, Ports};
 use crate::local_cluster::LocalCluster;
 use crate::metrics;
 use crate::readiness::Readiness;
@@ -39,7 +39,8 @@ const KV_PAUSE: Duration = Duration::from_secs(1);
 /// A server that runs in this process.
 pub struct Server {
     grpc: Option<SocketAddr>,
-    http: SocketAddr,
+    pub(crate) http: Addresses,
+    service: Arc<Service>,
     encrypted: bool,
     first_key: Option<NewKey>,
     stop: CancellationToken,
@@ -67,10 +68,10 @@ impl Server {
             Some(address) => Some(http::bind(address, "gRPC").await?),
             None => None,
         };
-        let http = http::bind(config.http, "HTTP").await?;
+        let http = Ports::bind(config.http, &config.web).await?;
         let grpc_address = grpc.as_ref().map(TcpListener::local_addr).transpose()?;
-        let http_address = http.local_addr()?;
-        let local = bootstrap.local_endpoint(reachable(http_address), config.public_url.clone())?;
+        let http_address = http.addresses;
+        let local = bootstrap.local_endpoint(http_address.url(), config.public_url.clone())?;
         let stores = config.storage.stores(
             local.as_ref(),
             Arc::clone(&bootstrap.clock),
@@ -109,8 +110,7 @@ impl Server {
                 local.jobs.compute_with(&metadata);
             }
             if let Some(slot) = gateway {
-                let session_key = bootstrap.master.derive_all("sessions");
-                slot.fill(&over(&metadata, parts, settings, &session_key, &config));
+                slot.fill(&over(&metadata, parts, settings, &config));
             }
             anyhow::Ok((keys, first_key, local_cluster, metadata))
         };
@@ -124,11 +124,13 @@ impl Server {
         };
         // Only now can the gateway answer.
         readiness.kv_is(Arc::clone(&kv), &home);
+        let service = metadata.service();
         let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http, local_cluster };
         on_failure.disarm();
         Ok(Self {
             grpc: grpc_address,
             http: http_address,
+            service,
             encrypted: config.tls.is_some(),
             first_key,
             stop,
@@ -159,7 +161,7 @@ impl Server {
 
     /// Returns the HTTP address.
     pub fn http_address(&self) -> SocketAddr {
-        self.http
+        self.http.main
     }
 
     /// Returns the administrator's key, if this server created it at the installation's first start.
@@ -187,6 +189,7 @@ impl Server {
             Ok(ended) => ended.context("the HTTP server panicked").flatten(),
             Err(_) => Ok(()),
         };
+        self.service.flush().await;
         let local_cluster = match self.tasks.local_cluster {
             Some(cluster) => cluster.stop().await,
             None => Ok(()),
@@ -244,7 +247,14 @@ pub(crate) fn watch(parts: &Parts) {
 
 pub(crate) fn settings(config: &ServerConfig) -> Settings {
     let defaults = braid_metadata::CatalogSettings::default();
+    let AccessConfig { default_full_access, issuers, session_lifetime, trusted_proxies, audit } =
+        config.access.clone();
     Settings {
+        default_full_access,
+        issuers,
+        session_lifetime,
+        trusted_proxies,
+        audit,
         default_storage_prefix: config.storage.default_prefix().to_string(),
         storage_kind: config.storage.kind().to_owned(),
         tls: config.tls.clone(),
@@ -262,13 +272,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
 }
 
 /// Creates a gateway over the services in this process.
-fn over(
-    metadata: &Metadata,
-    parts: Parts,
-    settings: Settings,
-    session_key: &DerivedKeys,
-    config: &ServerConfig,
-) -> Gateway {
+fn over(metadata: &Metadata, parts: Parts, settings: Settings, config: &ServerConfig) -> Gateway {
     let settings = braid_gateway::Settings {
         version: settings.version,
         storage_kind: settings.storage_kind,
@@ -278,11 +282,7 @@ fn over(
         uploads_need_headers: parts.stores.uploads_need_headers(),
     };
     let Parts { keys, clock, random, .. } = parts;
-    let sessions = Arc::new(Sessions::new(Arc::clone(&keys), session_key, Arc::clone(&clock)));
-    Gateway::new(
-        braid_gateway::Parts { service: metadata.service(), keys, sessions, clock, random },
-        settings,
-    )
+    Gateway::new(braid_gateway::Parts { service: metadata.service(), keys, clock, random }, settings)
 }
 
 fn dispatch(
@@ -314,14 +314,14 @@ fn spawn_metadata(
 }
 
 fn spawn_http(
-    listener: TcpListener,
+    ports: Ports,
     dispatch: Dispatch,
     stop: CancellationToken,
     server: CancellationToken,
 ) -> JoinHandle<anyhow::Result<()>> {
     tokio::spawn(async move {
         let _ended = server.drop_guard();
-        http::serve(listener, dispatch, stop).await.context("the HTTP server failed")
+        ports.serve(dispatch, stop).await.context("the HTTP server failed")
     })
 }
 

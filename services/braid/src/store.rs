@@ -6,15 +6,18 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use braid_objects::LocalStore;
+use braid_tls::Clients;
 use braid_types::{SystemClock, SystemRandom};
 use clap::Args;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use crate::config::HttpConfig;
 use crate::data_folder::DataFolder;
 use crate::dispatch::Dispatch;
-use crate::server::reachable;
+use crate::http::{Addresses, Ports};
 use crate::storage::{LOCAL_BUCKET, internal_key};
+use crate::tls_options::HttpTls;
 use crate::{http, logging, shutdown};
 
 /// Starts only the object store of a data folder, with the S3 API, for several metadata nodes to share.
@@ -33,11 +36,14 @@ pub struct Store {
     /// Address of the S3 API
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8000", env = "BRAID_HTTP")]
     http: SocketAddr,
+
+    #[command(flatten)]
+    tls: HttpTls,
 }
 
 /// An object store that is served from this process.
 pub struct StoreServer {
-    address: SocketAddr,
+    addresses: Addresses,
     key: braid_objects::InternalKey,
     stop: CancellationToken,
     task: JoinHandle<std::io::Result<()>>,
@@ -47,21 +53,25 @@ pub struct StoreServer {
 impl StoreServer {
     /// Opens the data folder and serves its object store.
     pub async fn start(data: &Path, address: SocketAddr) -> anyhow::Result<Self> {
+        Self::start_with(data, address, &HttpConfig::default()).await
+    }
+
+    async fn start_with(data: &Path, address: SocketAddr, web: &HttpConfig) -> anyhow::Result<Self> {
         let folder = DataFolder::open(data)?;
         let key = internal_key(&folder.master_key(&SystemRandom)?);
         let store = LocalStore::open(&folder.objects(), Arc::new(SystemClock))
             .context("cannot open the object store")?;
-        let listener = http::bind(address, "HTTP").await?;
-        let address = listener.local_addr()?;
+        let ports = Ports::bind(address, web).await?;
+        let addresses = ports.addresses;
         let stop = CancellationToken::new();
         let dispatch = Dispatch::new(http::health(), Some(http::served(store, &key)), None);
-        let task = tokio::spawn(http::serve(listener, dispatch, stop.clone()));
-        Ok(Self { address, key, stop, task, _folder: folder })
+        let task = tokio::spawn(ports.serve(dispatch, stop.clone()));
+        Ok(Self { addresses, key, stop, task, _folder: folder })
     }
 
     /// Returns the listen address.
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.addresses.main
     }
 
     /// Returns the key that requests must be signed with.
@@ -80,9 +90,10 @@ impl Store {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-store", "info,s3s=off");
-        let server = StoreServer::start(&self.data, self.http).await?;
+        let web = HttpConfig { tls: self.tls.given(&Clients::Anonymous)?, monitoring: None };
+        let server = StoreServer::start_with(&self.data, self.http, &web).await?;
         println!("Braid's object store is up.");
-        println!("  HTTP    http://{}", reachable(server.address()));
+        println!("  HTTP    {}", server.addresses.url());
         println!("  bucket  {LOCAL_BUCKET}");
         println!("  data    {}", self.data.display());
         println!();

@@ -6,14 +6,16 @@ use braid_kv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 
+use crate::access_options::AccessOptions;
 use crate::cache_options::CacheOptions;
 use crate::config::{KvConfig, ServerConfig};
 use crate::options::{
     ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions,
     listed,
 };
-use crate::server::{Server, reachable};
+use crate::server::Server;
 use crate::storage::StorageConfig;
+use crate::tls_options::HttpOptions;
 use crate::values::{switch, url};
 use crate::{logging, serve};
 
@@ -72,6 +74,12 @@ pub struct Up {
     cache: CacheOptions,
 
     #[command(flatten)]
+    web: HttpOptions,
+
+    #[command(flatten)]
+    access: AccessOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -84,7 +92,8 @@ impl Up {
         serve::run(self.config().await?, |server| {
             println!("Braid {} is up.", env!("CARGO_PKG_VERSION"));
             println!("  gRPC  {}", server.grpc_url());
-            println!("  HTTP  http://{}", reachable(server.http_address()));
+            println!("  HTTP  {}", server.http.url());
+            server.http.print_monitoring();
             println!("  data  {}", data.display());
             print_first_key(server);
         })
@@ -104,7 +113,11 @@ impl Up {
         if self.kv.is_none() && !self.cluster.are_default() {
             tracing::warn!("--mvcc-retention has no effect without --kv");
         }
+        let (web, tls) = (self.web.given(&self.access.clients())?, self.listen.tls(&self.access.clients())?);
+        let access = self.access.given(web.tls.is_some() || tls.is_some())?;
         Ok(ServerConfig {
+            web,
+            access,
             local_worker: self.all_roles.then_some(cache),
             mvcc_retention: self.cluster.retention(),
             webhook_hosts: listed(&self.webhooks.webhook_hosts),
@@ -112,7 +125,7 @@ impl Up {
             master_key: self.master_key.given()?,
             grpc: Some(self.listen.grpc),
             http: self.listen.http,
-            tls: self.listen.tls()?,
+            tls,
             public_url: self.public_url,
             storage,
             s3_domain: self.gateway.s3_domain,

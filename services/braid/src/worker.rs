@@ -9,6 +9,7 @@ use braid_coordinator::{Coordinators, ProcessId, Worker};
 use braid_kv::TikvUri;
 use braid_objects::{StorageUri, Stores};
 use braid_peers::PeerTls;
+use braid_tls::Clients;
 use braid_types::{Random, SystemClock, SystemRandom};
 use braid_worker::{Computer, WorkerServer};
 use clap::Args;
@@ -18,11 +19,13 @@ use tokio_util::sync::CancellationToken;
 use crate::cache_options::{self, CacheOptions};
 use crate::config::ServerConfig;
 use crate::dispatch::Dispatch;
+use crate::http::Ports;
 use crate::options::{
     ClusterOptions, MasterKeyOptions, MetricOptions, RingOptions, S3Options, advertised, listed,
 };
 use crate::server::reachable;
 use crate::storage::StorageConfig;
+use crate::tls_options::HttpOptions;
 use crate::worker_jobs::WorkerJobs;
 use crate::{http, logging, metrics, ring, shutdown};
 
@@ -76,6 +79,9 @@ pub struct WorkerNode {
     s3: S3Options,
 
     #[command(flatten)]
+    web: HttpOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -90,7 +96,10 @@ impl WorkerNode {
         let stores = storage.stores(None, Arc::new(SystemClock), Arc::new(SystemRandom));
         metrics::read_from(&stores);
         let stores: Arc<dyn Stores> = stores;
-        let (grpc, web) = (http::bind(self.grpc, "gRPC").await?, http::bind(self.http, "HTTP").await?);
+        let (grpc, web) = (
+            http::bind(self.grpc, "gRPC").await?,
+            Ports::bind(self.http, &self.web.given(&Clients::Anonymous)?).await?,
+        );
         let stop = CancellationToken::new();
         let _on_any_end = stop.clone().drop_guard();
         tokio::spawn(metrics::keep_up(stop.clone()));
@@ -102,10 +111,11 @@ impl WorkerNode {
         let scheme = if tls.is_some() { "https" } else { "http" };
         println!("Braid {} worker is up.", env!("CARGO_PKG_VERSION"));
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
-        println!("  HTTP     http://{}", reachable(web.local_addr()?));
+        println!("  HTTP     {}", web.addresses.url());
+        web.addresses.print_monitoring();
         println!("  storage  {}", self.storage);
         let dispatch = Dispatch::new(http::health(), None, None);
-        let web = tokio::spawn(http::serve(web, dispatch, stop.clone()));
+        let web = tokio::spawn(web.serve(dispatch, stop.clone()));
         let told = async {
             tokio::select! {
                 () = shutdown::told() => {}

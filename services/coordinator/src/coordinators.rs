@@ -79,9 +79,9 @@ impl Coordinators {
         let channel = match channel {
             Some(channel) => channel,
             None => {
-                let endpoint = self.key.endpoint("coordinator", address);
-                let endpoint = endpoint.map_err(|error| Status::invalid_argument(error.to_string()))?;
-                self.connections.entry(address.to_owned()).or_insert_with(|| endpoint.connect_lazy()).clone()
+                let channel = self.key.channel("coordinator", address);
+                let channel = channel.map_err(|error| Status::invalid_argument(error.to_string()))?;
+                self.connections.entry(address.to_owned()).or_insert(channel).clone()
             }
         };
         Ok(InterceptedService::new(channel, self.key.clone()))

@@ -15,7 +15,6 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
-use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Status};
 
 use crate::consensus::Consensus;
@@ -98,7 +97,7 @@ impl Coordinator {
         let consensus = ConsensusServiceServer::new(Consensus(Arc::clone(&core)))
             .max_decoding_message_size(MAX_MESSAGE_BYTES);
         let mut failure = None;
-        let server = core.coordinators.key.server()?;
+        let server = core.coordinators.key.server();
         let mut server = server.layer(GrpcCalls::new("coordinator", braid_wire::methods()));
         let end = async {
             tokio::select! {
@@ -111,7 +110,7 @@ impl Coordinator {
         let served = server
             .add_service(InterceptedService::new(CoordinatorServiceServer::new(service), check.clone()))
             .add_service(InterceptedService::new(consensus, check))
-            .serve_with_incoming_shutdown(TcpIncoming::from(listener).with_nodelay(Some(true)), end)
+            .serve_with_incoming_shutdown(core.coordinators.key.incoming(listener), end)
             .await;
         // The result is already known.
         let _ = core.raft.shutdown().await;

@@ -15,5 +15,5 @@ mod shared;
 mod tests;
 
 pub use gateway::{Gateway, serves_path};
-pub use s3::S3Gateway;
+pub use s3::{S3Gateway, presigned_by, signer};
 pub use shared::{Parts, Settings};

@@ -14,12 +14,15 @@ mod dumps;
 mod error;
 mod events;
 mod gc;
+mod groups;
 mod imports;
+mod login;
 mod merges;
 mod names;
 mod not_implemented;
 mod objects;
 mod openapi;
+mod policies;
 mod pulls;
 mod query;
 mod repositories;
@@ -70,7 +73,7 @@ fn router(app: &App) -> Router<App> {
 
 /// Returns the routes that need no authentication.
 fn open() -> OpenApiRouter<App> {
-    setup::routes().routes(routes!(health))
+    setup::routes().merge(login::routes()).routes(routes!(health))
 }
 
 /// Check that the server responds.
@@ -89,6 +92,8 @@ fn closed() -> OpenApiRouter<App> {
 const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     config::routes,
     users::routes,
+    groups::routes,
+    policies::routes,
     settings::routes,
     dumps::routes,
     gc::routes,

@@ -23,6 +23,7 @@ mod metadata;
 mod multipart;
 mod parts;
 mod read;
+mod signer;
 mod tags;
 mod uploads;
 mod write;
@@ -39,6 +40,7 @@ use braid_s3_server::protocol::{Encryption, Front};
 #[cfg(test)]
 pub(crate) use counting::OPERATIONS;
 pub use front::S3Gateway;
+pub use signer::{presigned_by, signer};
 
 use crate::bound_service::BoundService;
 use crate::shared::Shared;
@@ -67,7 +69,7 @@ pub(crate) fn api(shared: &Arc<Shared>) -> S3Gateway {
     let encryption = if shared.settings.encrypts { Encryption::Always } else { Encryption::None };
     let (keys, random) = (auth::UserKeys::new(Arc::clone(shared)), Arc::clone(&shared.parts.random));
     let front = Front::new(builder.build(), keys, encryption, random).with_tags();
-    S3Gateway::new(front, domain)
+    S3Gateway::new(front, domain, Arc::clone(shared))
 }
 
 impl LakeS3 {

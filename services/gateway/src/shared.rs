@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_auth::{Keys, Principal, Sessions};
+use braid_auth::{Keys, Principal};
 use braid_metadata::{Caller, Service, Warnings};
 use braid_types::{Clock, Random};
 
@@ -15,8 +15,6 @@ pub struct Parts {
     pub service: Arc<Service>,
     /// Users and their access keys.
     pub keys: Arc<Keys>,
-    /// Login sessions.
-    pub sessions: Arc<Sessions>,
     /// The clock.
     pub clock: Arc<dyn Clock>,
     /// Randomness, for request ids.

@@ -10,33 +10,27 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_auth::{Keys, MasterKey, Principal, Sessions};
+use braid_auth::{AccessChange, Keys, MasterKey, Subject};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_kv::{Kv, Memory, MemorySettings};
-use braid_metadata::{Metadata, Permission, Policy};
+use braid_metadata::Metadata;
 use braid_objects::{MemoryStore, SingleStore};
+use braid_policy::Document;
 use braid_types::{Clock, ManualClock, Random, SeededRandom, Time};
 use http::{Request, StatusCode};
+use serde_json::{Value, json};
 use tower::ServiceExt;
 
 use crate::{Gateway, Parts, Settings};
 
-#[derive(Debug)]
-struct DenyAll;
-
-impl Policy for DenyAll {
-    fn allows(&self, _: &Principal, _: &Permission<'_>) -> bool {
-        false
-    }
-}
-
-/// Returns a gateway, and the `Authorization` header of a user.
-async fn gateway(policy: Arc<dyn Policy>) -> (Gateway, String) {
+/// Returns a gateway, its keys, and the `Authorization` header of the user `ada`, who has full access.
+async fn gateway() -> (Gateway, Arc<Keys>, String) {
     let clock: Arc<dyn Clock> = Arc::new(ManualClock::at(Time::from_seconds(1_790_000_000)));
     let random: Arc<dyn Random> = Arc::new(SeededRandom::new(1));
     let kv: Arc<dyn Kv> = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
     let master = MasterKey::generate(&*random);
     let keys = Arc::new(Keys::open(kv.clone(), &master, clock.clone(), random.clone()).await.unwrap());
+    keys.create("root").await.unwrap();
     let key = keys.create("ada").await.unwrap();
     let parts = braid_metadata::Parts {
         kv,
@@ -49,9 +43,7 @@ async fn gateway(policy: Arc<dyn Policy>) -> (Gateway, String) {
         clock: clock.clone(),
         random: random.clone(),
     };
-    let service =
-        Metadata::new(parts, braid_metadata::Settings { policy, ..Default::default() }).unwrap().service();
-    let sessions = Arc::new(Sessions::new(keys.clone(), &master.derive_all("sessions"), clock.clone()));
+    let service = Metadata::new(parts, braid_metadata::Settings::default()).unwrap().service();
     let settings = Settings {
         version: "1".to_owned(),
         storage_kind: "memory".to_owned(),
@@ -61,7 +53,32 @@ async fn gateway(policy: Arc<dyn Policy>) -> (Gateway, String) {
         uploads_need_headers: false,
     };
     let authorization = format!("Basic {}", STANDARD.encode(format!("{}:{}", key.id, key.secret.expose())));
-    (Gateway::new(Parts { service, keys, sessions, clock, random }, settings), authorization)
+    (Gateway::new(Parts { service, keys: keys.clone(), clock, random }, settings), keys, authorization)
+}
+
+/// Gives `ada` exactly these actions.
+async fn restrict(keys: &Keys, allowed: &[String], denied: &[&str]) {
+    let statement = |effect, actions: Value| json!({"effect": effect, "action": actions, "resource": "*"});
+    let mut statements = vec![statement("allow", json!([allowed, &["fs:ReadConfig".to_owned()]].concat()))];
+    statements.extend(denied.iter().map(|action| statement("deny", json!([action]))));
+    let document = Document::parse(&json!({"statement": statements}).to_string()).unwrap();
+    keys.change_access(&AccessChange::DeletePolicy("own".into())).await.ok();
+    keys.change_access(&AccessChange::CreatePolicy("own".into(), document)).await.unwrap();
+    keys.change_access(&AccessChange::Attach(Subject::User("ada".into()), "own".into())).await.unwrap();
+}
+
+/// Creates the repository `name` with the branches `name`, `main` and `side`, which have the object `a`.
+async fn create_repository(routes: &Router, key: &str) {
+    for (path, body) in [
+        ("", r#"{"name": "name", "storage_namespace": "s3://braid.local/name"}"#),
+        ("/name/branches/main/objects?path=a", "data"),
+        ("/name/branches/main/commits", r#"{"message": "m"}"#),
+        ("/name/branches", r#"{"name": "name", "source": "main"}"#),
+        ("/name/branches", r#"{"name": "side", "source": "main"}"#),
+    ] {
+        let (status, text) = send(routes, key, "POST", &format!("/api/v1/repositories{path}"), body).await;
+        assert!(status.is_success(), "{text}");
+    }
 }
 
 async fn send(

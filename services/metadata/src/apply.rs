@@ -14,6 +14,7 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
+use crate::caller::Caller;
 use crate::copies::{answered, copying};
 use crate::namespaces::{Location, upload_address_type};
 use crate::service::Service;
@@ -34,6 +35,7 @@ impl Service {
     /// Applies all operations or none. Results are in the order of the operations.
     pub(crate) async fn apply_all(
         &self,
+        caller: &Caller,
         asked: wire::ApplyWithAttributes,
         by: &RequestContext,
     ) -> Result<Vec<ApplyResult>, Error> {
@@ -62,7 +64,7 @@ impl Service {
         let request = ApplyRequest { preconditions, operations };
         let applied = self.catalog.apply(&request, by).await?;
         let results = request.operations.into_iter().zip(applied);
-        Ok(results.map(|(operation, applied)| result(operation, &applied, &opened)).collect())
+        Ok(results.map(|(operation, applied)| result(caller, operation, &applied, &opened)).collect())
     }
 
     /// Looks up each repository that objects are put in, once.
@@ -167,9 +169,13 @@ fn precondition(asked: wire::Precondition) -> Precondition {
     Precondition { at, path: asked.path, condition }
 }
 
-fn result(done: ApplyOperation, applied: &Applied, opened: &Repositories) -> ApplyResult {
+fn result(caller: &Caller, done: ApplyOperation, applied: &Applied, opened: &Repositories) -> ApplyResult {
     let namespace = opened.get(&done.at.repository).map(|record| &*record.storage_namespace);
+    let is_edit = matches!(done.operation, StagedOperation::Edit { .. });
     match answered(done.operation, applied, namespace.unwrap_or_default()) {
+        Some(object) if is_edit => {
+            ApplyResult::Put(caller.shown(&done.at.repository, &done.at.branch, object))
+        }
         Some(object) => ApplyResult::Put(object),
         None => ApplyResult::Deleted(*applied != Applied::Missing),
     }

@@ -6,18 +6,18 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use crate::service::Service;
-use crate::{clean_up, flattening};
+use crate::{audit, clean_up, flattening};
 
 /// The tasks of one node. They end soon after their token is cancelled.
 pub(crate) struct Background {
-    tasks: [JoinHandle<()>; 2],
+    tasks: [JoinHandle<()>; 3],
 }
 
 /// Starts all background tasks, which run until `stop`.
 pub(crate) fn start(service: &Arc<Service>, stop: &CancellationToken) -> Background {
     let clean_up = tokio::spawn(clean_up::run(Arc::clone(service), stop.clone()));
     let flattening = tokio::spawn(flattening::run(Arc::clone(service), stop.clone()));
-    Background { tasks: [clean_up, flattening] }
+    Background { tasks: [clean_up, flattening, tokio::spawn(audit::run(Arc::clone(service), stop.clone()))] }
 }
 
 impl Background {

@@ -1,17 +1,22 @@
 //! The caller of a request.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_auth::Principal;
 use braid_catalog::{HOOK_FILES_WARNING, noting_hook_files};
-use braid_types::RequestId;
+use braid_policy::{Action, Resource};
+use braid_types::BranchName;
+use braid_types::{PathPrefix, RefExpression, RepositoryName, RequestId};
+use braid_wire::Object;
 use braid_wire::WARNING_HEADER;
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use futures::FutureExt;
 use http::{HeaderMap, HeaderValue};
+use parking_lot::Mutex;
 
 use crate::deadline::Deadline;
+use crate::permissions::Sight;
+use crate::permissions::withhold;
 
 /// Largest message that gRPC's libraries take unless they are told otherwise.
 pub(crate) const STOCK_MESSAGE_BYTES: usize = 4 << 20;
@@ -19,7 +24,7 @@ pub(crate) const STOCK_MESSAGE_BYTES: usize = 4 << 20;
 /// An authenticated caller, and what it says about all its requests.
 #[derive(Debug, Clone)]
 pub struct Caller {
-    /// The user and the access key.
+    /// The user and its rights.
     pub principal: Principal,
     /// The id under which a write takes effect once. Without one, each write gets a new id.
     pub request_id: Option<RequestId>,
@@ -58,7 +63,7 @@ pub(crate) enum MessageSize {
 /// The warnings for a caller. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Warnings {
-    has_hook_files: Arc<AtomicBool>,
+    pending: Arc<Mutex<Vec<&'static str>>>,
 }
 
 impl Caller {
@@ -73,6 +78,27 @@ impl Caller {
             warnings: Warnings::default(),
             remote: None,
         }
+    }
+
+    /// Returns what the caller may see below a prefix at a ref.
+    pub(crate) fn sight(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        prefix: &PathPrefix,
+    ) -> Sight {
+        Sight::new(&self.principal.rights, repository, &[reference.base()], prefix.as_str())
+    }
+
+    /// Returns an object that the caller has changed, without inline content that it may not read.
+    pub(crate) fn shown(&self, repository: &RepositoryName, branch: &BranchName, object: Object) -> Object {
+        withhold(object, |path| {
+            self.principal.rights.allows(&Action::ReadObject.on(Resource::Object(
+                repository.as_str(),
+                branch.as_str(),
+                path,
+            )))
+        })
     }
 
     pub(crate) fn message_size(&self) -> MessageSize {
@@ -93,15 +119,24 @@ impl MessageSize {
 impl Warnings {
     /// Moves the warnings to the headers of a response, as `braid-warning`.
     pub fn pass_on(&self, headers: &mut HeaderMap) {
-        if self.has_hook_files.swap(false, Ordering::Relaxed) {
-            headers.insert(WARNING_HEADER, HeaderValue::from_static(HOOK_FILES_WARNING));
+        for warning in self.pending.lock().drain(..) {
+            headers.append(WARNING_HEADER, HeaderValue::from_static(warning));
+        }
+    }
+
+    pub(crate) fn add(&self, warning: &'static str) {
+        let mut pending = self.pending.lock();
+        if !pending.contains(&warning) {
+            pending.push(warning);
         }
     }
 
     /// Runs `work`, and keeps the warnings of its calls of the catalog.
     pub(crate) fn collect<F: Future>(&self, work: F) -> impl Future<Output = F::Output> {
         noting_hook_files(work).map(|(output, is_noted)| {
-            self.has_hook_files.fetch_or(is_noted, Ordering::Relaxed);
+            if is_noted {
+                self.add(HOOK_FILES_WARNING);
+            }
             output
         })
     }

@@ -101,6 +101,12 @@ async fn clean_up(service: &Service) {
         Ok(None) => tracing::trace!("another node is running the clean-up"),
         Err(error) => tracing::warn!(%error, "the clean-up failed; the next run resumes it"),
     }
+    if let Err(error) = service.keys.save_last_uses().await {
+        tracing::warn!(%error, "cannot write when access keys were used; the next run tries again");
+    }
+    if let Err(error) = service.expire_audit().await {
+        tracing::warn!(%error, "cannot delete old records of the audit log; the next run tries again");
+    }
     let ended = service.end_old_multiparts().await;
     count("old_uploads", ended.as_ref().map(|_| true));
     match ended {

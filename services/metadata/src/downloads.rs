@@ -3,15 +3,22 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_audit::{AuditLog, Priority};
+use braid_auth::Principal;
 use braid_catalog::{ListRequest, Listing};
 use braid_objects::PresignGetOptions;
+use braid_policy::{Action, Resource};
 use braid_types::{Error, ObjectPath, Time, inline};
+use braid_types::{RefExpression, RepositoryName};
 use braid_wire::{Download, GetDownloadUrl, StreamDownloads};
 use futures::{Stream, TryStreamExt};
 
+use crate::audit::{ended, record};
+use crate::caller::Caller;
 use crate::convert;
 use crate::inline_copies::InlineCopies;
 use crate::namespaces::Namespaces;
+use crate::permissions::{Sight, authorize};
 use crate::service::Service;
 use crate::store_error::store_error;
 
@@ -24,6 +31,9 @@ pub(crate) struct Downloads {
     ttl: Duration,
     /// None if the caller needs no URLs of inline objects.
     copies: Option<InlineCopies>,
+    /// The caller and the ref, if the right to read must be checked for each object.
+    reader: Option<(Principal, RepositoryName, RefExpression)>,
+    audit: Arc<AuditLog>,
 }
 
 impl Service {
@@ -41,15 +51,22 @@ impl Service {
     pub(crate) async fn stream_of_downloads(
         &self,
         asked: StreamDownloads,
-        accepts_inline: bool,
+        caller: &Caller,
     ) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
-        let downloads = Arc::new(self.downloads(accepts_inline));
+        let sight = caller.sight(&asked.repository, &asked.reference, &asked.prefix);
+        let downloads = self.downloads(caller.accepts_inline).checking(
+            caller,
+            &asked.repository,
+            &asked.reference,
+            &sight,
+        );
+        let downloads = Arc::new(downloads);
         let list = ListRequest {
             prefix: asked.prefix,
             delimiter: String::new(),
             after: asked.after.map(|after| after.to_string()).unwrap_or_default(),
         };
-        let listed = self.listed(&asked.repository, &asked.reference, &list).await?;
+        let listed = self.listed(&asked.repository, &asked.reference, &list, sight.visible).await?;
         let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {
             let downloads = Arc::clone(&downloads);
             async move { downloads.download(object).await }
@@ -62,12 +79,40 @@ impl Service {
             namespaces: Arc::clone(&self.namespaces),
             ttl: self.settings.presign_ttl,
             copies: (!accepts_inline).then(|| self.inline_copies.clone()),
+            reader: None,
+            audit: Arc::clone(&self.audit),
         }
     }
 }
 
 impl Downloads {
+    /// Refuses the objects of a listing that the caller may see and not read. To leave them out would go unnoticed.
+    pub(crate) fn checking(
+        self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        sight: &Sight,
+    ) -> Self {
+        let reader = (!sight.readable.is_all())
+            .then(|| (caller.principal.clone(), repository.clone(), reference.clone()));
+        Self { reader, ..self }
+    }
+
     pub(crate) async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
+        if let Some((principal, repository, reference)) = &self.reader {
+            let needed = [Action::ReadObject.on(Resource::Object(
+                repository.as_str(),
+                reference.base(),
+                object.path.as_str(),
+            ))];
+            authorize(principal, &needed).inspect_err(|error| {
+                self.audit.add(
+                    ended(record(principal, "object.get_download_url", &needed), Some(error)),
+                    Priority::Low,
+                );
+            })?;
+        }
         let namespace = self.namespaces.open(&object.namespace)?;
         let location = match (inline::data(&object.entry.address), &self.copies) {
             (None, _) => self.namespaces.locate(&namespace, &object.entry)?,

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use braid_auth::{Keys, Principal};
 use braid_catalog::{Catalog, RepositoryRecord, WatchRequest};
 use braid_types::{ObjectPath, Result};
 use braid_wire::{Event, Object};
 use futures::stream::{self, BoxStream};
-use futures::{Stream, StreamExt, TryStreamExt};
+use futures::{StreamExt, TryStreamExt};
 
 /// Watches a repository.
 pub(crate) async fn events(
@@ -25,18 +24,4 @@ pub(crate) async fn events(
         event.map(|entry| Some(Object::resolved(path.clone()?, entry, &namespace)))
     };
     Ok(events.map_ok(resolve).boxed())
-}
-
-/// Ends a watch with an error once the caller's access key is deleted. Checkpoints make that happen in a quiet repository too.
-pub(crate) fn while_authenticated(
-    mut events: BoxStream<'static, Result<Event>>,
-    keys: Arc<Keys>,
-    caller: Principal,
-) -> impl Stream<Item = Result<Event>> + Send {
-    async_stream::try_stream! {
-        while let Some(event) = events.try_next().await? {
-            keys.confirm(&caller).await?;
-            yield event;
-        }
-    }
 }

@@ -2,6 +2,7 @@
 
 mod address;
 mod apply;
+mod audit;
 mod background;
 mod blocking;
 mod caller;
@@ -36,23 +37,25 @@ mod store_error;
 mod stored_items;
 mod stream;
 mod uploads;
+mod visible_page;
 mod webhooks;
 mod weight;
 
 #[cfg(test)]
 mod tests;
 
+pub use audit::AuditSettings;
 pub use braid_catalog::Settings as CatalogSettings;
 pub use caller::{Caller, Warnings};
 pub use cluster::Cluster;
 pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Staging, TreeFile};
 pub use grpc::{InProcess, ServeError};
-pub use metadata::{Metadata, Parts, Settings, TlsIdentity};
+pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
-pub use permissions::{Action, AllowAll, Permission, Policy, Resource};
 pub use service::requests::{
-    BeginUpload, CopyData, GetServerInfo, ListCoordinators, ListDownloads, ListWorkers, ReadTreeFile,
-    UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+    BeginUpload, CopyData, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators, ListDownloads,
+    ListGrants, ListWorkers, LogIn, ReadTreeFile, StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI,
+    WithChecksums,
 };
-pub use service::{ListedDownload, Reply, Service};
+pub use service::{BrowserLogin, BrowserRedirect, ListedDownload, Reply, Service};
 pub use stream::{Batches, Messages};

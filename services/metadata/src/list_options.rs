@@ -1,11 +1,13 @@
 //! Work that a caller of a list or a diff can do without.
 
 use braid_catalog::{Changed, DiffRequest, PageRequest, StoredListings};
+use braid_policy::PathFilter;
 use braid_types::RepositoryName;
 use braid_wire as wire;
 
 use crate::caller::{Caller, MessageSize};
 use crate::convert;
+use crate::permissions::Sight;
 use crate::stored_items::StoredItems;
 
 /// The options of one call.
@@ -32,14 +34,14 @@ impl ListOptions {
         (asked.repository, diff, self.page_request(asked.page_size, asked.page_token))
     }
 
-    pub(crate) fn list_items(self, stored: StoredListings) -> StoredItems {
-        StoredItems { stored, omits_generations: self.omits_generations }
+    pub(crate) fn list_items(self, stored: StoredListings, readable: PathFilter) -> StoredItems {
+        StoredItems { stored, readable, omits_generations: self.omits_generations }
     }
 
-    pub(crate) fn diff_item(self, changed: Changed) -> wire::DiffItem {
+    pub(crate) fn diff_item(self, changed: Changed, sight: &Sight) -> wire::DiffItem {
         match changed {
             Changed::Path(side) => {
-                wire::DiffItem::Entry(convert::diff_entry(side, |object| self.object(object)))
+                wire::DiffItem::Entry(convert::diff_entry(side, |object| sight.shown(self.object(object))))
             }
             Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
         }

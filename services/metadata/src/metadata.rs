@@ -1,18 +1,22 @@
 //! The service, its dependencies and its settings.
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_audit::AuditLog;
 use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
 use braid_catalog::{Catalog, Components};
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
+use braid_oidc::{IssuerConfig, Issuers};
+use braid_tls::ServerTls;
 use braid_types::{Clock, Code, Error, Random};
 use braid_wire::RequestIds;
+use ipnet::IpNet;
 
 use crate::address::Addresses;
+use crate::audit::AuditSettings;
 use crate::change_metrics::ChangeMetrics;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
@@ -20,7 +24,6 @@ use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
 use crate::namespaces::Namespaces;
 use crate::part_workers::RemoteParts;
-use crate::permissions::{AllowAll, Policy};
 use crate::service::Service;
 use crate::service::call::Shutdown;
 use crate::webhooks::WebhookSender;
@@ -85,10 +88,18 @@ pub struct Settings {
     pub webhook_hosts: Vec<String>,
     /// Grace period for calls after shutdown begins.
     pub drain: Duration,
-    /// TLS identity of the server; without it, connections are not encrypted.
-    pub tls: Option<TlsIdentity>,
-    /// Decides who may do what.
-    pub policy: Arc<dyn Policy>,
+    /// TLS of the gRPC port; without it, connections are not encrypted.
+    pub tls: Option<ServerTls>,
+    /// Whether a user who is created without a role, by someone with full access, gets full access.
+    pub default_full_access: bool,
+    /// The OIDC issuers whose users may sign in.
+    pub issuers: Vec<IssuerConfig>,
+    /// Lifetime of the session of such a user.
+    pub session_lifetime: Duration,
+    /// Proxies whose `X-Forwarded-For` is believed.
+    pub trusted_proxies: Vec<IpNet>,
+    /// Settings of the audit log.
+    pub audit: AuditSettings,
     /// Settings of the catalog.
     pub catalog: braid_catalog::Settings,
 }
@@ -113,31 +124,19 @@ impl Default for Settings {
             webhook_hosts: Vec::new(),
             drain: Duration::from_secs(30),
             tls: None,
-            policy: Arc::new(AllowAll),
+            default_full_access: true,
+            issuers: Vec::new(),
+            session_lifetime: Duration::from_secs(12 * 3600),
+            trusted_proxies: Vec::new(),
+            audit: AuditSettings::default(),
             catalog: braid_catalog::Settings::default(),
         }
-    }
-}
-
-/// A certificate and its private key, in PEM.
-#[derive(Clone)]
-pub struct TlsIdentity {
-    /// The certificate chain.
-    pub certificates: Vec<u8>,
-    /// The private key; never shown.
-    pub private_key: Vec<u8>,
-}
-
-impl fmt::Debug for TlsIdentity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TlsIdentity").finish_non_exhaustive()
     }
 }
 
 /// The metadata service. Nodes with the same dependencies are interchangeable.
 pub struct Metadata {
     pub(crate) service: Arc<Service>,
-    pub(crate) keys: Arc<Keys>,
 }
 
 impl Metadata {
@@ -160,6 +159,7 @@ impl Metadata {
             parts.workers.clone(),
             parts.keys.installation(),
         ));
+        let audit = AuditLog::new(Arc::clone(&parts.kv), Arc::clone(&parts.clock), Arc::clone(&parts.random));
         let components = Components {
             kv: parts.kv,
             storage: namespaces.clone(),
@@ -174,7 +174,9 @@ impl Metadata {
         }
         let catalog = catalog.with_hooks(vec![Arc::new(ChangeMetrics)]);
         let service = Service {
-            keys: Arc::clone(&parts.keys),
+            keys: parts.keys,
+            audit: Arc::new(audit),
+            issuers: Issuers::new(&settings.issuers, &parts.clock)?,
             imports: Imports::new(catalog.clone(), namespaces.clone()),
             cluster: parts.cluster,
             catalog,
@@ -191,7 +193,7 @@ impl Metadata {
             random: parts.random,
             settings,
         };
-        Ok(Self { service: Arc::new(service), keys: parts.keys })
+        Ok(Self { service: Arc::new(service) })
     }
 
     /// Returns the service, for the protocols of this process.

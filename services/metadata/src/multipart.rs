@@ -6,6 +6,7 @@ use braid_catalog::{
     UploadRecord,
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
+use braid_policy::PathFilter;
 use braid_types::{Code, Entry, Error, IdentityHasher, Time, limits};
 use braid_wire::{
     CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, ListMultipartUploads, ListParts,
@@ -124,6 +125,7 @@ impl Service {
     pub(crate) async fn list_multiparts(
         &self,
         asked: ListMultipartUploads,
+        visible: PathFilter,
     ) -> Result<MultipartUploads, Error> {
         let repository = self.catalog.repository(&asked.repository).await?;
         self.catalog.branch(&asked.repository, &asked.branch).await?;
@@ -135,7 +137,7 @@ impl Service {
             after: asked.after.map(|path| (path.to_string(), asked.after_upload_id)),
             limit: limit + 1,
         };
-        let mut found = self.catalog.list_uploads(&list).await?;
+        let mut found = self.catalog.showing(visible).list_uploads(&list).await?;
         let more = found.len() > limit;
         found.truncate(limit);
         let uploads = found.into_iter().map(|(place, record)| shown(place, record)).collect();

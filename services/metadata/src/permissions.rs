@@ -1,27 +1,32 @@
-//! What requests need: actions on resources.
+//! What requests need, and the one place where that is compared with a caller's rights.
 
+mod of_access_requests;
 mod of_requests;
-mod vocabulary;
-
-use std::fmt::Debug;
+mod paths;
 
 use braid_auth::Principal;
+use braid_policy::Permission;
+use braid_types::{Code, Error, Reason};
 
 pub(crate) use of_requests::Permissions;
-pub use vocabulary::{Action, Permission, Resource};
+pub(crate) use paths::{Sight, VisibleEvents, withhold};
 
-/// Decides who may do what.
-pub trait Policy: Debug + Send + Sync {
-    /// Returns whether `principal` has a permission.
-    fn allows(&self, principal: &Principal, permission: &Permission<'_>) -> bool;
+/// Returns the first of the permissions that a caller lacks.
+pub(crate) fn missing<'a, 'b>(
+    principal: &Principal,
+    needed: &'a [Permission<'b>],
+) -> Option<&'a Permission<'b>> {
+    needed.iter().find(|needed| !principal.rights.allows(needed))
 }
 
-/// The policy under which every user may do everything.
-#[derive(Debug, Clone, Copy)]
-pub struct AllowAll;
+/// Refuses a caller that lacks one of the permissions.
+pub(crate) fn authorize(principal: &Principal, needed: &[Permission<'_>]) -> Result<(), Error> {
+    missing(principal, needed).map_or(Ok(()), |missing| Err(refusal(principal, missing)))
+}
 
-impl Policy for AllowAll {
-    fn allows(&self, _: &Principal, _: &Permission<'_>) -> bool {
-        true
-    }
+pub(crate) fn refusal(principal: &Principal, missing: &Permission<'_>) -> Error {
+    let denied = principal.rights.explain(missing).into_iter().find(|found| found.is_deny);
+    let cause = denied.map(|found| format!(": {} denies it", found.source)).unwrap_or_default();
+    let message = format!("user '{}' lacks the permission {missing}{cause}", principal.user);
+    Error::new(Code::PermissionDenied, missing.action.name(), message).with_reason(Reason::MissingPermission)
 }

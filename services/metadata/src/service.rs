@@ -3,8 +3,11 @@
 //! Each method takes the [`Caller`](crate::Caller), and passes its request through [`call`], which checks the
 //! permissions that the request states.
 
+mod access;
 mod attributes;
+mod audit;
 mod auth;
+mod authentication;
 pub(crate) mod call;
 mod cluster;
 mod commits;
@@ -13,6 +16,7 @@ mod feed;
 mod gc;
 mod history;
 mod imports;
+mod login;
 mod multipart;
 mod objects;
 mod pulls;
@@ -25,9 +29,12 @@ mod settings;
 
 use std::sync::Arc;
 
+use braid_audit::AuditLog;
 use braid_auth::Keys;
 use braid_catalog::{Catalog, ListRequest, Listing};
 use braid_objects::{StorageUri, Stores};
+use braid_oidc::Issuers;
+use braid_policy::PathFilter;
 use braid_types::{Clock, Error, Random, RefExpression, RepositoryName};
 use braid_wire::RequestIds;
 use futures::{Stream, TryStreamExt, stream};
@@ -35,6 +42,7 @@ use futures::{Stream, TryStreamExt, stream};
 pub use self::call::Reply;
 use self::call::Shutdown;
 pub use self::data::ListedDownload;
+pub use self::login::{BrowserLogin, BrowserRedirect};
 use crate::address::Addresses;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
@@ -53,6 +61,8 @@ const READ_ITEMS: usize = 500;
 pub struct Service {
     pub(crate) catalog: Catalog,
     pub(crate) keys: Arc<Keys>,
+    pub(crate) audit: Arc<AuditLog>,
+    pub(crate) issuers: Issuers,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) imports: Imports,
     pub(crate) cluster: Option<Arc<dyn Cluster>>,
@@ -76,8 +86,9 @@ impl Service {
         repository: &RepositoryName,
         reference: &RefExpression,
         list: &ListRequest,
+        visible: PathFilter,
     ) -> Result<impl Stream<Item = Result<Listing, Error>> + Send + use<>, Error> {
-        let cursor = self.catalog.object_cursor(repository, reference, list).await?;
+        let cursor = self.catalog.showing(visible).object_cursor(repository, reference, list).await?;
         let pages = items_of(cursor, async |mut cursor| {
             let items = cursor.next_items(READ_ITEMS).await?;
             Ok(if items.is_empty() { None } else { Some((items, cursor)) })

@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use braid_catalog::{ListingView, StoredListings};
+use braid_policy::PathFilter;
 use braid_types::Error;
+use braid_types::inline;
 use braid_wire::{EncodedListItem, ListItemEncoder, ListItemView, ListItems, ObjectView};
 
 #[derive(Debug)]
 pub(crate) struct StoredItems {
     pub(crate) stored: StoredListings,
+    /// The paths whose inline content may be shown.
+    pub(crate) readable: PathFilter,
     pub(crate) omits_generations: bool,
 }
 
@@ -32,7 +36,7 @@ impl ListItems for StoredItems {
     }
 
     fn visit(&self, positions: Range<usize>, visit: &mut dyn FnMut(&ListItemView<'_>)) -> Result<(), Error> {
-        let mut resolved = String::new();
+        let (mut resolved, mut readable) = (String::new(), self.readable.scan());
         for position in positions {
             let (path, entry, namespace) = match self.stored.view(position)? {
                 ListingView::Object { path, entry, namespace } => (path, entry, namespace),
@@ -42,7 +46,11 @@ impl ListItems for StoredItems {
                 }
             };
             resolved.clear();
-            resolved.extend(entry.address_type.resolve(namespace, entry.address));
+            if entry.address.starts_with(inline::PREFIX) && !readable.test(path.as_bytes()).is_member {
+                resolved.push_str(inline::WITHHELD);
+            } else {
+                resolved.extend(entry.address_type.resolve(namespace, entry.address));
+            }
             let mut object = ObjectView {
                 path,
                 physical_address: &resolved,

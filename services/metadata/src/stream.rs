@@ -5,18 +5,22 @@
 
 use std::future::Future;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
 use braid_types::Error;
 use braid_wire::{Call, Page};
+use futures::future::BoxFuture;
 use futures::future::{Either, OptionFuture, select};
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, stream};
+use parking_lot::Mutex;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
+use crate::audit::Entry;
 use crate::caller::MessageSize;
 use crate::deadline::Deadline;
 use crate::outcome::{interrupted, report, stopping, too_late};
@@ -81,28 +85,44 @@ where
     stream::try_unfold(source, next)
 }
 
-/// Ends a stream at the deadline or at shutdown, and records its result in `span`.
-pub(crate) fn limited<I: Send + 'static>(
-    mut batches: Messages<I>,
-    kind: Call,
-    deadline: Deadline,
-    draining: CancellationToken,
-    span: Span,
-) -> Messages<I> {
+/// Tells whether the caller may still have what a stream shows.
+pub(crate) type Recheck = Box<dyn Fn() -> BoxFuture<'static, Result<(), Error>> + Send>;
+
+/// What ends a stream early, and where its result is recorded.
+pub(crate) struct Limits {
+    pub(crate) effect: Call,
+    pub(crate) deadline: Deadline,
+    pub(crate) draining: CancellationToken,
+    pub(crate) span: Span,
+    pub(crate) entry: Arc<Mutex<Option<Entry>>>,
+    /// Is asked before each message.
+    pub(crate) recheck: Option<Recheck>,
+}
+
+/// Ends a stream at its limits, and records its result.
+pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limits) -> Messages<I> {
+    let Limits { effect, deadline, draining, span, entry, recheck } = limits;
+    let entry = entry.lock().take();
     Box::pin(async_stream::stream! {
-        loop {
-            let next = next_batch(&mut batches, kind, deadline, &draining).instrument(span.clone()).await;
-            match next {
-                None => {
-                    span.record("code", "ok");
-                    return;
-                }
-                Some(Ok(batch)) => yield Ok(batch),
-                Some(Err(error)) => {
-                    report(&span, &error);
-                    yield Err(error);
-                    return;
-                }
+        let failure = loop {
+            let batch = match next_batch(&mut batches, effect, deadline, &draining).instrument(span.clone()).await {
+                Some(Ok(batch)) => batch,
+                end => break end.and_then(Result::err),
+            };
+            let rechecked = OptionFuture::from(recheck.as_ref().map(|recheck| recheck()));
+            if let Some(Err(error)) = rechecked.await {
+                break Some(error);
+            }
+            yield Ok(batch);
+        };
+        if let Some(entry) = entry {
+            entry.end(failure.as_ref());
+        }
+        match failure {
+            None => drop(span.record("code", "ok")),
+            Some(error) => {
+                report(&span, &error);
+                yield Err(error);
             }
         }
     })
@@ -215,12 +235,22 @@ mod tests {
         }
     }
 
+    fn limits(deadline: Deadline, draining: CancellationToken) -> Limits {
+        Limits {
+            effect: Call::Read,
+            deadline,
+            draining,
+            span: Span::none(),
+            entry: Arc::default(),
+            recheck: None,
+        }
+    }
+
     #[tokio::test(start_paused = true)]
     async fn a_stream_ends_when_the_service_does() {
         let draining = CancellationToken::new();
         let items = stream::iter([Ok(Item(1))]).chain(stream::pending());
-        let mut answers =
-            limited(batches(items).boxed(), Call::Read, Deadline::NONE, draining.clone(), Span::none());
+        let mut answers = limited(batches(items).boxed(), limits(Deadline::NONE, draining.clone()));
         assert_eq!(answers.next().await.unwrap().unwrap(), [Item(1)]);
         draining.cancel();
         assert_eq!(answers.next().await.unwrap().unwrap_err().code(), Code::Unavailable);
@@ -231,8 +261,7 @@ mod tests {
     async fn a_stream_ends_at_its_deadline() {
         let (items, deadline) =
             (stream::pending::<Result<Item, Error>>(), Deadline::after(Duration::from_secs(3)));
-        let mut answers =
-            limited(items.boxed(), Call::Read, deadline, CancellationToken::new(), Span::none());
+        let mut answers = limited(items.boxed(), limits(deadline, CancellationToken::new()));
         assert_eq!(answers.next().await.unwrap().unwrap_err().code(), Code::DeadlineExceeded);
     }
 }

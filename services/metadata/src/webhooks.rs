@@ -23,8 +23,13 @@ impl Service {
             return;
         }
         let (repository, webhook) = (handle.repository.name.clone(), handle.webhook.name.clone());
-        let delivery = Delivery::new(handle, Arc::clone(&self.webhooks), Arc::clone(&self.random))
-            .run(self.catalog.clone(), self.shutdown.draining.clone());
+        let delivery = Delivery::new(
+            handle,
+            Arc::clone(&self.webhooks),
+            Arc::clone(&self.keys),
+            Arc::clone(&self.random),
+        )
+        .run(self.catalog.clone(), self.shutdown.draining.clone());
         let delivery = Box::pin(delivery).map_err(move |error| {
             if !is_deleted(&error) {
                 tracing::warn!(%repository, %webhook, %error, "a webhook stopped; it resumes in a minute");

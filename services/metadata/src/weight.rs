@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_types::{Consumer, DeadLetter, GcPlan, PackProgress, WebhookStatus};
+use braid_wire::{AuditRecord, Group, Policy, SubjectGrant};
 use braid_wire::{
     BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedListItem, Event, FsckEvent, Import,
     MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest, RepositoryDataProgress, RestoreEvent,
@@ -186,5 +187,29 @@ impl Weigh for MultipartUpload {
             &self.content_type,
         ];
         64 + texts.map(str::len).iter().sum::<usize>() + self.metadata.weight()
+    }
+}
+
+impl Weigh for Policy {
+    fn weight(&self) -> usize {
+        32 + self.name.len() + self.document.len()
+    }
+}
+
+impl Weigh for Group {
+    fn weight(&self) -> usize {
+        32 + self.name.len() + self.description.len()
+    }
+}
+
+impl Weigh for SubjectGrant {
+    fn weight(&self) -> usize {
+        1024 + self.grant.path.len()
+    }
+}
+
+impl Weigh for AuditRecord {
+    fn weight(&self) -> usize {
+        1024 + self.path.len() + self.resource.len() + self.detail.len()
     }
 }

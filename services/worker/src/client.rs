@@ -76,8 +76,7 @@ struct RemoteWorker {
 
 impl RemoteWorker {
     fn new(address: &str, key: InstallationKey) -> Result<Self, InvalidAddress> {
-        let endpoint = key.endpoint("worker", address)?;
-        let client = WorkerServiceClient::new(endpoint.connect_lazy())
+        let client = WorkerServiceClient::new(key.channel("worker", address)?)
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
         Ok(Self { address: address.to_owned(), client, key })

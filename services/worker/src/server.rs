@@ -17,7 +17,6 @@ use tokio::net::TcpListener;
 use tokio::time::timeout;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
-use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
 use crate::computing::{self, ComputedPart, Computer};
@@ -91,8 +90,8 @@ impl WorkerServer {
         // Authenticate before reading the request's body.
         let check = move |request: Request<()>| key.check(request.metadata(), "worker").map(|()| request);
         let service = InterceptedService::new(service, check);
-        let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
-        let server = core.key.server()?.layer(GrpcCalls::new("worker", braid_wire::methods()));
+        let incoming = core.key.incoming(listener);
+        let server = core.key.server().layer(GrpcCalls::new("worker", braid_wire::methods()));
         let server = server.http2_adaptive_window(Some(true)).add_service(service);
         let served = server.serve_with_incoming_shutdown(incoming, shutdown).await;
         core.files.close().await;

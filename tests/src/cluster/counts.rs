@@ -10,7 +10,7 @@ use crate::lake::{branch, commit, create_lake, lake, path, reference, write};
 /// A node, a client of it, and a repository that both have seen.
 struct Measured {
     installation: Installation,
-    _node: Node,
+    node: Node,
     client: Client,
 }
 
@@ -25,7 +25,7 @@ impl Measured {
             write(&client, "main", at, "1").await;
         }
         client.stat_object(&lake(), &reference("main"), &path("a")).await.unwrap();
-        Self { installation, _node: node, client }
+        Self { installation, node, client }
     }
 
     /// Runs `work` and counts its calls to the cluster.
@@ -118,4 +118,22 @@ async fn a_commit_asks_no_more_for_more_objects_and_publishes_with_three_calls()
         assert_eq!(of(Call::KvPessimisticLock), 2, "{count} objects: {counts:?}");
         assert!(of(Call::KvGet) + of(Call::KvScan) <= 6, "{count} objects: {counts:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn rights_cost_no_call() {
+    let measured = Measured::new(Options::default()).await;
+    let grant = braid_client::Grant::new("admin", "lake", "", "");
+    measured
+        .client
+        .create_user_with_grants(braid_client::CreateUserWithGrants::new("bo", vec![grant]))
+        .await
+        .unwrap();
+    measured.client.add_group_member(braid_client::AddGroupMember::new("Viewers", "bo")).await.unwrap();
+    let made = measured.client.create_access_key("bo").await.unwrap();
+    let bo = measured.node.client(&NewKey { id: made.key.id, secret: braid_auth::Secret::new(made.secret) });
+    bo.who_am_i().await.unwrap();
+    let (found, counts) = measured.of(bo.stat_object(&lake(), &reference("main"), &path("a"))).await;
+    found.unwrap();
+    assert!(calls(&counts) <= 2 && counts.of(Call::Tso) == 1, "{counts:?}");
 }

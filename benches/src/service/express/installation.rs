@@ -54,7 +54,8 @@ impl Installation {
             Arc::new(Embedded::open(&file, EmbeddedSettings::default(), Arc::clone(&clock), &*random)?);
         let master = MasterKey::generate(&*random);
         let keys = Keys::open(Arc::clone(&kv), &master, Arc::clone(&clock), Arc::clone(&random)).await?;
-        let caller = Principal { user: USER.to_owned(), key_id: keys.create(USER).await?.id };
+        let key = keys.create(USER).await?;
+        let caller = keys.authenticate(&key.id, key.secret.expose(), None).await?;
         let workers = match storage.has_worker {
             true => Some(start_worker(stores(&s3), WORKER_BYTES).await?),
             false => None,

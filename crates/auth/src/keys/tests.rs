@@ -1,52 +1,22 @@
 use std::time::Duration;
 
-use braid_kv::{KeyRange, KvError, Memory, MemorySettings, Mode, Outcome, Snapshot, Timestamp};
-use braid_types::{Code, Error, ManualClock, SeededRandom, Time};
+use braid_kv::{KeyRange, KvError, Mode, Outcome, Snapshot, Timestamp};
+use braid_types::{Code, Error};
 use futures::future::join_all;
 use parking_lot::Mutex;
 
 use super::*;
-
-struct Installation {
-    kv: Arc<dyn Kv>,
-    clock: Arc<ManualClock>,
-    random: Arc<SeededRandom>,
-    master: MasterKey,
-}
-
-impl Installation {
-    fn new() -> Self {
-        let clock = Arc::new(ManualClock::at(Time::from_seconds(1_000)));
-        let kv = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
-        let random = Arc::new(SeededRandom::new(7));
-        let master = MasterKey::generate(&*random);
-        Self { kv, clock, random, master }
-    }
-
-    async fn open(&self) -> Result<Keys, AuthError> {
-        Keys::open(Arc::clone(&self.kv), &self.master, self.clock.clone(), self.random.clone()).await
-    }
-
-    async fn put(&self, key: Bytes, value: Bytes) {
-        let mut txn = self.kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put(key, value);
-        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
-    }
-
-    async fn get(&self, key: &[u8]) -> Bytes {
-        self.kv.snapshot().await.unwrap().get(key).await.unwrap().unwrap()
-    }
-}
+use crate::tests::Installation;
 
 #[tokio::test]
 async fn a_key_tells_its_user() {
     let installation = Installation::new();
     let keys = installation.open().await.unwrap();
     let key = keys.create("ada").await.unwrap();
-    let principal = keys.authenticate(&key.id, key.secret.expose()).await.unwrap();
-    assert_eq!(principal, Principal { user: "ada".into(), key_id: key.id.clone() });
+    let principal = keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap();
+    assert_eq!((principal.user.as_str(), &principal.key_id), ("ada", &key.id));
     let elsewhere = installation.open().await.unwrap();
-    assert_eq!(elsewhere.authenticate(&key.id, key.secret.expose()).await.unwrap(), principal);
+    assert_eq!(elsewhere.authenticate(&key.id, key.secret.expose(), None).await.unwrap().user, "ada");
 }
 
 #[tokio::test]
@@ -59,7 +29,7 @@ async fn a_wrong_id_and_a_wrong_secret_are_refused_alike() {
         ("", one.secret.expose()),
         ("BRDA0000000000000000", one.secret.expose()),
     ] {
-        let error = keys.authenticate(id, secret).await.unwrap_err();
+        let error = keys.authenticate(id, secret, None).await.unwrap_err();
         assert_eq!(error, AuthError::Unauthenticated);
         assert_eq!(Error::from(error).code(), Code::Unauthenticated);
     }
@@ -102,7 +72,7 @@ async fn a_record_that_was_tampered_with_is_refused_by_name() {
         (&eve.id, Bytes::new()),
     ] {
         installation.put(record::key(id), value).await;
-        let error = keys.authenticate(id, eve.secret.expose()).await.unwrap_err();
+        let error = keys.authenticate(id, eve.secret.expose(), None).await.unwrap_err();
         assert!(matches!(&error, AuthError::Corrupt { record, .. } if record.contains(id)), "{error}");
         assert_eq!(Error::from(error).code(), Code::Corrupt);
     }
@@ -144,7 +114,7 @@ async fn exactly_one_is_given_the_first_administrators_key() {
     });
     let given: Vec<_> = join_all(asking).await.into_iter().filter_map(Result::unwrap).collect();
     let [key] = &given[..] else { panic!("{} were given a key", given.len()) };
-    let principal = nodes[1].authenticate(&key.id, key.secret.expose()).await.unwrap();
+    let principal = nodes[1].authenticate(&key.id, key.secret.expose(), None).await.unwrap();
     assert_eq!(principal.user, "admin");
     assert!(nodes[0].create_first_admin().await.unwrap().is_none());
 }
@@ -154,15 +124,15 @@ async fn a_key_read_a_moment_ago_is_not_read_again() {
     let installation = Installation::new();
     let keys = installation.open().await.unwrap();
     let key = keys.create("ada").await.unwrap();
-    keys.authenticate(&key.id, key.secret.expose()).await.unwrap();
+    keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap();
     let mut txn = installation.kv.begin(Mode::Optimistic).await.unwrap();
     txn.delete(record::key(&key.id));
     assert!(matches!(txn.commit().await, Outcome::Committed(_)));
-    keys.authenticate(&key.id, key.secret.expose()).await.unwrap();
-    let wrong = keys.authenticate(&key.id, "wrong").await.unwrap_err();
+    keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap();
+    let wrong = keys.authenticate(&key.id, "wrong", None).await.unwrap_err();
     assert_eq!(wrong, AuthError::Unauthenticated, "the cache is no way around the secret");
     installation.clock.advance(Duration::from_secs(10));
-    let gone = keys.authenticate(&key.id, key.secret.expose()).await.unwrap_err();
+    let gone = keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap_err();
     assert_eq!(gone, AuthError::Unauthenticated);
 }
 
@@ -276,16 +246,7 @@ async fn a_lost_answer_does_not_lose_the_first_administrators_key() {
     let keys = open.await.unwrap();
     *answers_lost.lock() = 1;
     let key = keys.create_first_admin().await.unwrap().expect("nobody else asked");
-    keys.authenticate(&key.id, key.secret.expose()).await.unwrap();
-}
-
-impl Installation {
-    /// Opens the keys with one master key for each digit.
-    async fn open_with(&self, digits: &str) -> Result<Keys, AuthError> {
-        let lines: Vec<String> = digits.chars().map(|digit| digit.to_string().repeat(64)).collect();
-        let master = lines.join("\n").parse().unwrap();
-        Keys::open(Arc::clone(&self.kv), &master, self.clock.clone(), self.random.clone()).await
-    }
+    keys.authenticate(&key.id, key.secret.expose(), None).await.unwrap();
 }
 
 #[tokio::test]
@@ -300,16 +261,16 @@ async fn a_rotation_keeps_all_access_keys_and_the_name_of_the_installation() {
     let (behind, ahead) =
         (installation.open_with("12").await.unwrap(), installation.open_with("21").await.unwrap());
     let early = ahead.create("ada").await.unwrap();
-    old.authenticate(&early.id, early.secret.expose()).await.unwrap();
+    old.authenticate(&early.id, early.secret.expose(), None).await.unwrap();
     assert_eq!(installation.open_with("2").await.err(), Some(AuthError::WrongMasterKey));
 
     assert_eq!(ahead.reseal().await, Ok(1_002));
-    created.extend([early, behind.create_key_of("ada").await.unwrap()]);
+    created.extend([early, behind.create_key_of("ada", None).await.unwrap()]);
     assert_eq!(old.create("ada").await.err(), Some(AuthError::WrongMasterKey));
     assert_eq!(installation.open_with("1").await.err(), Some(AuthError::WrongMasterKey));
     let new = installation.open_with("2").await.unwrap();
     for key in created {
-        new.authenticate(&key.id, key.secret.expose()).await.unwrap();
+        new.authenticate(&key.id, key.secret.expose(), None).await.unwrap();
     }
     assert_eq!([behind.installation(), ahead.installation(), new.installation()], [old.installation(); 3]);
 }
@@ -320,7 +281,7 @@ async fn a_key_that_is_created_during_a_reseal_does_not_stay_under_the_old_maste
     installation.open_with("1").await.unwrap();
     let keys = installation.open_with("21").await.unwrap();
     let mut txn = installation.kv.begin(Mode::Optimistic).await.unwrap();
-    keys.put(&mut *txn, "ada", &keys.new_key()).await.unwrap();
+    keys.put(&mut *txn, ("ada", &keys.new_user(None)), &keys.new_key(), None).await.unwrap();
     keys.reseal().await.unwrap();
     assert!(matches!(txn.commit().await, Outcome::Conflict(_)));
 }

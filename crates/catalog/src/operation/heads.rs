@@ -7,6 +7,7 @@ pub(crate) mod commit_tree;
 pub(crate) mod conflicts;
 pub(crate) mod hard_reset;
 pub(crate) mod head_update;
+mod limits;
 pub(crate) mod merge;
 pub(crate) mod pick;
 pub(crate) mod plan;

@@ -4,7 +4,7 @@
 //! compute it, any number of times. This process computes the parts that no worker does.
 
 mod cuts;
-mod diff;
+pub(crate) mod diff;
 mod task;
 
 use std::sync::Arc;

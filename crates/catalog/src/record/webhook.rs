@@ -41,6 +41,14 @@ pub(crate) struct WebhookRecord {
     /// In Unix seconds.
     #[prost(int64, tag = "14")]
     pub(crate) leased_until: i64,
+    /// On whose behalf it is delivered; empty if it is older than rights.
+    #[prost(string, tag = "15")]
+    pub(crate) author: String,
+    #[prost(fixed64, tag = "16")]
+    pub(crate) author_id: u64,
+    /// In Unix seconds.
+    #[prost(int64, optional, tag = "17")]
+    pub(crate) author_expires: Option<i64>,
 }
 
 impl Row for WebhookRecord {

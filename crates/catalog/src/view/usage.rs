@@ -4,13 +4,17 @@ use std::sync::Arc;
 
 use async_stream::try_stream;
 use braid_kv::Snapshot;
+use braid_policy::{Coverage, PathFilter};
+use braid_tree::Wanted;
 use braid_tree::{Change, Pending, TreeError, Usage, count_between, prefix_end, usage_between};
+use braid_types::PathPrefix;
 use braid_types::Result;
 use bytes::Bytes;
 use futures::Stream;
 
 use super::path_interval::{LayerInterval, PathInterval};
 use super::{Layers, View};
+use crate::restriction::visible_only;
 
 /// The part of an interval that is summed.
 struct Part<'a> {
@@ -32,6 +36,32 @@ impl View {
     /// Returns the usage under a prefix.
     pub(crate) async fn usage(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Result<Usage> {
         self.sum_up(snapshot, prefix, Measure::Usage).await
+    }
+
+    /// Returns the usage of those paths under a prefix that are in `visible`. Whole prefixes are summed at once.
+    pub(crate) async fn visible_usage(
+        &self,
+        snapshot: &Arc<dyn Snapshot>,
+        prefix: &PathPrefix,
+        visible: &PathFilter,
+    ) -> Result<Usage> {
+        if visible.coverage(prefix.as_str()) == Coverage::All {
+            return self.usage(snapshot, prefix.as_bytes()).await;
+        }
+        let (mut cursor, mut scan) = (visible_only(self.cursor(snapshot), visible), visible.scan());
+        cursor.expect(Wanted { end: prefix_end(prefix.as_bytes()), ..Wanted::default() });
+        cursor.seek(prefix.as_bytes()).await?;
+        let mut sum = Usage::default();
+        while let Some(record) = cursor.next().await? {
+            let Some(region) = scan.test(&record.key).region else {
+                sum = sum.plus(Usage { entries: 1, data_bytes: record.entry_view()?.size });
+                continue;
+            };
+            sum = sum.plus(Box::pin(self.usage(snapshot, region)).await?);
+            let Some(end) = prefix_end(region) else { break };
+            cursor.seek(&end).await?;
+        }
+        Ok(sum)
     }
 
     /// Counts the visible paths under a prefix.

@@ -1,13 +1,17 @@
 //! `user`: users and their access keys.
 
+use braid_client::{CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, Subject};
 use braid_client::{ListAccessKeys, ListUsers};
+use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 
+use super::grant::{Limits, ROLES};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::moment::Moment;
 use crate::session::Session;
-use crate::view::{DeletedView, KeyLine, NewKeyView, UserLine};
+use crate::view::{AccessView, DeletedView, KeyLine, NewKeyView, UserLine};
 
 /// Arguments of `user`.
 #[derive(Debug, Args)]
@@ -20,8 +24,20 @@ pub struct User {
 enum Action {
     /// Create a user; `braid user key create` then gives it an access key
     #[command(after_help = "Example:
-  braid user create ada")]
+  braid user create ada --role reader --repo lake")]
     Create {
+        /// Name of the user
+        user: String,
+        /// Its first role [default: full access if you have that, unless the server has --default-role none; else none]
+        #[arg(long, value_parser = PossibleValuesParser::new(ROLES.into_iter().chain(["none"])))]
+        role: Option<String>,
+        #[command(flatten)]
+        limits: Limits,
+    },
+    /// Show a user's groups, and its roles and policies with those of its groups
+    #[command(after_help = "Example:
+  braid user show ada")]
+    Show {
         /// Name of the user
         user: String,
     },
@@ -57,12 +73,15 @@ struct Key {
 enum KeyAction {
     /// Create an access key; its secret is printed only once
     #[command(after_help = "Example:
-  braid user key create ada")]
+  braid user key create ada --expires 90d")]
     Create {
         /// Name of the user
         user: String,
+        /// End of the key: a date, a time, or a duration such as 90d [default: that of your own key, if it has one]
+        #[arg(long, value_name = "TIME")]
+        expires: Option<Moment>,
     },
-    /// List a user's access keys
+    /// List a user's access keys, with their end and their last use
     #[command(after_help = "Example:
   braid user key list ada")]
     List {
@@ -83,10 +102,13 @@ enum KeyAction {
 impl User {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
-            Action::Create { user } => create(&user, session).await,
+            Action::Create { user, role, limits } => create(&user, role.as_deref(), limits, session).await,
+            Action::Show { user } => show(user, session).await,
             Action::List { prefix } => list(prefix, session).await,
             Action::Delete { user, yes } => delete(&user, yes, session).await,
-            Action::Key(Key { action: KeyAction::Create { user } }) => create_key(&user, session).await,
+            Action::Key(Key { action: KeyAction::Create { user, expires } }) => {
+                create_key(&user, expires, session).await
+            }
             Action::Key(Key { action: KeyAction::List { user } }) => list_keys(user, session).await,
             Action::Key(Key { action: KeyAction::Delete { user, id } }) => {
                 delete_key(&user, &id, session).await
@@ -95,8 +117,28 @@ impl User {
     }
 }
 
-async fn create(user: &str, session: Session<'_>) -> Result<Exit, Failure> {
-    let made = session.client.create_user(user).await?;
+async fn show(user: String, session: Session<'_>) -> Result<Exit, Failure> {
+    let access = session.client.get_access(GetAccess::new(Subject::User(user.clone()), true)).await?;
+    session.console.show(&AccessView::new(user, access)).await?;
+    Ok(Exit::Done)
+}
+
+async fn create(
+    user: &str,
+    role: Option<&str>,
+    limits: Limits,
+    session: Session<'_>,
+) -> Result<Exit, Failure> {
+    let with =
+        |grants: Vec<_>| session.client.create_user_with_grants(CreateUserWithGrants::new(user, grants));
+    let made = match role {
+        None | Some("none") if !limits.is_empty() => {
+            return Err(Failure::Usage("--repo, --ref and --path need a --role".into()));
+        }
+        None => session.client.create_user(user).await?,
+        Some("none") => with(Vec::new()).await?,
+        Some(role) => with(vec![limits.grant(role)]).await?,
+    };
     session.console.report(&UserLine::from(made)).await?;
     Ok(Exit::Done)
 }
@@ -121,16 +163,23 @@ async fn delete(user: &str, yes: bool, mut session: Session<'_>) -> Result<Exit,
     Ok(Exit::Done)
 }
 
-async fn create_key(user: &str, session: Session<'_>) -> Result<Exit, Failure> {
-    let made = session.client.create_access_key(user).await?;
+async fn create_key(user: &str, expires: Option<Moment>, session: Session<'_>) -> Result<Exit, Failure> {
+    let made = match expires.map(|moment| moment.after(session.clock.now())) {
+        Some(end) => {
+            session.client.create_expiring_access_key(CreateExpiringAccessKey::new(user, end)).await?
+        }
+        None => session.client.issue_access_key(user).await?,
+    };
+    let end = made.key.expires_at;
     session.console.show(&NewKeyView::from(made)).await?;
+    end.into_iter().for_each(|end| session.console.note(format_args!("the key expires at {end}")));
     Ok(Exit::Done)
 }
 
 async fn list_keys(user: String, session: Session<'_>) -> Result<Exit, Failure> {
     let mut request = ListAccessKeys { user, ..ListAccessKeys::default() };
     loop {
-        let page = session.client.list_access_keys(request.clone()).await?;
+        let page = session.client.list_access_key_infos(request.clone()).await?;
         let last = page.keys.last().map(|key| key.id.clone()).filter(|_| page.more);
         for key in page.keys {
             session.console.show(&KeyLine::from(key)).await?;

@@ -14,7 +14,7 @@ fn user(name: &str) -> proto::User {
 
 fn key(id: &str) -> proto::AccessKey {
     let created_at = Some(prost_types::Timestamp { seconds: 0, nanos: 0 });
-    proto::AccessKey { id: id.to_owned(), user: "ada".to_owned(), created_at }
+    proto::AccessKey { id: id.to_owned(), user: "ada".to_owned(), created_at, ..Default::default() }
 }
 
 #[tokio::test]

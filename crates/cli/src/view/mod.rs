@@ -1,5 +1,7 @@
 //! Output formats of results: JSON with the names of the gRPC contract, and human-readable text.
 
+mod access;
+mod audit;
 mod change;
 mod cluster;
 mod commit;
@@ -8,6 +10,7 @@ mod data;
 mod fsck;
 mod gc;
 mod import;
+mod login;
 mod object;
 mod protection;
 mod pull;
@@ -19,6 +22,10 @@ mod usage;
 mod user;
 mod working_copy;
 
+pub(crate) use access::{
+    AccessView, AttachedView, DecisionView, GrantLine, GroupLine, MemberView, PolicyLine, PolicyView,
+};
+pub(crate) use audit::AuditLine;
 pub(crate) use change::{ChangeView, SummaryView};
 pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLine};
 pub(crate) use commit::{CommitLine, CommitView};
@@ -27,6 +34,7 @@ pub(crate) use data::{DataView, DeletedDataView};
 pub(crate) use fsck::{FaultView, FsckSummary};
 pub(crate) use gc::{GcPlanView, GcStatusView, RulesView, UndoView};
 pub(crate) use import::ImportView;
+pub(crate) use login::{LoginView, TokenView};
 pub(crate) use object::{ListLine, ObjectJson, ObjectView};
 pub(crate) use protection::ProtectionView;
 pub(crate) use pull::{PullLine, PullView};

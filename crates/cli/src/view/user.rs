@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{AccessKey, NewAccessKey, User};
+use braid_client::{AccessKeyInfo, IssuedAccessKey, User};
 use serde::Serialize;
 
 use crate::text::Plain;
@@ -32,17 +32,25 @@ pub(crate) struct KeyLine {
     id: String,
     user: String,
     created_at: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_used_at: Option<String>,
 }
 
-impl From<AccessKey> for KeyLine {
-    fn from(key: AccessKey) -> Self {
-        Self { id: key.id, user: key.user, created_at: key.created_at.to_string() }
+impl From<AccessKeyInfo> for KeyLine {
+    fn from(key: AccessKeyInfo) -> Self {
+        let [expires_at, last_used_at] =
+            [key.expires_at, key.last_used_at].map(|time| time.map(|time| time.to_string()));
+        Self { id: key.id, user: key.user, created_at: key.created_at.to_string(), expires_at, last_used_at }
     }
 }
 
 impl fmt::Display for KeyLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {}", self.created_at, Plain(&self.id))
+        write!(f, "{}  {}", self.created_at, Plain(&self.id))?;
+        self.expires_at.iter().try_for_each(|time| write!(f, "  expires {time}"))?;
+        self.last_used_at.iter().try_for_each(|time| write!(f, "  last used {time}"))
     }
 }
 
@@ -51,11 +59,17 @@ impl fmt::Display for KeyLine {
 pub(crate) struct NewKeyView {
     access_key_id: String,
     secret_access_key: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at: Option<String>,
 }
 
-impl From<NewAccessKey> for NewKeyView {
-    fn from(made: NewAccessKey) -> Self {
-        Self { access_key_id: made.key.id, secret_access_key: made.secret }
+impl From<IssuedAccessKey> for NewKeyView {
+    fn from(made: IssuedAccessKey) -> Self {
+        Self {
+            access_key_id: made.key.id,
+            secret_access_key: made.secret.expose().to_owned(),
+            expires_at: made.key.expires_at.map(|time| time.to_string()),
+        }
     }
 }
 

@@ -42,6 +42,7 @@ pub use parts::{
 };
 pub use ranges::{asked_range, content_range, copied_range, no_such_part};
 pub use reads::{forbid_scripts, overridden};
+pub use refusal::refused;
 
 use pages::max_keys;
 

@@ -27,7 +27,7 @@ impl From<Refusal> for S3Error {
 
 /// Builds the response to a rejected request.
 #[must_use]
-pub(super) fn refused(error: S3Error) -> Response<Body> {
+pub fn refused(error: S3Error) -> Response<Body> {
     match error.to_http_response() {
         Ok(response) => response.map(Body::new),
         Err(_) => {

@@ -16,9 +16,11 @@ use axum::extract::connect_info::Connected;
 use axum::http::header::{CONNECTION, EXPECT};
 use axum::http::{HeaderValue, Request, Response, Version};
 use axum::serve::{IncomingStream, Listener};
+use braid_tls::{Peer, ServerTls};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::net::TcpListener;
 use tower::Service;
 
 use crate::dispatch::Dispatch;
@@ -26,7 +28,14 @@ use crate::dispatch::Dispatch;
 const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
 
 /// A listener whose connections can send an interim response.
-pub(super) struct Connections<L>(pub(super) L);
+pub(super) struct Connections(pub(super) TcpListener, pub(super) Option<ServerTls>);
+
+/// What the requests of a connection know of it.
+#[derive(Clone)]
+pub(super) struct Accepted {
+    interim: Interim,
+    peer: Peer,
+}
 
 /// A connection that sends its interim response before anything else.
 pub(super) struct Connection<S> {
@@ -69,7 +78,11 @@ impl Service<Request<Body>> for Continuing {
         self.0.poll_ready(context)
     }
 
-    fn call(&mut self, request: Request<Body>) -> Self::Future {
+    fn call(&mut self, mut request: Request<Body>) -> Self::Future {
+        let interim = request.extensions_mut().remove().map(|ConnectInfo(Accepted { interim, peer })| {
+            request.extensions_mut().insert(peer);
+            interim
+        });
         let expects = request
             .headers()
             .get(EXPECT)
@@ -78,8 +91,7 @@ impl Service<Request<Body>> for Continuing {
             return self.0.call(request);
         }
         let is_empty = request.body().size_hint().exact() == Some(0);
-        let is_sent = is_empty
-            && request.extensions().get::<ConnectInfo<Interim>>().is_some_and(|interim| interim.0.send());
+        let is_sent = is_empty && interim.is_some_and(|interim| interim.send());
         let answer = self.0.call(request);
         Box::pin(async move {
             let Ok(mut response) = answer.await;
@@ -93,12 +105,13 @@ impl Service<Request<Body>> for Continuing {
     }
 }
 
-impl<L: Listener<Addr = SocketAddr>> Listener for Connections<L> {
-    type Io = Connection<L::Io>;
+impl Listener for Connections {
+    type Io = Connection<braid_tls::Connection>;
     type Addr = SocketAddr;
 
     async fn accept(&mut self) -> (Self::Io, SocketAddr) {
-        let (stream, address) = self.0.accept().await;
+        let (stream, address) = Listener::accept(&mut self.0).await;
+        let stream = braid_tls::Connection::new(stream, self.1.as_ref());
         (Connection { stream, interim: Interim::default() }, address)
     }
 
@@ -107,9 +120,9 @@ impl<L: Listener<Addr = SocketAddr>> Listener for Connections<L> {
     }
 }
 
-impl<L: Listener<Addr = SocketAddr>> Connected<IncomingStream<'_, Connections<L>>> for Interim {
-    fn connect_info(stream: IncomingStream<'_, Connections<L>>) -> Self {
-        stream.io().interim.clone()
+impl Connected<IncomingStream<'_, Connections>> for Accepted {
+    fn connect_info(stream: IncomingStream<'_, Connections>) -> Self {
+        Self { interim: stream.io().interim.clone(), peer: stream.io().stream.peer().clone() }
     }
 }
 

@@ -109,6 +109,8 @@ pub const METRICS: &[Metric] = &[
         "Time to the first byte of a response"),
     Metric::new("braid_requests_under_way", Gauge, Count, &["api"],
         "Requests in flight whose responses have not begun"),
+    Metric::new("braid_audit_records_dropped_total", Counter, Count, &[],
+        "Audit records that were dropped because they came faster than they were written"),
 
     // Branches.
     Metric::new("braid_changes_asked_total", Counter, Count, &["change"],

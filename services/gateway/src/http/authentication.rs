@@ -1,12 +1,17 @@
 //! Authentication of callers.
 
-use axum::extract::Request;
-use braid_auth::{Principal, basic_credentials};
-use braid_metadata::Warnings;
-use braid_types::{Code, Error};
-use http::HeaderMap;
-use http::header::{AUTHORIZATION, COOKIE};
+use std::convert::Infallible;
 
+use axum::extract::{FromRequestParts, Request};
+use braid_metadata::Warnings;
+use braid_tls::Peer;
+use braid_types::Error;
+use http::HeaderMap;
+use http::header::COOKIE;
+use http::request::Parts;
+
+use super::App;
+use crate::bound_service::BoundService;
 use crate::shared::Shared;
 
 /// The session cookie, named as in lakeFS.
@@ -18,35 +23,35 @@ pub(crate) async fn authenticate(
     mut request: Request,
     warnings: &Warnings,
 ) -> Result<Request, Error> {
-    let principal = principal(app, request.headers()).await?;
+    let peer: Peer = request.extensions_mut().remove().unwrap_or_default();
+    let headers = request.headers();
+    let principal = app.parts.service.authenticate(headers, cookie(headers, SESSION_COOKIE), &peer).await?;
     request.extensions_mut().insert(app.service_for(principal, warnings));
     Ok(request)
 }
 
-/// Tries the credentials in lakeFS's order: token, key, session cookie.
-async fn principal(app: &Shared, headers: &HeaderMap) -> Result<Principal, Error> {
-    let given = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok());
-    match given.map(|value| value.split_once(' ').unwrap_or((value, ""))) {
-        Some((scheme, token)) if scheme.eq_ignore_ascii_case("bearer") => {
-            Ok(app.parts.sessions.principal(token.trim()).await?)
-        }
-        Some(_) => {
-            let (id, secret) = given.and_then(basic_credentials).ok_or_else(refused)?;
-            Ok(app.parts.keys.authenticate(&id, &secret).await?)
-        }
-        None => {
-            let token = cookie(headers).ok_or_else(refused)?;
-            Ok(app.parts.sessions.principal(token).await?)
-        }
+/// A caller of an open route.
+pub(crate) struct Anonymous {
+    pub(crate) service: BoundService,
+    /// Whether its connection uses TLS.
+    pub(crate) is_encrypted: bool,
+}
+
+impl FromRequestParts<App> for Anonymous {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
+        let (peer, service): (Peer, _) = (parts.extensions.remove().unwrap_or_default(), &app.parts.service);
+        let principal = service.anonymous(service.client_address(&parts.headers, &peer));
+        Ok(Self {
+            service: app.service_for(principal, &Warnings::default()),
+            is_encrypted: peer.is_encrypted(),
+        })
     }
 }
 
-fn cookie(headers: &HeaderMap) -> Option<&str> {
+pub(crate) fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
     let values = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
     let mut pairs = values.flat_map(|value| value.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find(|(name, _)| *name == SESSION_COOKIE).map(|(_, token)| token)
-}
-
-fn refused() -> Error {
-    Error::new(Code::Unauthenticated, "authorization", "the request has no valid credentials")
+    pairs.find(|(name, _)| *name == wanted).map(|(_, value)| value)
 }

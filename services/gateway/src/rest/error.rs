@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::response::{IntoResponse, Response};
+use braid_types::Reason;
 use braid_types::{Code, Error};
 use http::StatusCode;
 use serde::Serialize;
@@ -56,7 +57,16 @@ impl IntoResponse for ApiError {
 
 impl From<Error> for ApiError {
     fn from(error: Error) -> Self {
-        Self::new(status(error.code()), text(&error))
+        let (status, prefix) = match (error.reason(), error.code()) {
+            (Some(Reason::MissingPermission), _) => (StatusCode::UNAUTHORIZED, "insufficient permissions"),
+            (Some(Reason::LastAdministrator), _) => (StatusCode::CONFLICT, "last administrator"),
+            (Some(Reason::TooManyAttempts), _) => {
+                (StatusCode::TOO_MANY_REQUESTS, "error authenticating request")
+            }
+            (Some(_), Code::Unauthenticated) => (StatusCode::UNAUTHORIZED, "error authenticating request"),
+            (_, code) => return Self::new(status(code), text(&error)),
+        };
+        Self::new(status, format!("{prefix}: {error}"))
     }
 }
 

@@ -1,12 +1,10 @@
-//! Initial setup and login.
+//! Initial setup.
 
 use axum::Json;
 use axum::extract::State;
-use axum::response::{IntoResponse, Response};
 use braid_auth::{AuthError, NewKey, Secret};
 use braid_types::Error;
 use http::StatusCode;
-use http::header::SET_COOKIE;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -17,13 +15,12 @@ use super::App;
 use super::body::JsonBody;
 use super::error::ApiError;
 use super::view::NewKeyView;
-use crate::http::SESSION_COOKIE;
+use crate::http::{Anonymous, SESSION_COOKIE};
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
         .routes(routes!(state, set_up))
         .routes(routes!(preferences))
-        .routes(routes!(login))
         .routes(routes!(capabilities))
 }
 
@@ -76,9 +73,9 @@ struct SetUp {
 
 #[derive(Deserialize, ToSchema)]
 #[schema(as = AccessKeyCredentials)]
-struct Key {
-    access_key_id: String,
-    secret_access_key: String,
+pub(super) struct Key {
+    pub(super) access_key_id: String,
+    pub(super) secret_access_key: String,
 }
 
 /// Create the first user and key.
@@ -88,6 +85,7 @@ struct Key {
 )]
 async fn set_up(
     State(app): State<App>,
+    Anonymous { service, .. }: Anonymous,
     JsonBody(asked): JsonBody<SetUp>,
 ) -> Result<Json<NewKeyView>, ApiError> {
     let given =
@@ -96,6 +94,7 @@ async fn set_up(
         AuthError::AlreadySetUp => ApiError::new(StatusCode::CONFLICT, "lakeFS already initialized"),
         other => Error::from(other).into(),
     })?;
+    service.service.audit_setup(&service.caller, &asked.username);
     Ok(Json(NewKeyView {
         access_key_id: made.id,
         secret_access_key: made.secret.expose().to_owned(),
@@ -118,28 +117,6 @@ async fn preferences(State(app): State<App>) -> Result<StatusCode, ApiError> {
         ));
     }
     Err(ApiError::new(StatusCode::PRECONDITION_FAILED, "lakeFS is not initialized"))
-}
-
-#[derive(Serialize, ToSchema)]
-#[schema(as = AuthenticationToken)]
-struct Token {
-    token: String,
-    token_expiration: i64,
-}
-
-/// Create a session for an access key.
-#[utoipa::path(
-    post, path = "/auth/login", operation_id = "login",
-    request_body = Key, responses((status = 200, body = Token), (status = 400), (status = 401)),
-)]
-async fn login(State(app): State<App>, JsonBody(key): JsonBody<Key>) -> Result<Response, ApiError> {
-    let session = app.parts.sessions.begin(&key.access_key_id, &key.secret_access_key).await;
-    let session = session.map_err(Error::from)?;
-    let age = session.expires.since(app.parts.clock.now()).as_secs();
-    let cookie =
-        format!("{SESSION_COOKIE}={}; Path=/; Max-Age={age}; HttpOnly; SameSite=Strict", session.token);
-    let body = Token { token: session.token, token_expiration: session.expires.seconds };
-    Ok(([(SET_COOKIE, cookie)], Json(body)).into_response())
 }
 
 #[derive(Serialize, ToSchema)]

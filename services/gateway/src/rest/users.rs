@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::Extension;
-use braid_metadata::Service;
+use braid_metadata::{GetOwnUser, Service};
 use braid_wire::{
     CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser, ListAccessKeys,
     ListUsers, User,
@@ -33,8 +33,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = User)]
-struct UserView {
-    id: String,
+pub(super) struct UserView {
+    pub(super) id: String,
     creation_date: i64,
     friendly_name: String,
 }
@@ -45,7 +45,7 @@ impl From<User> for UserView {
     }
 }
 
-type UserList = Listed<UserView>;
+pub(super) type UserList = Listed<UserView>;
 
 #[derive(Serialize, ToSchema)]
 struct CurrentUser {
@@ -60,10 +60,7 @@ struct CurrentUser {
     responses((status = 200, body = CurrentUser), Reading),
 )]
 async fn current(Extension(service): Extension<BoundService>) -> Result<Json<CurrentUser>, ApiError> {
-    let user = service
-        .call(Service::get_user, GetUser { name: service.caller.principal.user.clone() })
-        .await?
-        .into();
+    let user = service.call(Service::get_own_user, GetOwnUser).await?.into();
     Ok(Json(CurrentUser { user }))
 }
 

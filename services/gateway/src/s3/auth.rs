@@ -1,14 +1,19 @@
 //! Authentication with users' access keys and Signature Version 4.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use braid_auth::AuthError;
+use braid_types::Reason;
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::auth::{S3Auth, SecretKey};
 use s3s::{S3Result, s3_error as refuse};
 
 use super::counting::Found;
+use super::error::s3_error;
 use crate::shared::Shared;
+
+const SESSION_TOKEN: &str = "x-amz-security-token";
 
 /// Finds the secrets that signatures are checked with.
 pub(super) struct UserKeys {
@@ -50,9 +55,19 @@ impl S3Access for SignedOnly {
         let Some(credentials) = request.credentials() else {
             return Err(refuse!(AccessDenied, "requests must be signed"));
         };
-        let key = self.shared.parts.keys.signing_key(&credentials.access_key).await;
-        let key = key.map_err(|error| failed(&error))?;
-        request.extensions_mut().insert(key.principal);
+        let id = credentials.access_key.clone();
+        let token =
+            request.headers().get(SESSION_TOKEN).and_then(|token| token.to_str().ok()).map(str::to_owned);
+        let mut query = form_urlencoded::parse(request.uri().query().unwrap_or_default().as_bytes());
+        let token = token.or_else(|| {
+            query.find(|(name, _)| name.eq_ignore_ascii_case(SESSION_TOKEN)).map(|(_, token)| token.into())
+        });
+        let address = request.extensions_mut().get::<IpAddr>().copied();
+        let principal = self.shared.parts.service.signer(&id, token.as_deref(), address).await;
+        request.extensions_mut().insert(principal.map_err(|error| match error.reason() {
+            Some(Reason::CredentialsExpired) => refuse!(ExpiredToken, "{error}"),
+            _ => s3_error(&error),
+        })?);
         Ok(())
     }
 }

@@ -66,10 +66,24 @@ impl LakeS3 {
             }
         }
         for ((repository, branch), named) in plain {
-            let (keys, paths): (Vec<_>, Vec<_>) = named.into_iter().unzip();
-            let Err(error) =
-                service.call(Service::delete_objects, DeleteObjects { repository, branch, paths }).await
-            else {
+            let mut request = DeleteObjects {
+                repository,
+                branch,
+                paths: named.iter().map(|(_, path)| path.clone()).collect(),
+            };
+            let refused =
+                BTreeMap::from_iter(service.service.take_refused_deletes(&service.caller, &mut request));
+            let mut keys = Vec::new();
+            for (key, path) in named {
+                match refused.get(&path) {
+                    Some(error) => errors.push(listed_error(key, &s3_error(error))),
+                    None => keys.push(key),
+                }
+            }
+            if keys.is_empty() {
+                continue;
+            }
+            let Err(error) = service.call(Service::delete_objects, request).await else {
                 deleted.extend(keys);
                 continue;
             };

@@ -23,6 +23,8 @@ fn coded(error: &Error, code: &str, status: u16) -> S3Error {
     let code = S3ErrorCode::from_bytes(code.as_bytes()).expect("codes of S3 are ASCII");
     // S3 reports data that is gone as not found.
     let status = if code == S3ErrorCode::NoSuchKey { 404 } else { status };
+    // S3 has no 401.
+    let status = if status == 401 { 403 } else { status };
     let mut said = S3Error::with_message(code, error.message().to_owned());
     if let Ok(status) = StatusCode::from_u16(status) {
         said.set_status_code(status);

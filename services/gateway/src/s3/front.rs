@@ -1,32 +1,43 @@
 //! The service in front of the protocol library.
 
 use std::convert::Infallible;
+use std::net::IpAddr;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use axum::body::Body;
+use axum::body::to_bytes;
 use braid_metadata::Warnings;
 use braid_meters::Operations;
 use braid_s3_server::protocol::Front;
+use braid_s3_server::protocol::refused;
+use braid_tls::Peer;
+use braid_types::{Code, Error};
 use futures::future::BoxFuture;
+use http::StatusCode;
 use http::header::HOST;
 use http::{HeaderMap, Request, Response};
 use tower::Service;
 
 use super::attributes::with_bare_etag;
 use super::counting::{self, Found};
+use super::error::s3_error;
 use super::host;
+use super::signer::signer;
+use crate::shared::Shared;
 
 /// The gateway's S3 API. It responds to every request, if only with an S3 error.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct S3Gateway {
+    shared: Arc<Shared>,
     inner: Front,
     domain: Option<String>,
     operations: Operations,
 }
 
 impl S3Gateway {
-    pub(super) fn new(inner: Front, domain: Option<String>) -> Self {
-        Self { inner, domain, operations: counting::operations() }
+    pub(super) fn new(inner: Front, domain: Option<String>, shared: Arc<Shared>) -> Self {
+        Self { shared, inner, domain, operations: counting::operations() }
     }
 
     /// Returns whether the request's host name is reserved for the S3 API.
@@ -58,9 +69,20 @@ impl Service<Request<Body>> for S3Gateway {
         request.extensions_mut().insert(found.clone());
         let warnings = Warnings::default();
         request.extensions_mut().insert(warnings.clone());
+        let (shared, peer): (_, Peer) =
+            (Arc::clone(&self.shared), request.extensions_mut().remove().unwrap_or_default());
+        let address = shared.parts.service.client_address(request.headers(), &peer);
+        address.and_then(|address| request.extensions_mut().insert(address));
+        let key_id = signer(request.uri(), request.headers()).unwrap_or_default().to_owned();
         Box::pin(async move {
             let waiting = operations.begin(found.name());
-            let mut response = inner.answer(bucket.as_deref(), request).await;
+            let mut response = match shared.parts.keys.check_attempts(&key_id, address) {
+                Ok(()) => inner.answer(bucket.as_deref(), request).await,
+                Err(error) => refused(s3_error(&error)),
+            };
+            if response.status() == StatusCode::FORBIDDEN && found.name().is_empty() {
+                response = Box::pin(noted(&shared, response, &key_id, address)).await;
+            }
             if found.name() == "GetObjectAttributes" && response.status().is_success() {
                 response = with_bare_etag(response).await;
             }
@@ -69,4 +91,25 @@ impl Service<Request<Body>> for S3Gateway {
             Ok(response)
         })
     }
+}
+
+/// Records a request whose signature was refused. One that may be a guess of a secret counts as a failed attempt.
+async fn noted(
+    shared: &Shared,
+    response: Response<Body>,
+    key_id: &str,
+    address: Option<IpAddr>,
+) -> Response<Body> {
+    let (parts, body) = response.into_parts();
+    let body = to_bytes(body, usize::MAX).await.unwrap_or_default();
+    let text = String::from_utf8_lossy(&body);
+    let code =
+        text.split_once("<Code>").and_then(|(_, rest)| rest.split_once('<')).map_or("", |(code, _)| code);
+    if matches!(code, "SignatureDoesNotMatch" | "InvalidAccessKeyId") {
+        shared.parts.keys.note_failure(key_id, address);
+    }
+    let error =
+        Error::new(Code::Unauthenticated, "signature", format!("the S3 signature is refused: {code}"));
+    shared.parts.service.audit_failed_sign_in(key_id, address, &error);
+    Response::from_parts(parts, body.into())
 }

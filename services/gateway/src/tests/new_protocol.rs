@@ -1,12 +1,10 @@
 //! All that a protocol needs: a prefix, a router and its form of errors.
 
-use std::sync::Arc;
-
 use axum::Router;
 use axum::extract::{Extension, Path};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use braid_metadata::{AllowAll, Service};
+use braid_metadata::Service;
 use braid_meters::Operations;
 use braid_types::{Error, ObjectPath};
 use braid_wire::StatObject;
@@ -42,7 +40,7 @@ fn render_error(error: Error) -> Response {
 
 #[tokio::test]
 async fn a_new_protocol_is_authenticated_and_sees_what_another_wrote() {
-    let (gateway, key) = gateway(Arc::new(AllowAll)).await;
+    let (gateway, _, key) = gateway().await;
     let routes = gateway.routes_of(&[crate::rest::PROTOCOL, SIZES]);
     let lake = r#"{"name": "lake", "storage_namespace": "s3://braid.local/lake"}"#;
     send(&routes, &key, "POST", "/api/v1/repositories", lake).await;

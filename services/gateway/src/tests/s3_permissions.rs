@@ -1,9 +1,7 @@
 //! Every operation of the S3 API asks for a permission.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use aws_sdk_s3::error::ProvideErrorMetadata;
 use aws_sdk_s3::types::{
     CompletedMultipartUpload, CompletedPart, Delete, ObjectAttributes, ObjectIdentifier, Tagging,
 };
@@ -12,13 +10,20 @@ use braid_auth::basic_credentials;
 use braid_objects::S3Credentials;
 use braid_objects::testing::{sdk_client, serve_router};
 
-use super::{DenyAll, gateway};
+use super::{create_repository, gateway, restrict};
 use crate::s3::OPERATIONS;
 
-#[tokio::test]
-async fn every_operation_is_refused_without_permissions() {
-    let (gateway, key) = gateway(Arc::new(DenyAll)).await;
-    let (access_key_id, secret_access_key) = basic_credentials(&key).unwrap();
+/// Calls every operation with these rights. Returns the status of those that fail.
+async fn statuses(
+    allowed: &[String],
+    denied: &[&str],
+    is_signed: bool,
+) -> BTreeMap<&'static str, Option<u16>> {
+    let (gateway, keys, key) = gateway().await;
+    create_repository(&gateway.routes(), &key).await;
+    restrict(&keys, allowed, denied).await;
+    let (access_key_id, secret) = basic_credentials(&key).unwrap();
+    let secret_access_key = if is_signed { secret } else { "guess".to_owned() };
     let served = serve_router(Router::new().fallback_service(gateway.s3())).await;
     let config = served.config_for(S3Credentials { access_key_id, secret_access_key, session_token: None });
     let s3 = sdk_client(&config, Some(&served.url));
@@ -32,7 +37,7 @@ async fn every_operation_is_refused_without_permissions() {
     }
     macro_rules! on_bucket {
         ($name:literal, $request:expr) => {
-            send!($name, $request.bucket("lake"))
+            send!($name, $request.bucket("name"))
         };
     }
     macro_rules! on_object {
@@ -55,7 +60,7 @@ async fn every_operation_is_refused_without_permissions() {
     on_object!("HeadObject", s3.head_object());
     on_object!("GetObjectAttributes", s3.get_object_attributes().object_attributes(ObjectAttributes::Etag));
     on_object!("PutObject", s3.put_object());
-    on_object!("CopyObject", s3.copy_object().copy_source("lake/main/b"));
+    on_object!("CopyObject", s3.copy_object().copy_source("name/side/a"));
     on_object!("DeleteObject", s3.delete_object());
     on_object!("GetObjectTagging", s3.get_object_tagging());
     on_object!("PutObjectTagging", s3.put_object_tagging().tagging(tags));
@@ -64,7 +69,7 @@ async fn every_operation_is_refused_without_permissions() {
     on_object!("UploadPart", s3.upload_part().upload_id("u").part_number(1));
     on_object!(
         "UploadPartCopy",
-        s3.upload_part_copy().upload_id("u").part_number(1).copy_source("lake/main/b")
+        s3.upload_part_copy().upload_id("u").part_number(1).copy_source("name/side/a")
     );
     on_object!("ListParts", s3.list_parts().upload_id("u"));
     on_object!(
@@ -76,12 +81,39 @@ async fn every_operation_is_refused_without_permissions() {
     // This one succeeds, and reports each key.
     let object = ObjectIdentifier::builder().key("main/a").build().unwrap();
     let delete =
-        s3.delete_objects().bucket("lake").delete(Delete::builder().objects(object).build().unwrap());
+        s3.delete_objects().bucket("name").delete(Delete::builder().objects(object).build().unwrap());
     let is_refused = match Box::pin(delete.send()).await {
         Ok(output) => output.deleted().is_empty() && output.errors()[0].code() == Some("AccessDenied"),
-        Err(error) => error.code() == Some("AccessDenied"),
+        Err(error) => error.raw_response().is_some_and(|response| response.status().as_u16() == 403),
     };
     results.insert("DeleteObjects", is_refused.then_some(403));
 
-    assert_eq!(results, OPERATIONS.map(|name| (name, Some(403))).into());
+    results
+}
+
+#[tokio::test]
+async fn every_operation_is_refused_without_permissions_and_with_a_wrong_secret() {
+    let refused = OPERATIONS.map(|name| (name, Some(403))).into();
+    assert_eq!(Box::pin(statuses(&[], &[], true)).await, refused);
+    assert_eq!(Box::pin(statuses(&["*".to_owned()], &[], false)).await, refused);
+}
+
+#[tokio::test]
+async fn each_permission_is_needed_by_the_operations_that_the_manual_lists() {
+    let page =
+        std::path::Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/permissions.md");
+    let mut rows = Vec::new();
+    for action in
+        braid_policy::Action::ALL.iter().map(|action| action.name()).filter(|name| name.starts_with("fs:"))
+    {
+        let statuses = Box::pin(statuses(&["*".to_owned()], &[action], true)).await;
+        let refused: Vec<_> =
+            statuses.into_iter().filter(|(_, status)| *status == Some(403)).map(|(name, _)| name).collect();
+        rows.extend((!refused.is_empty()).then(|| format!("| `{action}` | {} |\n", refused.join(", "))));
+    }
+    let rows = rows.concat();
+    assert!(
+        std::fs::read_to_string(page).unwrap().contains(&rows),
+        "permissions.md lacks these rows:\n{rows}"
+    );
 }

@@ -1,17 +1,14 @@
-//! Authentication: `Authorization: Basic` with access key id and secret, checked once for every service
-//! except health and reflection.
+//! Authentication, once for every service except health, reflection and sign-in.
 
 use std::convert::Infallible;
 use std::mem;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use braid_auth::{Keys, Principal, basic_credentials};
-use braid_types::{Code, Error};
+use braid_tls::Peer;
 use braid_wire::status_from_error;
 use futures::future::BoxFuture;
-use http::header::AUTHORIZATION;
-use http::{HeaderMap, Request, Response};
+use http::{Request, Response};
 use tonic::body::Body;
 use tower::{Layer, Service};
 
@@ -25,15 +22,18 @@ const OPEN: [&str; 3] = [
     "/grpc.reflection.v1alpha.ServerReflection/",
 ];
 
+/// Path prefix of the calls with which callers get credentials.
+const LOGIN: &str = "/braid.v1.LoginService/";
+
 /// Wraps the services in [`Authenticated`].
 #[derive(Clone)]
 pub(crate) struct AuthenticationLayer {
-    keys: Arc<Keys>,
+    service: Arc<crate::Service>,
 }
 
 impl AuthenticationLayer {
-    pub(crate) fn new(keys: Arc<Keys>) -> Self {
-        Self { keys }
+    pub(crate) fn new(service: Arc<crate::Service>) -> Self {
+        Self { service }
     }
 }
 
@@ -41,15 +41,15 @@ impl<S> Layer<S> for AuthenticationLayer {
     type Service = Authenticated<S>;
 
     fn layer(&self, inner: S) -> Authenticated<S> {
-        Authenticated { inner, keys: Arc::clone(&self.keys) }
+        Authenticated { inner, service: Arc::clone(&self.service) }
     }
 }
 
-/// Passes on calls with a valid access key, with a [`Principal`] and a message size in their extensions.
+/// Passes on calls with valid credentials, with a principal and a message size in their extensions.
 #[derive(Clone)]
 pub(crate) struct Authenticated<S> {
     inner: S,
-    keys: Arc<Keys>,
+    service: Arc<crate::Service>,
 }
 
 impl<S> Service<Request<Body>> for Authenticated<S>
@@ -75,9 +75,14 @@ where
         if OPEN.iter().any(|open| request.uri().path().starts_with(open)) {
             return Box::pin(inner.call(request));
         }
-        let keys = Arc::clone(&self.keys);
+        let service = Arc::clone(&self.service);
         Box::pin(async move {
-            match authenticate(&keys, request.headers()).await {
+            let peer: Peer = request.extensions_mut().remove().unwrap_or_default();
+            let principal = match request.uri().path().starts_with(LOGIN) {
+                true => Ok(service.anonymous(service.client_address(request.headers(), &peer))),
+                false => service.authenticate(request.headers(), None, &peer).await,
+            };
+            match principal {
                 Ok(principal) => {
                     let size = message_size(request.headers());
                     request.extensions_mut().insert(principal);
@@ -87,40 +92,5 @@ where
                 Err(error) => Ok(status_from_error(&error).into_http()),
             }
         })
-    }
-}
-
-async fn authenticate(keys: &Keys, headers: &HeaderMap) -> Result<Principal, Error> {
-    let (id, secret) = credentials(headers)?;
-    Ok(keys.authenticate(&id, &secret).await?)
-}
-
-fn credentials(headers: &HeaderMap) -> Result<(String, String), Error> {
-    let refused = |message: &str| Error::new(Code::Unauthenticated, "authorization", message);
-    let header = headers.get(AUTHORIZATION).ok_or_else(|| refused("the call has no access key"))?;
-    let pair = header.to_str().ok().and_then(basic_credentials);
-    pair.ok_or_else(|| {
-        refused("the 'authorization' header is not 'Basic' with an access key id and a secret")
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn with(value: &str) -> Result<(String, String), Error> {
-        let mut headers = HeaderMap::new();
-        headers.insert(AUTHORIZATION, value.parse().unwrap());
-        credentials(&headers)
-    }
-
-    #[test]
-    fn anything_else_is_refused_without_being_repeated() {
-        assert_eq!(credentials(&HeaderMap::new()).unwrap_err().code(), Code::Unauthenticated);
-        for wrong in ["Basic", "Basic %", "Bearer secret"] {
-            let error = with(wrong).unwrap_err();
-            assert_eq!(error.code(), Code::Unauthenticated);
-            assert!(!error.to_string().contains("%") && !error.to_string().contains("Bearer"), "{error}");
-        }
     }
 }

@@ -27,6 +27,8 @@ pub(super) fn methods() -> impl Iterator<Item = Method> {
         server_service(),
         settings_service(),
         auth_service(),
+        access_service(),
+        login_services(),
         cluster_service(),
     ];
     services.into_iter().flatten()
@@ -242,9 +244,47 @@ fn auth_service() -> Vec<Method> {
         unary(LIST_USERS, parse, Service::list_users, message),
         unary(DELETE_USER, parse, Service::delete_user, empty),
         unary(CREATE_ACCESS_KEY, parse, Service::create_access_key, message),
+        unary(CREATE_EXPIRING_ACCESS_KEY, parse, Service::create_expiring_access_key, message),
         unary(GET_ACCESS_KEY, parse, Service::get_access_key, message),
         unary(LIST_ACCESS_KEYS, parse, Service::list_access_keys, message),
         unary(DELETE_ACCESS_KEY, parse, Service::delete_access_key, empty),
+    ]
+}
+
+fn access_service() -> Vec<Method> {
+    use rpc::access_service::*;
+    vec![
+        unary(CREATE_USER_WITH_GRANTS, parse, Service::create_user_with_grants, message),
+        unary(CREATE_GROUP, parse, Service::create_group, message),
+        unary(GET_GROUP, parse, Service::get_group, message),
+        unary(LIST_GROUPS, parse, Service::list_groups, message),
+        unary(DELETE_GROUP, parse, Service::delete_group, empty),
+        unary(ADD_GROUP_MEMBER, parse, Service::add_group_member, empty),
+        unary(REMOVE_GROUP_MEMBER, parse, Service::remove_group_member, empty),
+        unary(LIST_GROUP_MEMBERS, parse, Service::list_group_members, message),
+        unary(CREATE_POLICY, parse, Service::create_policy, message),
+        unary(UPDATE_POLICY, parse, Service::update_policy, message),
+        unary(GET_POLICY, parse, Service::get_policy, message),
+        unary(LIST_POLICIES, parse, Service::list_policies, message),
+        unary(DELETE_POLICY, parse, Service::delete_policy, empty),
+        unary(ATTACH_POLICY, parse, Service::attach_policy, empty),
+        unary(DETACH_POLICY, parse, Service::detach_policy, empty),
+        unary(ADD_GRANT, parse, Service::add_grant, empty),
+        unary(REMOVE_GRANT, parse, Service::remove_grant, empty),
+        streaming(LIST_GRANTS, parse, Service::list_grants, batches),
+        unary(GET_ACCESS, parse, Service::get_access, message),
+        unary(CHECK_ACCESS, parse, Service::check_access, message),
+        streaming(rpc::audit_service::READ_AUDIT, parse, Service::read_audit, batches),
+    ]
+}
+
+fn login_services() -> Vec<Method> {
+    use rpc::login_service::*;
+    vec![
+        unary(EXCHANGE_TOKEN, parse, Service::exchange_token, message),
+        unary(START_DEVICE_LOGIN, parse, Service::start_device_login, message),
+        unary(POLL_DEVICE_LOGIN, parse, Service::poll_device_login, message),
+        unary(rpc::token_service::CREATE_TOKEN, parse, Service::create_token, message),
     ]
 }
 

@@ -9,7 +9,7 @@ use tonic::Request;
 
 use crate::caller::{Caller, MessageSize, Remote};
 use crate::deadline::Deadline;
-use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListWorkers, WhoAmI};
+use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListGrants, ListWorkers, WhoAmI};
 
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
 const ACCEPT_LARGE: &str = "braid-accept-large";
@@ -81,6 +81,7 @@ macro_rules! without_fields {
 without_fields!(
     GetServerInfo = GetServerInfoRequest,
     WhoAmI = WhoAmIRequest,
+    ListGrants = ListGrantsRequest,
     ListWorkers = ListWorkersRequest,
     ListCoordinators = ListCoordinatorsRequest
 );

@@ -2,7 +2,6 @@
 
 use std::future::Future;
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use braid_meters::GrpcCalls;
@@ -10,8 +9,7 @@ use braid_wire::proto::{MAX_HEADER_BYTES, public_descriptors};
 use futures::future::BoxFuture;
 use tokio::net::TcpListener;
 use tonic::service::Routes;
-use tonic::transport::server::TcpIncoming;
-use tonic::transport::{self, Server, ServerTlsConfig};
+use tonic::transport::{self, Server};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 use tower::layer::util::{Identity, Stack};
@@ -57,9 +55,6 @@ impl Metadata {
     /// Shutdown is graceful: the port closes, the health service reports it, streams end with `unavailable`,
     /// and other calls have [`Settings::drain`](crate::Settings::drain) to finish. Remaining calls are then
     /// interrupted; a transaction that is already committing continues in the store.
-    ///
-    /// # Errors
-    /// [`ServeError::Transport`] immediately if the TLS identity is invalid.
     pub fn serve<'a>(
         self,
         listener: TcpListener,
@@ -81,9 +76,9 @@ impl Metadata {
         // Stop all work when this future ends or is dropped.
         let _on_any_end = calls.draining.clone().drop_guard();
         let (health, router) = self.router().await?;
-        let server = self.server()?;
+        let server = self.server();
         let background = background::start(&self.service, &calls.draining);
-        let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
+        let incoming = braid_tls::incoming(listener, self.service.settings.tls.clone());
         let begin_draining = async {
             shutdown.await;
             tracing::info!("shutting down");
@@ -94,6 +89,7 @@ impl Metadata {
         let ended = drained(serving, &calls, self.service.settings.drain).await;
         calls.draining.cancel();
         background.ended().await;
+        self.service.flush().await;
         ended
     }
 
@@ -111,10 +107,11 @@ impl Metadata {
         shutdown.await;
         calls.draining.cancel();
         background.ended().await;
+        self.service.flush().await;
     }
 
-    fn server(&self) -> Result<Server<Layers>, ServeError> {
-        let mut server = Server::builder()
+    fn server(&self) -> Server<Layers> {
+        let server = Server::builder()
             // Only to tell HTTP clients that they have the wrong port.
             .accept_http1(true)
             .http2_keepalive_interval(Some(PROBE_INTERVAL))
@@ -122,12 +119,8 @@ impl Metadata {
             .http2_max_header_list_size(MAX_HEADER_BYTES)
             .http2_adaptive_window(Some(true))
             .max_concurrent_streams(CALLS_PER_CONNECTION);
-        if let Some(tls) = &self.service.settings.tls {
-            let identity = transport::Identity::from_pem(&tls.certificates, &tls.private_key);
-            server = server.tls_config(ServerTlsConfig::new().identity(identity))?;
-        }
         let counted = server.layer(GrpcCalls::new("grpc", braid_wire::methods()));
-        Ok(counted.layer(AuthenticationLayer::new(Arc::clone(&self.keys))))
+        counted.layer(AuthenticationLayer::new(self.service()))
     }
 
     async fn router(&self) -> Result<(HealthReporter, Router), ServeError> {

@@ -1,9 +1,9 @@
 //! The permissions that each request needs.
 
+use braid_policy::{Action, EVERY_REF, Permission, Resource};
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryName, ResetScope, TagName};
 use braid_wire::{self as wire, ApplyStep, ImportSourceKind, ListConflicts, Operation, SetMember};
 
-use super::vocabulary::{Action, Permission, Resource};
 use crate::service::requests as local;
 
 /// A request that states what it needs. There is no default, and the service handles no other request.
@@ -18,7 +18,7 @@ pub(crate) trait Permissions {
 }
 
 /// A name in a resource.
-trait Name {
+pub(super) trait Name {
     fn name(&self) -> &str;
 }
 
@@ -33,7 +33,7 @@ macro_rules! names {
 }
 
 names!(String => as_str, RepositoryName => as_str, BranchName => as_str, TagName => as_str);
-names!(ObjectPath => as_str, PathPrefix => as_str, RefExpression => text);
+names!(ObjectPath => as_str, PathPrefix => as_str, RefExpression => base);
 
 /// Lists permissions as `Action: Resource(fields)`, with fields of `$request`.
 macro_rules! needs {
@@ -41,6 +41,7 @@ macro_rules! needs {
         vec![$(Action::$action.on(Resource::$resource $(($($request.$($field).+.name()),+))?)),+]
     };
 }
+pub(super) use needs;
 
 /// Implements [`Permissions`] for requests that always need the same.
 macro_rules! fixed {
@@ -52,6 +53,7 @@ macro_rules! fixed {
         }
     )*};
 }
+pub(super) use fixed;
 
 /// Implements [`Permissions`] for requests that need what a request within them needs.
 macro_rules! forwarded {
@@ -74,16 +76,7 @@ fixed! {
     wire::RemoveCoordinator => [ManageCluster: Installation];
     wire::TransferLeadership => [ManageCluster: Installation];
 
-    wire::ListUsers => [ListUsers: Installation];
-    wire::CreateUser => [CreateUser: User(name)];
-    wire::GetUser => [ReadUser: User(name)];
-    wire::DeleteUser => [DeleteUser: User(name)];
-    wire::ListAccessKeys => [ListCredentials: User(user)];
-    wire::CreateAccessKey => [CreateCredentials: User(user)];
-    wire::GetAccessKey => [ReadCredentials: User(user)];
-    wire::DeleteAccessKey => [DeleteCredentials: User(user)];
-
-    wire::ListRepositories => [ListRepositories: Installation];
+    wire::ListRepositories => [ListRepositories: SomeRepository];
     wire::GetRepository => [ReadRepository: Repository(repository)];
     wire::DeleteRepository => [DeleteRepository: Repository(repository)];
     wire::MeasureRepositoryData => [DeleteRepository: Repository(repository)];
@@ -92,9 +85,7 @@ fixed! {
     wire::Pack => [MaintainRepository: Repository(repository)];
     wire::Warm => [MaintainRepository: Repository(repository)];
     local::ReadTreeFile => [ReadTreeFiles: Repository(repository)];
-    wire::DumpRefs => [
-        ListTags: Repository(repository), ListBranches: Repository(repository), ListCommits: Repository(repository)
-    ];
+    wire::DumpRefs => [DumpRefs: Repository(repository)];
 
     wire::SetReadOnly => [UpdateRepository: Repository(repository)];
     wire::SetDefaultBranch => [UpdateRepository: Repository(repository)];
@@ -114,36 +105,34 @@ fixed! {
     wire::PauseGc => [DeleteData: Repository(repository)];
     wire::UndoGc => [DeleteData: Repository(repository)];
 
-    wire::ListBranches => [ListBranches: Repository(repository)];
+    wire::ListBranches => [ListBranches: SomeRef(repository)];
     wire::CreateBranch => [CreateBranch: Ref(repository, name)];
     wire::GetBranch => [ReadBranch: Ref(repository, branch)];
     wire::DeleteBranch => [DeleteBranch: Ref(repository, branch)];
     wire::HardResetBranch => [RevertBranch: Ref(repository, branch)];
-    wire::ListTags => [ListTags: Repository(repository)];
+    wire::ListTags => [ListTags: SomeRef(repository)];
     wire::CreateTag => [CreateTag: Ref(repository, name)];
     wire::GetTag => [ReadTag: Ref(repository, tag)];
     wire::DeleteTag => [DeleteTag: Ref(repository, tag)];
     wire::ResolveRef => [ReadCommit: Ref(repository, reference)];
-    wire::FindMergeBase => [ListCommits: Repository(repository)];
+    wire::FindMergeBase => [ListCommits: Ref(repository, left), ListCommits: Ref(repository, right)];
     wire::GetRefAttributes => [ReadCommit: Ref(repository, reference)];
     wire::EditRefAttributes => [WriteRefAttributes: Ref(repository, reference)];
 
     wire::StatObject => [ReadObject: Object(repository, reference, path)];
     wire::GetDownloadUrl => [ReadObject: Object(repository, reference, path)];
-    wire::ListObjects => [ListObjects: Prefix(repository, reference, prefix)];
-    wire::StreamObjects => [ListObjects: Prefix(repository, reference, prefix)];
-    wire::GetUsage => [ListObjects: Prefix(repository, reference, prefix)];
-    wire::StreamUsage => [ListObjects: Prefix(repository, reference, prefix)];
+    wire::ListObjects => [ListObjects: Within(repository, reference, prefix)];
+    wire::StreamObjects => [ListObjects: Within(repository, reference, prefix)];
+    wire::GetUsage => [ListObjects: Within(repository, reference, prefix)];
+    wire::StreamUsage => [ListObjects: Within(repository, reference, prefix)];
     wire::StreamDownloads => [
-        ListObjects: Prefix(repository, reference, prefix), ReadObject: Prefix(repository, reference, prefix)
+        ListObjects: Within(repository, reference, prefix), ReadObject: Within(repository, reference, prefix)
     ];
     wire::CreateUpload => [WriteObject: Object(repository, branch, target.path)];
     local::BeginUpload => [WriteObject: Object(repository, branch, target.path)];
     wire::LinkUpload => [WriteObject: Object(repository, branch, link.path)];
-    wire::LinkObject => [WriteObject: Object(repository, branch, path), ImportFromStorage: Storage(physical_address)];
     wire::CopyObject => [ReadObject: Object(repository, reference, source), WriteObject: Object(repository, branch, path)];
     wire::SetObjectMetadata => [WriteObject: Object(repository, branch, path)];
-    wire::EditAttributes => [WriteObject: Object(repository, branch, path)];
     wire::Precondition => [ReadObject: Object(repository, branch, path)];
     wire::QueryCondition => [ReadObject: Object(repository, branch, path)];
     wire::DeleteObject => [DeleteObject: Object(repository, branch, path)];
@@ -156,42 +145,40 @@ fixed! {
 
     wire::CreateMultipartUpload => [WriteObject: Object(repository, branch, path)];
     wire::UploadAddress => [WriteObject: Object(repository, branch, path)];
-    wire::ListMultipartUploads => [ListObjects: Prefix(repository, branch, prefix)];
+    wire::ListMultipartUploads => [ListObjects: Within(repository, branch, prefix)];
 
-    wire::CommitBranch => [CreateCommit: Ref(repository, branch)];
-    wire::CommitTree => [CreateCommit: Ref(repository, branch), ReadTreeFiles: Repository(repository)];
+    wire::CommitBranch => [CommitBranch: Ref(repository, branch)];
+    wire::CommitTree => [CommitBranch: Ref(repository, branch), ReadTreeFiles: Repository(repository)];
     wire::GetCommit => [ReadCommit: Ref(repository, reference)];
     wire::Log => [ReadBranch: Ref(repository, reference)];
-    wire::Blame => [ListObjects: Prefix(repository, reference, prefix), ReadBranch: Ref(repository, reference)];
-    wire::ListCommitsContaining => [ListCommits: Repository(repository), ListObjects: Repository(repository)];
-    wire::Diff => [ListObjects: Prefix(repository, left, prefix), ListObjects: Prefix(repository, right, prefix)];
-    wire::ListDiff => [ListObjects: Prefix(repository, left, prefix), ListObjects: Prefix(repository, right, prefix)];
-    wire::DiffBranch => [ListObjects: Prefix(repository, branch, prefix)];
-    wire::Merge => [CreateCommit: Ref(repository, destination)];
+    wire::Blame => [ListObjects: Within(repository, reference, prefix), ReadBranch: Ref(repository, reference)];
+    wire::Diff => [ListObjects: Within(repository, left, prefix), ListObjects: Within(repository, right, prefix)];
+    wire::ListDiff => [ListObjects: Within(repository, left, prefix), ListObjects: Within(repository, right, prefix)];
+    wire::DiffBranch => [ListObjects: Within(repository, branch, prefix)];
+    wire::Merge => [MergeBranch: Ref(repository, destination)];
     wire::Revert => [RevertBranch: Ref(repository, branch)];
-    wire::CherryPick => [CreateCommit: Ref(repository, branch), ReadCommit: Ref(repository, reference)];
-    wire::ListMergeConflicts => [ListObjects: Ref(repository, source), ListObjects: Ref(repository, destination)];
+    wire::CherryPick => [CommitBranch: Ref(repository, branch), ReadCommit: Ref(repository, reference)];
 
-    wire::GetImport => [ReadBranch: Repository(repository)];
-    wire::ListImports => [ReadBranch: Repository(repository)];
-    wire::CancelImport => [ImportCancel: Repository(repository)];
+    // These are checked again once the branch is known.
+    wire::GetImport => [ReadBranch: SomeRef(repository)];
+    wire::ListImports => [ReadBranch: SomeRef(repository)];
+    wire::CancelImport => [ImportCancel: SomeRef(repository)];
 
     wire::ListPullRequests => [ListPullRequests: Repository(repository)];
     wire::GetPullRequest => [ReadPullRequest: Repository(repository)];
     wire::CreatePullRequest => [WritePullRequest: Repository(repository)];
     wire::UpdatePullRequest => [WritePullRequest: Repository(repository)];
-    // The request does not name the destination, so it needs the right on all branches.
-    wire::MergePullRequest => [WritePullRequest: Repository(repository), CreateCommit: Repository(repository)];
+    // It is checked again once the destination is known.
+    wire::MergePullRequest => [WritePullRequest: Repository(repository), MergeBranch: SomeRef(repository)];
 
-    wire::Watch => [WatchEvents: Repository(repository)];
-    wire::ListConsumers => [WatchEvents: Repository(repository)];
-    wire::ListWebhooks => [WatchEvents: Repository(repository)];
+    wire::Watch => [WatchEvents: SomeRef(repository)];
+    wire::ListConsumers => [WatchEvents: SomeRef(repository)];
+    wire::ListWebhooks => [ManageWebhooks: Repository(repository)];
     wire::SetConsumer => [WriteConsumer: Repository(repository)];
     wire::DeleteConsumer => [WriteConsumer: Repository(repository)];
-    wire::CreateWebhook => [ManageWebhooks: Repository(repository), WatchEvents: Repository(repository)];
+    wire::CreateWebhook => [ManageWebhooks: Repository(repository), WatchEvents: SomeRef(repository)];
     wire::GetWebhookSecret => [ManageWebhooks: Repository(repository)];
     wire::DeleteWebhook => [ManageWebhooks: Repository(repository)];
-    wire::ReadDeadLetters => [ManageWebhooks: Repository(repository), WatchEvents: Repository(repository)];
 }
 
 forwarded! {
@@ -233,8 +220,22 @@ fn all<'a, R: Permissions + 'a>(requests: impl IntoIterator<Item = &'a R>) -> Ve
     requests.into_iter().flat_map(R::permissions).collect()
 }
 
+/// Returns the permission for an action on all paths of all refs.
+fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
+    action.on(Resource::Prefix(repository.name(), EVERY_REF, ""))
+}
+
+/// Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.
+fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
+    match uri.split(['/', '\\']).any(|part| part == "." || part == "..") {
+        true => Resource::StoragePrefix(""),
+        false if is_prefix => Resource::StoragePrefix(uri),
+        false => Resource::Storage(uri),
+    }
+}
+
 fn attach(namespace: Option<&str>) -> Option<Permission<'_>> {
-    namespace.map(|uri| Action::AttachStorageNamespace.on(Resource::Storage(uri)))
+    namespace.map(|uri| Action::AttachStorageNamespace.on(storage(uri, false)))
 }
 
 impl Permissions for wire::CreateRepository {
@@ -247,9 +248,8 @@ impl Permissions for wire::CreateRepository {
 
 impl Permissions for wire::RestoreRefs {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        let mut needed =
-            needs!(self; CreateTag: Repository(repository), CreateBranch: Repository(repository));
-        needed.extend(needs!(self; CreateCommit: Repository(repository)));
+        let mut needed = needs!(self; RestoreRefs: Repository(repository));
+        needed.push(everywhere(Action::WriteObject, &self.repository));
         if let Some(attach) = attach(self.storage_namespace.as_deref()) {
             needed.extend(needs!(self; CreateRepository: Repository(repository)));
             needed.push(attach);
@@ -270,11 +270,61 @@ impl Permissions for wire::ExportGcRoots {
 impl Permissions for wire::ResetBranch {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let (repository, branch) = (self.repository.name(), self.branch.name());
-        vec![Action::RevertBranch.on(match &self.scope {
-            ResetScope::All => Resource::Ref(repository, branch),
+        let mut needed = needs!(self; RevertBranch: Ref(repository, branch));
+        let paths = match &self.scope {
             ResetScope::Path(path) => Resource::Object(repository, branch, path.name()),
-            ResetScope::Prefix(prefix) => Resource::Prefix(repository, branch, prefix.name()),
-        })]
+            ResetScope::Prefix(prefix) if !prefix.is_empty() => {
+                Resource::Prefix(repository, branch, prefix.name())
+            }
+            // The catalog checks each change that is discarded.
+            ResetScope::All | ResetScope::Prefix(_) => return needed,
+        };
+        needed.extend([Action::WriteObject.on(paths), Action::DeleteObject.on(paths)]);
+        needed
+    }
+}
+
+impl Permissions for wire::LinkObject {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; WriteObject: Object(repository, branch, path));
+        needed.push(Action::ImportFromStorage.on(storage(&self.physical_address, false)));
+        needed
+    }
+}
+
+impl Permissions for wire::EditAttributes {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; WriteObject: Object(repository, branch, path));
+        if self.if_matches.is_some() {
+            needed.extend(needs!(self; ReadObject: Object(repository, branch, path)));
+        }
+        needed
+    }
+}
+
+impl Permissions for wire::ListCommitsContaining {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let commits = Action::ListCommits.on(Resource::Ref(self.repository.name(), EVERY_REF));
+        vec![commits, everywhere(Action::ListObjects, &self.repository)]
+    }
+}
+
+impl Permissions for wire::ListMergeConflicts {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let on = |side| Action::ListObjects.on(Resource::Within(self.repository.name(), side, ""));
+        vec![on(self.source.name()), on(self.destination.name())]
+    }
+}
+
+/// Dead letters have what the webhook's author may see.
+impl Permissions for wire::ReadDeadLetters {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; ManageWebhooks: Repository(repository));
+        needed.push(Action::WatchEvents.on(Resource::Ref(self.repository.name(), EVERY_REF)));
+        needed.extend(
+            [Action::ListObjects, Action::ReadObject].map(|action| everywhere(action, &self.repository)),
+        );
+        needed
     }
 }
 
@@ -287,15 +337,15 @@ impl Permissions for wire::StatObjects {
 impl Permissions for local::ListDownloads {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let list = &self.0;
-        [list.permissions(), needs!(list; ReadObject: Prefix(repository, reference, prefix))].concat()
+        [list.permissions(), needs!(list; ReadObject: Within(repository, reference, prefix))].concat()
     }
 }
 
 impl Permissions for wire::Search {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        let mut needed = needs!(self; ListObjects: Prefix(repository, reference, prefix));
+        let mut needed = needs!(self; ListObjects: Within(repository, reference, prefix));
         if self.presign {
-            needed.extend(needs!(self; ReadObject: Prefix(repository, reference, prefix)));
+            needed.extend(needs!(self; ReadObject: Within(repository, reference, prefix)));
         }
         needed
     }
@@ -318,9 +368,10 @@ impl Permissions for wire::LinkUploads {
     }
 }
 
+/// Each link is checked as a request of its own, since it fails alone.
 impl Permissions for local::LinkEach {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        all(self.0.iter().flatten().map(|(link, _)| link))
+        Vec::new()
     }
 }
 
@@ -417,7 +468,7 @@ impl Permissions for ListConflicts {
             }
         };
         [source.name(), branch.name()]
-            .map(|side| Action::ListObjects.on(Resource::Ref(repository.name(), side)))
+            .map(|side| Action::ListObjects.on(Resource::Within(repository.name(), side, "")))
             .into()
     }
 }
@@ -426,7 +477,9 @@ impl Permissions for wire::StartImportWithOptions {
     fn permissions(&self) -> Vec<Permission<'_>> {
         let (repository, branch, mut needed) = (self.repository.name(), self.branch.name(), Vec::new());
         for source in &self.sources {
-            needed.push(Action::ImportFromStorage.on(Resource::Storage(&source.uri)));
+            needed.push(
+                Action::ImportFromStorage.on(storage(&source.uri, source.kind == ImportSourceKind::Prefix)),
+            );
             match source.kind {
                 ImportSourceKind::Object => needed.push(Action::WriteObject.on(Resource::Object(
                     repository,
@@ -441,7 +494,7 @@ impl Permissions for wire::StartImportWithOptions {
             }
         }
         if self.commit.is_some() {
-            needed.extend(needs!(self; CreateCommit: Ref(repository, branch)));
+            needed.extend(needs!(self; CommitBranch: Ref(repository, branch)));
         }
         needed
     }

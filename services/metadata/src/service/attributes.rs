@@ -14,8 +14,9 @@ impl Service {
         request: wire::ApplyWithAttributes,
     ) -> Reply<'a, Vec<wire::ApplyResult>> {
         let call = call!("grpc.attribute.apply_with_attributes");
-        let handle =
-            move |request: wire::ApplyWithAttributes, by| async move { self.apply_all(request, &by).await };
+        let handle = move |request: wire::ApplyWithAttributes, by| async move {
+            self.apply_all(caller, request, &by).await
+        };
         self.write(caller, call, request, handle)
     }
 

@@ -1,62 +1,100 @@
 //! Users and their access keys.
 
-use braid_auth::{KeyInfo, Span, User};
-use braid_types::Error;
+use braid_auth::{KeyInfo, Principal, Span, User};
+use braid_types::{Code, Error, Time};
 use braid_wire as wire;
 
 use super::Service;
+use super::access::after_change;
 use super::call::{Reply, call};
+use super::requests::GetOwnUser;
 use crate::caller::Caller;
 
+const FULL_ACCESS_WARNING: &str =
+    "the new user has full access, until it gets its first role, policy or group";
+
 impl Service {
-    /// Creates a user.
+    /// Creates a user. It has full access if its maker has and that is the default; otherwise no right.
     pub fn create_user<'a>(&'a self, caller: &'a Caller, request: wire::CreateUser) -> Reply<'a, wire::User> {
-        let handle = move |request: wire::CreateUser| async move {
-            Ok(user(self.keys.create_user(&request.name).await?))
+        let call = call!("grpc.auth.create_user").once();
+        let handle = move |request: wire::CreateUser, maker: Principal| async move {
+            let is_full = self.settings.default_full_access && maker.rights.is_full();
+            let made = self.keys.create_user(&request.name, (!is_full).then_some(&[])).await?;
+            if is_full {
+                caller.warnings.add(FULL_ACCESS_WARNING);
+            }
+            Ok(user(made))
         };
-        self.change(caller, call!("grpc.auth.create_user"), request, handle)
+        self.manage(caller, call, request, handle)
     }
 
     /// Returns a user.
     pub fn get_user<'a>(&'a self, caller: &'a Caller, request: wire::GetUser) -> Reply<'a, wire::User> {
+        let call = call!("grpc.auth.get_user");
         let handle =
-            move |request: wire::GetUser| async move { Ok(user(self.keys.user(&request.name).await?)) };
+            move |request: wire::GetUser, _| async move { Ok(user(self.keys.user(&request.name).await?)) };
+        self.manage(caller, call, request, handle)
+    }
+
+    /// Returns the caller's user.
+    pub fn get_own_user<'a>(&'a self, caller: &'a Caller, request: GetOwnUser) -> Reply<'a, wire::User> {
+        let handle = move |_| async move { Ok(user(self.keys.user(&caller.principal.user).await?)) };
         self.read(caller, call!("grpc.auth.get_user"), request, handle)
     }
 
     /// Lists a page of users.
     pub fn list_users<'a>(&'a self, caller: &'a Caller, request: wire::ListUsers) -> Reply<'a, wire::Users> {
-        let handle = move |request: wire::ListUsers| async move {
-            let limit = wire::page_items(request.page_size);
-            let part =
-                self.keys.users(Span { prefix: &request.prefix, after: &request.after, limit }).await?;
+        let call = call!("grpc.auth.list_users");
+        let handle = move |request: wire::ListUsers, _| async move {
+            let part = self.keys.users(span(&request.prefix, &request.after, request.page_size)).await?;
             Ok(wire::Users { users: part.items.into_iter().map(user).collect(), more: part.more })
         };
-        self.read(caller, call!("grpc.auth.list_users"), request, handle)
+        self.manage(caller, call, request, handle)
     }
 
-    /// Deletes a user with all access keys.
+    /// Deletes a user with all access keys and rights.
     pub fn delete_user<'a>(&'a self, caller: &'a Caller, request: wire::DeleteUser) -> Reply<'a, ()> {
-        let handle = move |request: wire::DeleteUser| async move {
-            self.keys.delete_user(&request.name).await?;
-            Ok(())
+        let call = call!("grpc.auth.delete_user").once();
+        let handle = move |request: wire::DeleteUser, _| async move {
+            Ok(self.keys.delete_user(&request.name).await?)
         };
-        self.change(caller, call!("grpc.auth.delete_user"), request, handle)
+        self.manage(caller, call, request, handle)
     }
 
-    /// Creates an access key.
+    /// Creates an access key. It ends with its maker's credentials, if those limit it.
     pub fn create_access_key<'a>(
         &'a self,
         caller: &'a Caller,
         request: wire::CreateAccessKey,
-    ) -> Reply<'a, wire::NewAccessKey> {
-        let handle = move |request: wire::CreateAccessKey| async move {
-            let made = self.keys.create_key_of(&request.user).await?;
-            let info = self.keys.key_of(&request.user, &made.id).await;
-            let info = info.map_err(|error| Error::from(error).that_may_have_happened())?;
-            Ok(wire::NewAccessKey { key: key(info), secret: made.secret.expose().to_owned() })
+    ) -> Reply<'a, wire::IssuedAccessKey> {
+        let call = call!("grpc.auth.create_access_key").once();
+        let handle = move |request: wire::CreateAccessKey, maker: Principal| async move {
+            self.new_key(&request.user, maker.key_limit(&request.user)).await
         };
-        self.change(caller, call!("grpc.auth.create_access_key"), request, handle)
+        self.manage(caller, call, request, handle)
+    }
+
+    /// Creates an access key that expires.
+    pub fn create_expiring_access_key<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateExpiringAccessKey,
+    ) -> Reply<'a, wire::IssuedAccessKey> {
+        let call = call!("grpc.auth.create_expiring_access_key")
+            .once()
+            .about(format!("until {}", request.expires_at));
+        let handle = move |request: wire::CreateExpiringAccessKey, maker: Principal| async move {
+            let expires = request.expires_at.whole_seconds();
+            let message = match maker.key_limit(&request.user) {
+                _ if expires <= self.clock.now() => format!("the key would have expired at {expires}"),
+                Some(limit) if expires > limit => {
+                    format!("the key can last until {limit}, when the credentials end that make it")
+                }
+                _ => return self.new_key(&request.user, Some(expires)).await,
+            };
+            Err(Error::new(Code::InvalidArgument, "expires_at", message))
+        };
+        self.manage(caller, call, request, handle)
     }
 
     /// Returns an access key, without its secret.
@@ -64,11 +102,12 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::GetAccessKey,
-    ) -> Reply<'a, wire::AccessKey> {
-        let handle = move |request: wire::GetAccessKey| async move {
+    ) -> Reply<'a, wire::AccessKeyInfo> {
+        let call = call!("grpc.auth.get_access_key");
+        let handle = move |request: wire::GetAccessKey, _| async move {
             Ok(key(self.keys.key_of(&request.user, &request.id).await?))
         };
-        self.read(caller, call!("grpc.auth.get_access_key"), request, handle)
+        self.manage(caller, call, request, handle)
     }
 
     /// Lists a page of a user's access keys.
@@ -76,14 +115,16 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::ListAccessKeys,
-    ) -> Reply<'a, wire::AccessKeys> {
-        let handle = move |request: wire::ListAccessKeys| async move {
-            let limit = wire::page_items(request.page_size);
-            let span = Span { prefix: &request.prefix, after: &request.after, limit };
-            let part = self.keys.keys_of(&request.user, span).await?;
-            Ok(wire::AccessKeys { keys: part.items.into_iter().map(key).collect(), more: part.more })
+    ) -> Reply<'a, wire::AccessKeyInfos> {
+        let call = call!("grpc.auth.list_access_keys");
+        let handle = move |request: wire::ListAccessKeys, _| async move {
+            let part = self
+                .keys
+                .keys_of(&request.user, span(&request.prefix, &request.after, request.page_size))
+                .await?;
+            Ok(wire::AccessKeyInfos::new(part.items.into_iter().map(key).collect::<Vec<_>>(), part.more))
         };
-        self.read(caller, call!("grpc.auth.list_access_keys"), request, handle)
+        self.manage(caller, call, request, handle)
     }
 
     /// Deletes an access key.
@@ -92,18 +133,32 @@ impl Service {
         caller: &'a Caller,
         request: wire::DeleteAccessKey,
     ) -> Reply<'a, ()> {
-        let handle = move |request: wire::DeleteAccessKey| async move {
-            self.keys.delete_key(&request.user, &request.id).await?;
-            Ok(())
+        // A longer text may be a secret in the wrong place.
+        let id = if request.id.len() <= 20 { format!("access key {}", request.id) } else { String::new() };
+        let call = call!("grpc.auth.delete_access_key").once().about(id);
+        let handle = move |request: wire::DeleteAccessKey, _| async move {
+            Ok(self.keys.delete_key(&request.user, &request.id).await?)
         };
-        self.change(caller, call!("grpc.auth.delete_access_key"), request, handle)
+        self.manage(caller, call, request, handle)
+    }
+
+    fn new_key<'a>(&'a self, user: &'a str, expires: Option<Time>) -> Reply<'a, wire::IssuedAccessKey> {
+        Box::pin(async move {
+            let made = self.keys.create_key_of(user, expires).await?;
+            let info = self.keys.key_of(user, &made.id).await.map_err(after_change)?;
+            Ok(wire::IssuedAccessKey::new(key(info), made.secret.expose()))
+        })
     }
 }
 
-fn user(user: User) -> wire::User {
+pub(super) fn span<'a>(prefix: &'a str, after: &'a str, page_size: Option<u32>) -> Span<'a> {
+    Span { prefix, after, limit: wire::page_items(page_size) }
+}
+
+pub(super) fn user(user: User) -> wire::User {
     wire::User { name: user.name, created_at: user.created }
 }
 
-fn key(key: KeyInfo) -> wire::AccessKey {
-    wire::AccessKey { id: key.id, user: key.user, created_at: key.created }
+fn key(key: KeyInfo) -> wire::AccessKeyInfo {
+    wire::AccessKeyInfo::new(key.id, key.user, key.created, key.expires, key.last_used)
 }

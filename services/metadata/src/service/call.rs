@@ -1,22 +1,26 @@
-//! What every request passes: the check of its permissions, its span, deadline, request id and retries.
+//! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_auth::{Freshness, Principal};
 use braid_catalog::RequestContext;
+use braid_policy::Permission;
 use braid_types::{Code, Error, Reason, RequestId};
 use braid_wire::{Call as Effect, Retries, RetryPolicy};
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
 use super::Service;
+use crate::audit::Entry;
 use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::outcome::{interrupted, report, stopping, too_late};
-use crate::permissions::{Permission, Permissions};
-use crate::stream::{Batches, Messages, batches, limited};
+use crate::permissions::{Permissions, authorize, missing, refusal};
+use crate::stream::{Batches, Limits, Messages, Recheck, batches, limited};
 use crate::weight::Weigh;
 
 /// Time limit of one attempt of a caller in this process.
@@ -31,10 +35,13 @@ pub type Reply<'a, T> = BoxFuture<'a, Result<T, Error>>;
 /// Makes one attempt. Its argument says whether another may follow.
 type Attempt<'a, T> = Box<dyn FnMut(bool) -> Reply<'a, T> + Send + 'a>;
 
+/// Checks the permissions of one request.
+type Authorize = Box<dyn Fn(&Principal) -> Result<(), Error> + Send>;
+
 /// Creates a [`Call`] with its name and repository.
 macro_rules! call {
     ($name:literal, $repository:expr) => {
-        crate::service::call::Call::new(tracing::info_span!(
+        crate::service::call::Call::new($name, tracing::info_span!(
             $name,
             repository = %$repository,
             request_id = tracing::field::Empty,
@@ -44,7 +51,7 @@ macro_rules! call {
         ))
     };
     ($name:literal) => {
-        crate::service::call::Call::new(tracing::info_span!(
+        crate::service::call::Call::new($name, tracing::info_span!(
             $name,
             trace_id = tracing::field::Empty,
             code = tracing::field::Empty,
@@ -65,15 +72,49 @@ pub(crate) struct Shutdown {
 
 /// How a request is run.
 pub(super) struct Call {
+    pub(super) name: &'static str,
     span: Span,
     timeout: Duration,
     effect: Effect,
     is_idempotent: bool,
+    /// For the audit log.
+    request_id: Option<RequestId>,
+    detail: String,
+    /// Takes the audit entry of a stream that was opened.
+    stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
 }
 
+/// Whether a request may run, and its entry in the audit log.
+type Admission = Result<Option<Entry>, Error>;
+
 impl Call {
-    pub(super) fn new(span: Span) -> Self {
-        Self { span, timeout: TIMEOUT, effect: Effect::Read, is_idempotent: true }
+    pub(super) fn new(name: &'static str, span: Span) -> Self {
+        let (request_id, detail, stream_entry) = Default::default();
+        Self {
+            name,
+            span,
+            timeout: TIMEOUT,
+            effect: Effect::Read,
+            is_idempotent: true,
+            request_id,
+            detail,
+            stream_entry,
+        }
+    }
+
+    /// Adds to the audit log what the request's permissions do not say.
+    pub(super) fn about(self, detail: String) -> Self {
+        Self { detail, ..self }
+    }
+
+    /// Forbids retries.
+    pub(super) fn unrepeated(self) -> Self {
+        Self { is_idempotent: false, ..self }
+    }
+
+    /// Marks a write that has no request id, and so is never retried.
+    pub(super) fn once(self) -> Self {
+        Self { effect: Effect::Write, ..self.unrepeated() }
     }
 
     /// Allows the time for work that grows with the branch.
@@ -96,13 +137,13 @@ impl Service {
         T: Send + 'a,
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
-        let allowed = self.authorize(caller, &request.permissions());
+        let admission = self.admit(&caller.principal, &call, &request.permissions());
         let mut request = Some(request);
         let attempt = move |may_repeat: bool| {
             let request = if may_repeat { request.clone() } else { request.take() };
             handle(request.expect("no attempt follows the last")).boxed()
         };
-        self.run(caller, call, allowed, Box::new(attempt))
+        self.run(caller, call, admission, Box::new(attempt))
     }
 
     /// Handles a write, under the caller's request id or a new one.
@@ -120,7 +161,7 @@ impl Service {
     {
         let by = self.request_context(caller, caller.request_id.clone());
         call.span.record("request_id", by.request.as_str());
-        let call = Call { effect: Effect::Write, ..call };
+        let call = Call { effect: Effect::Write, request_id: Some(by.request.clone()), ..call };
         self.read(caller, call, request, move |request| handle(request, by.clone()))
     }
 
@@ -137,7 +178,38 @@ impl Service {
         T: Send + 'a,
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
-        self.read(caller, Call { effect: Effect::Write, is_idempotent: false, ..call }, request, handle)
+        self.read(caller, call.once(), request, handle)
+    }
+
+    /// Handles a request about users, keys or rights. It is judged by the caller's rights as they are now, not as cached.
+    pub(super) fn manage<'a, R, T, F>(
+        &'a self,
+        caller: &'a Caller,
+        call: Call,
+        request: R,
+        handle: impl Fn(R, Principal) -> F + Send + 'a,
+    ) -> Reply<'a, T>
+    where
+        R: Permissions + Clone + Send + 'a,
+        T: Send + 'a,
+        F: Future<Output = Result<T, Error>> + Send + 'a,
+    {
+        Box::pin(async move {
+            let current = self.refreshed(caller, call.name).await?;
+            let principal = current.principal.clone();
+            self.read(&current, call, request, move |request| handle(request, principal.clone())).await
+        })
+    }
+
+    /// Returns the caller with its rights as they are now.
+    pub(super) fn refreshed<'a>(&'a self, caller: &'a Caller, operation: &'static str) -> Reply<'a, Caller> {
+        Box::pin(async move {
+            let principal =
+                self.keys.refresh(&caller.principal, Freshness::Latest).await.map_err(Error::from);
+            let principal = principal
+                .inspect_err(|error| self.audit_refusal(&caller.principal, operation, &[], error))?;
+            Ok(Caller { principal, ..caller.clone() })
+        })
     }
 
     /// Handles a read whose items are streamed.
@@ -149,7 +221,7 @@ impl Service {
         open: impl Fn(R) -> F + Send + 'a,
     ) -> Reply<'a, Batches<I>>
     where
-        R: Permissions + Clone + Send + 'a,
+        R: Permissions + Clone + Send + 'static,
         I: Weigh + Send + 'static,
         S: Stream<Item = Result<I, Error>> + Send + 'static,
         F: Future<Output = Result<S, Error>> + Send + 'a,
@@ -166,14 +238,17 @@ impl Service {
         open: impl Fn(R) -> F + Send + 'a,
     ) -> Reply<'a, Messages<M>>
     where
-        R: Permissions + Clone + Send + 'a,
+        R: Permissions + Clone + Send + 'static,
         M: Send + 'static,
         S: Stream<Item = Result<M, Error>> + Send + 'static,
         F: Future<Output = Result<S, Error>> + Send + 'a,
     {
-        let span = call.span.clone();
-        let opened = self.read(caller, call.long(), request, move |request| open(request).map_ok(S::boxed));
-        self.limit(caller, Effect::Read, span, opened)
+        let (call, mut limits) = self.stream_limits(caller, call, Effect::Read);
+        let asked = request.clone();
+        limits.recheck =
+            Some(self.recheck(caller, Box::new(move |principal| authorize(principal, &asked.permissions()))));
+        let opened = self.read(caller, call, request, move |request| open(request).map_ok(S::boxed));
+        opened.map_ok(move |messages| limited(messages, limits)).boxed()
     }
 
     /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
@@ -191,9 +266,9 @@ impl Service {
         S: Stream<Item = Result<I, Error>> + Send + 'static,
         F: Future<Output = Result<S, Error>> + Send + 'a,
     {
-        let span = call.span.clone();
+        let (call, limits) = self.stream_limits(caller, call, Effect::Write);
         let open = move |request, by| open(request, by).map_ok(|items| batches(items).boxed());
-        self.limit(caller, Effect::Write, span, self.write(caller, call.long(), request, open))
+        self.write(caller, call, request, open).map_ok(move |messages| limited(messages, limits)).boxed()
     }
 
     /// Returns the author of a write, with this request id or a new one.
@@ -203,15 +278,25 @@ impl Service {
     }
 
     /// Refuses a caller that lacks one of the permissions. No request is handled without this check.
-    fn authorize(&self, caller: &Caller, needed: &[Permission<'_>]) -> Result<(), Error> {
-        let principal = &caller.principal;
-        let Some(missing) = needed.iter().find(|needed| !self.settings.policy.allows(principal, needed))
-        else {
-            return Ok(());
-        };
-        let message = format!("user '{}' lacks the permission {missing}", principal.user);
-        Err(Error::new(Code::PermissionDenied, missing.action.name(), message)
-            .with_reason(Reason::MissingPermission))
+    fn admit(&self, principal: &Principal, call: &Call, needed: &[Permission<'_>]) -> Admission {
+        self.require(principal, call.name, needed)?;
+        Ok(self.audit_entry(principal, (call.name, call.effect), needed, |record| {
+            record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
+            record.detail.clone_from(&call.detail);
+        }))
+    }
+
+    /// Refuses a caller that lacks one of the permissions, and records that.
+    pub(crate) fn require(
+        &self,
+        principal: &Principal,
+        operation: &str,
+        needed: &[Permission<'_>],
+    ) -> Result<(), Error> {
+        let Some(missing) = missing(principal, needed) else { return Ok(()) };
+        let error = refusal(principal, missing);
+        self.audit_refusal(principal, operation, &[*missing], &error);
+        Err(error)
     }
 
     /// Runs a request in its span. It is not generic over requests, so it is compiled only once for each type of
@@ -220,7 +305,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         call: Call,
-        allowed: Result<(), Error>,
+        admission: Admission,
         attempt: Attempt<'a, T>,
     ) -> Reply<'a, T> {
         let span = call.span.clone();
@@ -228,10 +313,17 @@ impl Service {
             braid_trace_context::extract(&span, &remote.headers);
         }
         let work = async move {
-            let result = match allowed {
-                Ok(()) => caller.warnings.collect(self.attempts(caller, &call, attempt)).await,
-                Err(error) => Err(error),
-            };
+            let entry = admission.inspect_err(|error| report(&call.span, error))?;
+            let mut attempt = attempt;
+            if entry.as_ref().is_some_and(Entry::start) {
+                attempt = self.after_flush(attempt);
+            }
+            let result = caller.warnings.collect(self.attempts(caller, &call, attempt)).await;
+            match (entry, &call.stream_entry) {
+                (entry, Some(slot)) if result.is_ok() => *slot.lock() = entry,
+                (Some(entry), _) => entry.end(result.as_ref().err()),
+                (None, _) => {}
+            }
             match &result {
                 Ok(_) => drop(call.span.record("code", "ok")),
                 Err(error) => report(&call.span, error),
@@ -239,6 +331,18 @@ impl Service {
             result
         };
         work.instrument(span).boxed()
+    }
+
+    /// Makes each attempt wait until the audit log is written.
+    fn after_flush<'a, T: Send + 'a>(&'a self, mut attempt: Attempt<'a, T>) -> Attempt<'a, T> {
+        Box::new(move |may_repeat| {
+            let reply = attempt(may_repeat);
+            self.flush_audit().and_then(|()| reply).boxed()
+        })
+    }
+
+    fn flush_audit(&self) -> Reply<'_, ()> {
+        self.audit.flush().boxed()
     }
 
     /// Makes attempts until one succeeds, its error is final, or the service halts.
@@ -271,17 +375,36 @@ impl Service {
         }
     }
 
-    /// Ends a stream at the caller's deadline, or when the service drains.
-    fn limit<'a, M: Send + 'static>(
-        &self,
-        caller: &Caller,
-        effect: Effect,
-        span: Span,
-        opened: Reply<'a, Messages<M>>,
-    ) -> Reply<'a, Messages<M>> {
-        let deadline = caller.remote.as_ref().map_or(Deadline::NONE, |remote| remote.deadline);
-        let draining = self.shutdown.draining.clone();
-        opened.map_ok(move |messages| limited(messages, effect, deadline, draining, span)).boxed()
+    /// Prepares a stream, which ends at the caller's deadline, or when the service drains.
+    fn stream_limits(&self, caller: &Caller, call: Call, effect: Effect) -> (Call, Limits) {
+        let limits = Limits {
+            effect,
+            deadline: caller.remote.as_ref().map_or(Deadline::NONE, |remote| remote.deadline),
+            draining: self.shutdown.draining.clone(),
+            span: call.span.clone(),
+            entry: Arc::default(),
+            recheck: None,
+        };
+        (Call { stream_entry: Some(Arc::clone(&limits.entry)), ..call.long() }, limits)
+    }
+
+    /// Returns a check that ends a stream once its caller has lost its credentials or any right. What the stream shows
+    /// was decided when it was opened, so a caller who may still open it is told to do that again.
+    fn recheck(&self, caller: &Caller, authorize: Authorize) -> Recheck {
+        let (keys, opened) = (Arc::clone(&self.keys), Arc::new(caller.principal.clone()));
+        let authorize = Arc::new(Mutex::new(authorize));
+        Box::new(move || {
+            let (keys, opened, authorize) = (Arc::clone(&keys), Arc::clone(&opened), Arc::clone(&authorize));
+            Box::pin(async move {
+                let current = keys.refresh(&opened, Freshness::Cached).await?;
+                if current.rights.include(&opened.rights) {
+                    return Ok(());
+                }
+                authorize.lock()(&current)?;
+                let message = "the user's rights have changed: repeat the request";
+                Err(Error::new(Code::Unavailable, &current.user, message).with_reason(Reason::RightsChanged))
+            })
+        })
     }
 }
 
@@ -289,10 +412,9 @@ impl Service {
 mod tests {
     use std::future::{pending, ready};
 
-    use braid_auth::Principal;
+    use braid_policy::Rights;
     use braid_wire::GetRepository;
     use http::{HeaderMap, HeaderName, HeaderValue};
-    use parking_lot::Mutex;
 
     use super::*;
     use crate::Settings;
@@ -304,7 +426,7 @@ mod tests {
     }
 
     fn local() -> Caller {
-        Caller::new(Principal { user: "ada".to_owned(), key_id: "K".to_owned() })
+        Caller::new(Principal::in_process("ada", Rights::full()))
     }
 
     fn remote(timeout: &'static str) -> Caller {
@@ -321,7 +443,7 @@ mod tests {
     }
 
     fn call() -> Call {
-        Call::new(Span::none())
+        Call::new("", Span::none())
     }
 
     fn never() -> impl Future<Output = Result<(), Error>> {

@@ -4,6 +4,8 @@ use braid_catalog::{
     ChangeSummary, CommitPaths, CommitTree, DiffRequest, Differences, LogRequest, MergeConflicts,
     RequestContext, SetMember,
 };
+use braid_policy::{Action, Resource};
+use braid_types::ObjectPath;
 use braid_types::{CommitId, Error, RefExpression, RepositoryName};
 use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt};
@@ -13,7 +15,7 @@ use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
-use crate::permissions::Permissions;
+use crate::permissions::{Permissions, Sight};
 use crate::stream::Batches;
 use crate::stream::{items_of, size_limited_page};
 
@@ -44,7 +46,7 @@ impl Service {
             let repository = request.commit.repository.clone();
             let commit =
                 CommitPaths { commit: convert::commit_request(request.commit, &by), paths: request.paths };
-            let id = self.catalog.commit_paths(&repository, &commit, &by).await?;
+            let id = self.guarded(caller).commit_paths(&repository, &commit, &by).await?;
             self.made(&repository, id).await
         };
         self.write(caller, call, request, handle)
@@ -63,7 +65,7 @@ impl Service {
                 tree: request.metarange_id,
                 text: convert::commit_text(&by.principal, request.message, request.metadata, request.date),
             };
-            let id = self.catalog.commit_tree(&request.repository, &commit, &by).await?;
+            let id = self.guarded(caller).commit_tree(&request.repository, &commit, &by).await?;
             self.made(&request.repository, id).await
         };
         self.write(caller, call, request, handle)
@@ -95,7 +97,8 @@ impl Service {
     /// Streams a history, the newest commit first.
     pub fn log<'a>(&'a self, caller: &'a Caller, request: wire::Log) -> Reply<'a, Batches<wire::CommitInfo>> {
         let call = call!("grpc.commit.log", request.repository);
-        let open = move |request: wire::Log| async move {
+        let open = move |mut request: wire::Log| async move {
+            self.keep_visible_paths(caller, &mut request)?;
             let limit = request.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
             let log = LogRequest {
                 start: request.reference,
@@ -120,13 +123,21 @@ impl Service {
         let call = call!("grpc.commit.diff", request.repository);
         let options = ListOptions::of(caller);
         let open = move |request: wire::Diff| async move {
+            let sight = Sight::new(
+                &caller.principal.rights,
+                &request.repository,
+                &[request.left.base(), request.right.base()],
+                request.prefix.as_str(),
+            );
             let diff = DiffRequest {
                 left: request.left,
                 right: request.right,
                 mode: request.mode,
                 query: convert::diff_query(request.prefix, request.delimiter, request.after),
             };
-            Ok(items(self.catalog.diff(&request.repository, &diff).await?, options))
+            let differences =
+                self.catalog.showing(sight.visible.clone()).diff(&request.repository, &diff).await?;
+            Ok(items(differences, options, sight))
         };
         self.stream(caller, call, request, open)
     }
@@ -139,7 +150,10 @@ impl Service {
     ) -> Reply<'a, wire::Page<wire::DiffItem>> {
         let call = call!("grpc.commit.list_diff", request.repository).long();
         let options = ListOptions::of(caller);
-        self.read(caller, call, request, move |request: wire::ListDiff| self.page_of_diff(request, options))
+        self.read(caller, call, request, move |request: wire::ListDiff| {
+            let sight = sight_of_diff(caller, &request);
+            self.page_of_diff(request, options, sight)
+        })
     }
 
     /// Lists a page of the differences between two refs, without their objects.
@@ -150,8 +164,9 @@ impl Service {
     ) -> Reply<'a, wire::Page<wire::DiffSummary>> {
         let call = call!("grpc.commit.list_diff", request.repository).long();
         let handle = move |request| async move {
+            let catalog = self.catalog.showing(sight_of_diff(caller, &request).visible);
             let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
-            let page = self.catalog.list_diff_summaries(&repository, &diff, &page).await?;
+            let page = catalog.list_diff_summaries(&repository, &diff, &page).await?;
             convert::page(page, |item| Ok(summary(item)))
         };
         self.read(caller, call, request, handle)
@@ -166,8 +181,13 @@ impl Service {
         let call = call!("grpc.commit.diff_branch", request.repository);
         let options = ListOptions::of(caller);
         let open = move |request: wire::DiffBranch| async move {
+            let (repository, branch) = (&request.repository, &request.branch);
+            let sight =
+                Sight::new(&caller.principal.rights, repository, &[branch.as_str()], request.prefix.as_str());
             let query = convert::diff_query(request.prefix, request.delimiter, request.after);
-            Ok(items(self.catalog.diff_branch(&request.repository, &request.branch, &query).await?, options))
+            let differences =
+                self.catalog.showing(sight.visible.clone()).diff_branch(repository, branch, &query).await?;
+            Ok(items(differences, options, sight))
         };
         self.stream(caller, call, request, open)
     }
@@ -178,11 +198,15 @@ impl Service {
         caller: &'a Caller,
         request: wire::MergeWithChoices,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!("grpc.commit.merge", request.repository()).long();
+        let call = call!("grpc.commit.merge", request.repository())
+            .long()
+            .about(format!("from '{}'", request.merge.source));
         let handle = move |request: wire::MergeWithChoices, by: RequestContext| async move {
             let repository = request.merge.repository.clone();
-            let id =
-                self.catalog.merge(&repository, &convert::merge_request(request, &by.principal), &by).await?;
+            let id = self
+                .guarded(caller)
+                .merge(&repository, &convert::merge_request(request, &by.principal), &by)
+                .await?;
             self.made(&repository, id).await
         };
         self.write(caller, call, request, handle)
@@ -196,10 +220,11 @@ impl Service {
     ) -> Reply<'a, Batches<wire::MergeConflict>> {
         let call = call!("grpc.commit.list_merge_conflicts", request.repository);
         let open = move |request: wire::ListMergeConflicts| async move {
+            let sight = sight_of_conflicts(caller, &request)?;
             let destination = RefExpression::parse(request.destination.as_str())?;
             let found =
                 self.catalog.ref_conflicts(&request.repository, &request.source, &destination).await?;
-            Ok(conflicts(found))
+            Ok(conflicts(found, sight))
         };
         self.stream(caller, call, request, open)
     }
@@ -212,6 +237,7 @@ impl Service {
     ) -> Reply<'a, Batches<wire::MergeConflict>> {
         let call = call!("grpc.commit.list_conflicts", request.repository());
         let open = move |request: wire::ListConflicts| async move {
+            let sight = sight_of_conflicts(caller, &request)?;
             // Nothing is committed, so the committer does not matter.
             let nobody = "";
             let found = match request {
@@ -231,7 +257,7 @@ impl Service {
                     self.catalog.revert_conflicts(&repository, &pick).await?
                 }
             };
-            Ok(conflicts(found))
+            Ok(conflicts(found, sight))
         };
         self.stream(caller, call, request, open)
     }
@@ -242,10 +268,15 @@ impl Service {
         caller: &'a Caller,
         request: wire::RevertWithOptions,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!("grpc.commit.revert", request.repository()).long();
+        let call = call!("grpc.commit.revert", request.repository())
+            .long()
+            .about(format!("of '{}'", request.revert.reference));
         let handle = move |request: wire::RevertWithOptions, by: RequestContext| async move {
             let repository = request.revert.repository.clone();
-            let id = self.catalog.revert(&repository, &convert::revert(request, &by.principal), &by).await?;
+            let id = self
+                .guarded(caller)
+                .revert(&repository, &convert::revert(request, &by.principal), &by)
+                .await?;
             self.made(&repository, id).await
         };
         self.write(caller, call, request, handle)
@@ -261,7 +292,7 @@ impl Service {
         let handle = move |request: wire::CherryPickWithOptions, by: RequestContext| async move {
             let repository = request.pick.repository.clone();
             let id = self
-                .catalog
+                .guarded(caller)
                 .cherry_pick(&repository, &convert::cherry_pick(request, &by.principal), &by)
                 .await?;
             self.made(&repository, id).await
@@ -279,7 +310,7 @@ impl Service {
         let handle = move |request: wire::CommitSet, by: RequestContext| async move {
             let members = request.members.into_iter().map(|member| convert::set_member(member, &by));
             let members: Vec<SetMember> = members.collect();
-            let made = self.catalog.commit_set(&members, &by).await?;
+            let made = self.guarded(caller).commit_set(&members, &by).await?;
             let mut commits = Vec::with_capacity(made.len());
             for (member, id) in members.iter().zip(made) {
                 commits.push(self.made(&member.repository, id).await?);
@@ -291,16 +322,43 @@ impl Service {
 }
 
 impl Service {
+    /// Drops the paths of a log that the caller may not list, since its commits would tell that they exist. Refuses the
+    /// request if none is left, or if a prefix is only partly visible.
+    fn keep_visible_paths(&self, caller: &Caller, request: &mut wire::Log) -> Result<(), Error> {
+        let (principal, repository, reference) =
+            (&caller.principal, request.repository.as_str(), request.reference.base());
+        let on_path = |path| Action::ListObjects.on(Resource::Object(repository, reference, path));
+        let prefixes =
+            request.prefixes.iter().map(|prefix| Resource::Prefix(repository, reference, prefix.as_str()));
+        let mut needed: Vec<_> = prefixes.map(|prefix| Action::ListObjects.on(prefix)).collect();
+        let is_visible = |path: &&ObjectPath| {
+            principal.rights.allows(&Action::ListObjects.on(Resource::Object(
+                repository,
+                reference,
+                path.as_str(),
+            )))
+        };
+        let visible: Vec<_> = request.paths.iter().filter(is_visible).cloned().collect();
+        if needed.is_empty() && visible.is_empty() {
+            needed.extend(request.paths.first().map(|path| on_path(path.as_str())));
+        }
+        self.require(principal, "commit.log", &needed)?;
+        request.paths = visible;
+        Ok(())
+    }
+
     async fn page_of_diff(
         &self,
         asked: wire::ListDiff,
         options: ListOptions,
+        sight: Sight,
     ) -> Result<wire::Page<wire::DiffItem>, Error> {
         let (repository, diff, request) = options.diff_request(asked);
-        let (catalog, repository, diff) = (&self.catalog, &repository, &diff);
+        let (catalog, repository, diff, sight) =
+            (&self.catalog.showing(sight.visible.clone()), &repository, &diff, &sight);
         let read = |request| async move {
             let page = catalog.list_diff(repository, diff, &request).await?;
-            convert::page(page, |changed| Ok(options.diff_item(changed)))
+            convert::page(page, |changed| Ok(options.diff_item(changed, sight)))
         };
         size_limited_page(options.message_size, request, read).await
     }
@@ -327,18 +385,40 @@ fn summary(summary: ChangeSummary) -> wire::DiffSummary {
     }
 }
 
-fn conflicts(found: MergeConflicts) -> impl Stream<Item = Result<wire::MergeConflict, Error>> + Send {
-    items_of(found, async |mut found| {
+fn sight_of_diff(caller: &Caller, request: &wire::ListDiff) -> Sight {
+    let refs = [request.left.base(), request.right.base()];
+    Sight::new(&caller.principal.rights, &request.repository, &refs, request.prefix.as_str())
+}
+
+/// Returns what the caller may see at all refs that a request names.
+fn sight_of_conflicts(caller: &Caller, request: &impl Permissions) -> Result<Sight, Error> {
+    let refs: Vec<&str> =
+        request.permissions().iter().filter_map(|needed| needed.resource.reference()).collect();
+    Ok(Sight::new(&caller.principal.rights, &request.repository().parse()?, &refs, ""))
+}
+
+fn conflicts(
+    found: MergeConflicts,
+    sight: Sight,
+) -> impl Stream<Item = Result<wire::MergeConflict, Error>> + Send {
+    let all = items_of(found, async |mut found| {
         Ok(found.next().await?.map(|conflict| (convert::conflict(conflict), found)))
+    });
+    all.try_filter_map(move |wire::MergeConflict { path, base, source, destination }| {
+        let [base, source, destination] =
+            [base, source, destination].map(|side| side.map(|object| sight.shown(object)));
+        let is_visible = sight.visible.contains(path.as_str());
+        std::future::ready(Ok(is_visible.then_some(wire::MergeConflict { path, base, source, destination })))
     })
 }
 
 fn items(
     differences: Differences,
     options: ListOptions,
+    sight: Sight,
 ) -> impl Stream<Item = Result<wire::DiffItem, Error>> + Send {
     items_of(differences, async |mut differences| {
         Ok(differences.next().await?.map(|changed| (changed, differences)))
     })
-    .map_ok(move |changed| options.diff_item(changed))
+    .map_ok(move |changed| options.diff_item(changed, &sight))
 }

@@ -51,11 +51,16 @@ impl Service {
     ) -> Reply<'a, wire::Page<ListedDownload>> {
         let call = call!("grpc.object.list_objects", request.0.repository);
         let handle = move |ListDownloads(request)| async move {
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+            let downloads =
+                &self.downloads(false).checking(caller, &request.repository, &request.reference, &sight);
             let list = list_request(request.prefix, request.delimiter, request.after);
             let page = ListOptions::of(caller).page_request(request.page_size, request.page_token);
-            let page =
-                self.catalog.list_objects(&request.repository, &request.reference, &list, &page).await?;
-            let downloads = &self.downloads(false);
+            let page = self
+                .catalog
+                .showing(sight.visible)
+                .list_objects(&request.repository, &request.reference, &list, &page)
+                .await?;
             let presign = |item| async move {
                 match item {
                     Listing::Object(object) => downloads.download(object).await.map(ListedDownload::Object),

@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
-use braid_catalog::WatchRequest;
+use braid_auth::Author;
+use braid_catalog::{WatchRequest, WebhookAuthor};
 use braid_wire as wire;
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 
 use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
-use crate::events::{events, while_authenticated};
+use crate::events::events;
+use crate::permissions::VisibleEvents;
 use crate::stream::Batches;
 use crate::webhooks::dead_letters;
 
@@ -21,14 +23,16 @@ impl Service {
             let wire::Watch { repository, filter, from, consumer, until_now } = request;
             let request = WatchRequest { filter: filter.unwrap_or_default(), from, consumer, until_now };
             let events = events(&self.catalog, self.catalog.repository(&repository).await?, request).await?;
-            Ok(while_authenticated(events, Arc::clone(&self.keys), caller.principal.clone()))
+            let mut visible = VisibleEvents::new(caller.principal.rights.clone(), repository);
+            Ok(events.try_filter_map(move |event| std::future::ready(Ok(visible.select(event)))))
         };
         self.stream(caller, call, request, handle)
     }
 
     /// Saves the position of a consumer.
     pub fn set_consumer<'a>(&'a self, caller: &'a Caller, request: wire::SetConsumer) -> Reply<'a, ()> {
-        let call = call!("grpc.feed.set_consumer", request.repository);
+        let call =
+            call!("grpc.feed.set_consumer", request.repository).about(format!("consumer '{}'", request.name));
         let handle = move |request: wire::SetConsumer, by| async move {
             self.catalog
                 .set_consumer(&request.repository, &request.name, Some(&request.position), &by)
@@ -40,7 +44,8 @@ impl Service {
 
     /// Deletes a consumer.
     pub fn delete_consumer<'a>(&'a self, caller: &'a Caller, request: wire::DeleteConsumer) -> Reply<'a, ()> {
-        let call = call!("grpc.feed.delete_consumer", request.repository);
+        let call = call!("grpc.feed.delete_consumer", request.repository)
+            .about(format!("consumer '{}'", request.name));
         let handle = move |request: wire::DeleteConsumer, by| async move {
             self.catalog.set_consumer(&request.repository, &request.name, None, &by).await?;
             Ok(())
@@ -70,7 +75,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::CreateWebhook,
     ) -> Reply<'a, wire::WebhookSecret> {
-        let call = call!("grpc.feed.create_webhook", request.repository);
+        let call = call!("grpc.feed.create_webhook", request.repository)
+            .about(format!("webhook '{}'", request.webhook.name));
         let handle = move |request: wire::CreateWebhook, by| async move {
             self.webhooks.check(&request.webhook.url)?;
             self.catalog
@@ -78,6 +84,11 @@ impl Service {
                     &self.catalog.repository(&request.repository).await?,
                     &request.webhook,
                     request.from,
+                    caller.principal.author().map(|Author { user, id, expires }| WebhookAuthor {
+                        user,
+                        id,
+                        expires,
+                    }),
                     &by,
                 )
                 .await?;
@@ -95,7 +106,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::GetWebhookSecret,
     ) -> Reply<'a, wire::WebhookSecret> {
-        let call = call!("grpc.feed.get_webhook_secret", request.repository);
+        let call = call!("grpc.feed.get_webhook_secret", request.repository)
+            .about(format!("webhook '{}'", request.name));
         let handle = move |request: wire::GetWebhookSecret| async move {
             Ok(self.webhooks.secret(self.catalog.webhook(&request.repository, &request.name).await?.id()))
         };
@@ -104,7 +116,8 @@ impl Service {
 
     /// Deletes a webhook.
     pub fn delete_webhook<'a>(&'a self, caller: &'a Caller, request: wire::DeleteWebhook) -> Reply<'a, ()> {
-        let call = call!("grpc.feed.delete_webhook", request.repository);
+        let call = call!("grpc.feed.delete_webhook", request.repository)
+            .about(format!("webhook '{}'", request.name));
         let handle = move |request: wire::DeleteWebhook, by| async move {
             self.catalog
                 .delete_webhook(&self.catalog.repository(&request.repository).await?, &request.name, &by)
@@ -136,7 +149,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::ReadDeadLetters,
     ) -> Reply<'a, Batches<braid_types::DeadLetter>> {
-        let call = call!("grpc.feed.read_dead_letters", request.repository);
+        let call = call!("grpc.feed.read_dead_letters", request.repository)
+            .about(format!("webhook '{}'", request.name));
         let handle = move |request: wire::ReadDeadLetters| async move {
             Ok(dead_letters(
                 Arc::clone(&self.webhooks),

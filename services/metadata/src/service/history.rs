@@ -21,7 +21,11 @@ impl Service {
     ) -> Reply<'a, Batches<wire::BlameLine>> {
         let call = call!("grpc.history.blame", request.repository);
         let open = move |request: wire::Blame| async move {
-            Ok(self.catalog.blame(request.repository, request.reference, request.prefix).map_ok(blame_line))
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+            let lines = self.catalog.blame(request.repository, request.reference, request.prefix);
+            Ok(lines
+                .try_filter(move |line| std::future::ready(sight.visible.contains(line.path.as_str())))
+                .map_ok(blame_line))
         };
         self.stream(caller, call, request, open)
     }

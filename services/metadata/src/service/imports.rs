@@ -1,6 +1,7 @@
 //! Imports of objects that are already in a bucket.
 
 use braid_catalog::{ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
+use braid_policy::{Action, Resource};
 use braid_types::{Error, ImportId, ObjectPath, PathPrefix, RepositoryName};
 use braid_wire::{self as wire, ImportStatus};
 
@@ -8,6 +9,7 @@ use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
+use crate::permissions::authorize;
 use crate::stream::size_limited_page;
 
 impl Service {
@@ -30,7 +32,7 @@ impl Service {
             let id = self.catalog.start_import(&request.repository, &import, store, &by).await?;
             let stop = self.shutdown.draining.clone();
             self.imports.spawn(request.repository.clone(), id, stop);
-            self.import(&request.repository, id).await
+            Ok(shown(self.import(&request.repository, id).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -38,8 +40,12 @@ impl Service {
     /// Returns an import.
     pub fn get_import<'a>(&'a self, caller: &'a Caller, request: wire::GetImport) -> Reply<'a, wire::Import> {
         let call = call!("grpc.import.get_import", request.repository);
-        let handle =
-            move |request: wire::GetImport| async move { self.import(&request.repository, request.id).await };
+        let handle = move |request: wire::GetImport| async move {
+            let record = self.import(&request.repository, request.id).await?;
+            let branch = Resource::Ref(request.repository.as_str(), record.branch.as_str());
+            self.require(&caller.principal, "import.get_import", &[Action::ReadBranch.on(branch)])?;
+            Ok(shown_to(caller, &request.repository, record))
+        };
         self.read(caller, call, request, handle)
     }
 
@@ -53,7 +59,13 @@ impl Service {
         let handle = move |request: wire::ListImports| async move {
             let repository = &request.repository;
             let read = |page| async move {
-                convert::page(self.catalog.list_imports(repository, &page).await?, |record| Ok(shown(record)))
+                let mut page = self.catalog.list_imports(repository, &page).await?;
+                page.items.retain(|record| {
+                    caller.principal.rights.allows(
+                        &Action::ReadBranch.on(Resource::Ref(repository.as_str(), record.branch.as_str())),
+                    )
+                });
+                convert::page(page, |record| Ok(shown_to(caller, repository, record)))
             };
             size_limited_page(
                 caller.message_size(),
@@ -73,8 +85,11 @@ impl Service {
     ) -> Reply<'a, wire::Import> {
         let call = call!("grpc.import.cancel_import", request.repository);
         let handle = move |request: wire::CancelImport, _: RequestContext| async move {
+            let branch = self.catalog.import(&request.repository, request.id).await?.branch;
+            let branch = Resource::Ref(request.repository.as_str(), branch.as_str());
+            authorize(&caller.principal, &[Action::ImportCancel.on(branch)])?;
             self.catalog.cancel_import(&request.repository, request.id).await?;
-            self.import(&request.repository, request.id).await
+            Ok(shown_to(caller, &request.repository, self.import(&request.repository, request.id).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -82,14 +97,14 @@ impl Service {
 
 impl Service {
     /// Reads an import. If it has finished, notes the hook files that it wrote or committed.
-    async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<wire::Import, Error> {
+    async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<ImportRecord, Error> {
         let record = self.catalog.import(repository, id).await?;
         match record.state {
             ImportState::Finished { commit: Some(commit), .. } => drop(self.made(repository, commit).await),
             ImportState::Finished { tree, .. } => self.catalog.note_hook_files_in(repository, tree).await,
             _ => {}
         }
-        Ok(shown(record))
+        Ok(record)
     }
 }
 
@@ -107,6 +122,17 @@ fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {
             ImportSource::Object { uri, destination: ObjectPath::new(destination)? }
         }
     })
+}
+
+/// The error of an import can name any path, so others see it only if they may list all.
+fn shown_to(caller: &Caller, repository: &RepositoryName, record: ImportRecord) -> wire::Import {
+    let all = Action::ListObjects.on(Resource::Prefix(repository.as_str(), record.branch.as_str(), ""));
+    let may_see = record.by.principal == caller.principal.user || caller.principal.rights.allows(&all);
+    let mut shown = shown(record);
+    if !may_see {
+        shown.error_message.clone_from(&shown.error_code);
+    }
+    shown
 }
 
 fn shown(record: ImportRecord) -> wire::Import {

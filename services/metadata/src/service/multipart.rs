@@ -1,5 +1,6 @@
 //! Multipart uploads.
 
+use braid_policy::Action;
 use braid_wire as wire;
 use bytes::Bytes;
 
@@ -40,7 +41,14 @@ impl Service {
     ) -> Reply<'a, wire::MultipartUploads> {
         let call = call!("grpc.multipart.list_multipart_uploads", request.repository);
         let handle = move |request: wire::ListMultipartUploads| async move {
-            let mut page = self.list_multiparts(request).await?;
+            let (repository, branch) = (request.repository.as_str(), request.branch.as_str());
+            let visible = caller.principal.rights.paths(
+                Action::ListObjects,
+                repository,
+                branch,
+                request.prefix.as_str(),
+            );
+            let mut page = self.list_multiparts(request, visible).await?;
             let count = fitting(&page.uploads, caller.message_size());
             page.more |= count < page.uploads.len();
             page.uploads.truncate(count);

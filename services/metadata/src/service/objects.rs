@@ -4,6 +4,8 @@ use braid_catalog::{
     Applied, Condition, DirectoryUsages, ListRequest, MoveDirectory, Page, PageRequest, PrefixUsage,
     RequestContext, StagedOperation,
 };
+use braid_policy::{Action, Resource};
+use braid_types::ObjectPath;
 use braid_types::{BranchName, Error, PathPrefix, RepositoryName, limits};
 use braid_wire as wire;
 use futures::{Stream, StreamExt, TryStreamExt, stream};
@@ -17,10 +19,12 @@ use super::Service;
 use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
-use crate::permissions::Permissions;
+use crate::permissions::{Permissions, Sight};
 use crate::stream::{Batches, Messages};
 use crate::stream::{MESSAGE_BYTES, MESSAGE_ITEMS, items_of, size_limited_page};
 use crate::uploads::{Route, check_count, write_condition};
+
+const LINK_UPLOAD: &str = "object.link_upload";
 
 impl Service {
     /// Returns the object at a path.
@@ -62,7 +66,8 @@ impl Service {
         let call = call!("grpc.object.list_objects", request.repository);
         let options = ListOptions::of(caller);
         self.read(caller, call, request, move |request: wire::ListObjects| {
-            self.page_of_objects(request, options)
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+            self.page_of_objects(request, options, sight)
         })
     }
 
@@ -75,6 +80,7 @@ impl Service {
         let call = call!("grpc.object.list_objects", request.repository);
         let options = ListOptions::of(caller);
         let handle = move |request: wire::ListObjects| async move {
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let list = list_request(request.prefix, request.delimiter, request.after);
             let page = PageRequest {
                 unpinned: true,
@@ -82,10 +88,11 @@ impl Service {
             };
             let (stored, next_token) = self
                 .catalog
+                .showing(sight.visible)
                 .list_stored_objects(&request.repository, &request.reference, &list, &page)
                 .await?;
             Ok(wire::ListPage {
-                items: Box::new(options.list_items(stored)),
+                items: Box::new(options.list_items(stored, sight.readable)),
                 has_more: !next_token.is_empty(),
             })
         };
@@ -101,12 +108,17 @@ impl Service {
         let call = call!("grpc.object.stream_objects", request.repository);
         let options = ListOptions::of(caller);
         let open = move |request: wire::StreamObjects| async move {
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let list = list_request(request.prefix, request.delimiter, request.after);
-            let cursor = self.catalog.object_cursor(&request.repository, &request.reference, &list).await?;
-            let pages = items_of(cursor, move |mut cursor| async move {
-                let items = options.list_items(cursor.next_stored(MESSAGE_ITEMS).await?);
+            let cursor = self
+                .catalog
+                .showing(sight.visible)
+                .object_cursor(&request.repository, &request.reference, &list)
+                .await?;
+            let pages = items_of((cursor, sight.readable), move |(mut cursor, readable)| async move {
+                let items = options.list_items(cursor.next_stored(MESSAGE_ITEMS).await?, readable.clone());
                 let batches = wire::ListBatch::encode_all(&items, MESSAGE_BYTES)?;
-                Ok((!batches.is_empty()).then_some((batches, cursor)))
+                Ok((!batches.is_empty()).then_some((batches, (cursor, readable))))
             });
             Ok(pages.map_ok(|batches| stream::iter(batches).map(Ok)).try_flatten())
         };
@@ -117,7 +129,12 @@ impl Service {
     pub fn get_usage<'a>(&'a self, caller: &'a Caller, request: wire::GetUsage) -> Reply<'a, wire::Usage> {
         let call = call!("grpc.object.get_usage", request.repository).long();
         let handle = move |request: wire::GetUsage| async move {
-            let usage = self.catalog.usage(&request.repository, &request.reference, &request.prefix).await?;
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+            let usage = self
+                .catalog
+                .showing(sight.visible)
+                .usage(&request.repository, &request.reference, &request.prefix)
+                .await?;
             Ok(convert::usage(usage))
         };
         self.read(caller, call, request, handle)
@@ -141,9 +158,11 @@ impl Service {
     ) -> Reply<'a, Batches<wire::PrefixUsage>> {
         let call = call!("grpc.object.stream_usage", request.repository);
         let open = move |request: wire::StreamUsage| async move {
+            let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let delimiter = request.delimiter.unwrap_or_default();
             let usages = self
                 .catalog
+                .showing(sight.visible)
                 .usage_by_directory(&request.repository, &request.reference, &request.prefix, &delimiter)
                 .await?;
             Ok(prefixes(usages))
@@ -223,8 +242,25 @@ impl Service {
     ) -> Reply<'a, Vec<wire::LinkAnswer>> {
         let handle = move |LinkEach(links)| async move {
             check_count("calls", links.len(), limits::LINK_EACH_CALLS)?;
-            let named = |(link, id)| (link, self.request_context(caller, id));
-            let results = self.link_apart(links.into_iter().map(|link| link.map(named)).collect()).await;
+            let (principal, mut entries) = (&caller.principal, Vec::new());
+            let mut admit = |link: Result<(wire::LinkUpload, _), Error>| {
+                entries.push(None);
+                let (link, id) = link?;
+                let (by, needed) = (self.request_context(caller, id), link.permissions());
+                self.require(principal, LINK_UPLOAD, &needed)?;
+                let details = |record: &mut braid_audit::Record| record.request_id = by.request.to_string();
+                *entries.last_mut().expect("it was added") =
+                    self.audit_entry(principal, (LINK_UPLOAD, wire::Call::Write), &needed, details);
+                Ok((link, by))
+            };
+            let links = links.into_iter().map(&mut admit).collect();
+            if entries.iter().flatten().filter(|entry| entry.start()).count() > 0 {
+                self.audit.flush().await?;
+            }
+            let results = self.link_apart(links).await;
+            for (entry, result) in entries.into_iter().zip(&results) {
+                entry.into_iter().for_each(|entry| entry.end(result.as_ref().err()));
+            }
             results
                 .iter()
                 .filter_map(|result| result.as_ref().err())
@@ -267,7 +303,7 @@ impl Service {
     ) -> Reply<'a, Batches<wire::Download>> {
         let call = call!("grpc.object.stream_downloads", request.repository);
         self.stream(caller, call, request, move |request: wire::StreamDownloads| {
-            self.stream_of_downloads(request, caller.accepts_inline)
+            self.stream_of_downloads(request, caller)
         })
     }
 
@@ -304,7 +340,8 @@ impl Service {
     ) -> Reply<'a, wire::Object> {
         let call = call!("grpc.object.set_object_metadata", request.repository);
         let handle = move |request: wire::SetObjectMetadata, by: RequestContext| async move {
-            self.set_metadata(request, &by).await
+            let (repository, branch) = (request.repository.clone(), request.branch.clone());
+            Ok(caller.shown(&repository, &branch, self.set_metadata(request, &by).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -322,6 +359,23 @@ impl Service {
             self.delete(&request.repository, &request.branch, deletes, &by).await
         };
         self.write(caller, call, request, handle)
+    }
+
+    /// Removes from a request the paths that the caller may not delete, and returns them with their refusals. It is
+    /// for protocols in which each path of a batch fails alone.
+    pub fn take_refused_deletes(
+        &self,
+        caller: &Caller,
+        request: &mut wire::DeleteObjects,
+    ) -> Vec<(ObjectPath, Error)> {
+        let (repository, branch, mut refused) =
+            (request.repository.as_str(), request.branch.as_str(), Vec::new());
+        request.paths.retain(|path| {
+            let needed = Action::DeleteObject.on(Resource::Object(repository, branch, path.as_str()));
+            let allowed = self.require(&caller.principal, "object.delete_objects", &[needed]);
+            allowed.map_err(|error| refused.push((path.clone(), error))).is_ok()
+        });
+        refused
     }
 
     /// Deletes everything under a prefix. Returns whether there was anything.
@@ -366,7 +420,7 @@ impl Service {
     ) -> Reply<'a, Vec<wire::ApplyResult>> {
         let call = call!("grpc.object.apply", request.repository());
         let handle = move |request: wire::Apply, by: RequestContext| async move {
-            self.apply_all(request.into(), &by).await
+            self.apply_all(caller, request.into(), &by).await
         };
         self.write(caller, call, request, handle)
     }
@@ -378,15 +432,19 @@ impl Service {
         &self,
         asked: wire::ListObjects,
         options: ListOptions,
+        sight: Sight,
     ) -> Result<wire::Page<wire::EncodedListItem>, Error> {
         let list = list_request(asked.prefix, asked.delimiter, asked.after);
         let request = options.page_request(asked.page_size, asked.page_token);
-        let (catalog, repository, reference, list) =
-            (&self.catalog, &asked.repository, &asked.reference, &list);
+        let (catalog, readable) = (&self.catalog.showing(sight.visible), &sight.readable);
+        let (repository, reference, list) = (&asked.repository, &asked.reference, &list);
         let read = |request| async move {
             let (stored, next_token) =
                 catalog.list_stored_objects(repository, reference, list, &request).await?;
-            convert::page(Page { items: options.list_items(stored).encode()?, next_token }, Ok)
+            convert::page(
+                Page { items: options.list_items(stored, readable.clone()).encode()?, next_token },
+                Ok,
+            )
         };
         size_limited_page(options.message_size, request, read).await
     }

@@ -1,6 +1,7 @@
 //! Pull requests.
 
 use braid_catalog::{CreatePull, MergePull, PullFilter, PullRecord, PullState, RequestContext, UpdatePull};
+use braid_policy::{Action, Resource};
 use braid_types::{Code, Error};
 use braid_wire::{self as wire, PullRequestFilter, PullRequestStatus};
 
@@ -8,7 +9,7 @@ use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
-use crate::permissions::Permissions;
+use crate::permissions::{Permissions, authorize};
 use crate::stream::size_limited_page;
 
 impl Service {
@@ -18,7 +19,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::CreatePullRequest,
     ) -> Reply<'a, wire::PullRequest> {
-        let call = call!("grpc.pull.create_pull_request", request.repository);
+        let call = call!("grpc.pull.create_pull_request", request.repository)
+            .about(format!("'{}' into '{}'", request.source, request.destination));
         let handle = move |request: wire::CreatePullRequest, by: RequestContext| async move {
             let create = CreatePull {
                 title: request.title,
@@ -75,7 +77,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::UpdatePullRequest,
     ) -> Reply<'a, wire::PullRequest> {
-        let call = call!("grpc.pull.update_pull_request", request.repository);
+        let call = call!("grpc.pull.update_pull_request", request.repository)
+            .about(format!("pull request {}", request.id));
         let handle = move |request: wire::UpdatePullRequest, by: RequestContext| async move {
             let update = UpdatePull {
                 title: request.title,
@@ -93,9 +96,16 @@ impl Service {
         caller: &'a Caller,
         request: wire::MergePullRequestWithChoices,
     ) -> Reply<'a, wire::PullRequest> {
-        let call = call!("grpc.pull.merge_pull_request", request.repository()).long();
+        let call = call!("grpc.pull.merge_pull_request", request.repository())
+            .long()
+            .about(format!("pull request {}", request.merge.id));
         let handle = move |request: wire::MergePullRequestWithChoices, by: RequestContext| async move {
             let wire::MergePullRequestWithChoices { merge: request, choices } = request;
+            if !caller.principal.rights.is_full() {
+                let destination = self.catalog.pull(&request.repository, request.id).await?.destination;
+                let branch = Resource::Ref(request.repository.as_str(), destination.as_str());
+                authorize(&caller.principal, &[Action::MergeBranch.on(branch)])?;
+            }
             let merge = MergePull {
                 id: request.id,
                 strategy: convert::strategy(request.strategy),
@@ -108,7 +118,7 @@ impl Service {
                 ),
                 squash: request.squash,
             };
-            let made = self.catalog.merge_pull(&request.repository, &merge, &by).await?;
+            let made = self.guarded(caller).merge_pull(&request.repository, &merge, &by).await?;
             self.made(&request.repository, made).await?;
             Ok(shown(self.catalog.pull(&request.repository, request.id).await?))
         };

@@ -1,13 +1,16 @@
 //! Branches, tags and the resolution of ref expressions.
 
 use braid_catalog::{Names, RequestContext};
+use braid_policy::{Action, Coverage, Resource};
 use braid_types::Error;
 use braid_wire as wire;
+use futures::FutureExt;
 
 use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
+use crate::visible_page::visible_page;
 
 impl Service {
     /// Creates a branch.
@@ -16,7 +19,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::CreateBranch,
     ) -> Reply<'a, wire::Branch> {
-        let call = call!("grpc.ref.create_branch", request.repository);
+        let call =
+            call!("grpc.ref.create_branch", request.repository).about(format!("from '{}'", request.source));
         let handle = move |request: wire::CreateBranch, by: RequestContext| async move {
             let made = self
                 .catalog
@@ -47,7 +51,22 @@ impl Service {
             let page = convert::page_request(request.page_size, request.page_token);
             let names = convert::names(&request.prefix, request.after.as_deref());
             let names = Names { hidden: request.include_hidden, ..names };
-            let page = self.catalog.list_branches(&request.repository, names, &page).await?;
+            let repository = &request.repository;
+            let read =
+                |page| async move { self.catalog.list_branches(repository, names, &page).await }.boxed();
+            let rights = &caller.principal.rights;
+            let page = match rights.coverage(&Action::ListBranches.on(Resource::SomeRef(repository.as_str())))
+            {
+                Coverage::All => read(page).await?,
+                _ => {
+                    visible_page(page, &read, |item| item.name.as_str(), &|item| {
+                        rights.allows(
+                            &Action::ListBranches.on(Resource::Ref(repository.as_str(), item.name.as_str())),
+                        )
+                    })
+                    .await?
+                }
+            };
             convert::page(page, |info| Ok(convert::branch(info)))
         };
         self.read(caller, call, request, handle)
@@ -72,7 +91,7 @@ impl Service {
         let call = call!("grpc.ref.reset_branch", request.repository);
         let handle = move |request: wire::ResetBranch, by: RequestContext| async move {
             let scope = request.scope;
-            self.catalog.reset(&request.repository, &request.branch, &scope, &by).await?;
+            self.guarded(caller).reset(&request.repository, &request.branch, &scope, &by).await?;
             let branch = self.catalog.branch(&request.repository, &request.branch).await;
             branch.map(convert::branch).map_err(Error::that_may_have_happened)
         };
@@ -85,10 +104,12 @@ impl Service {
         caller: &'a Caller,
         request: wire::HardResetBranch,
     ) -> Reply<'a, wire::Branch> {
-        let call = call!("grpc.ref.hard_reset_branch", request.repository).long();
+        let call = call!("grpc.ref.hard_reset_branch", request.repository)
+            .long()
+            .about(format!("to '{}'", request.reference));
         let handle = move |request: wire::HardResetBranch, by: RequestContext| async move {
             let head = self
-                .catalog
+                .guarded(caller)
                 .hard_reset(&request.repository, &request.branch, &request.reference, &by)
                 .await?;
             Ok(wire::Branch { name: request.branch, commit_id: head })
@@ -98,7 +119,8 @@ impl Service {
 
     /// Creates a tag.
     pub fn create_tag<'a>(&'a self, caller: &'a Caller, request: wire::CreateTag) -> Reply<'a, wire::Tag> {
-        let call = call!("grpc.ref.create_tag", request.repository);
+        let call =
+            call!("grpc.ref.create_tag", request.repository).about(format!("at '{}'", request.reference));
         let handle = move |request: wire::CreateTag, by: RequestContext| async move {
             let made =
                 self.catalog.create_tag(&request.repository, &request.name, &request.reference, &by).await?;
@@ -126,7 +148,20 @@ impl Service {
         let handle = move |request: wire::ListTags| async move {
             let page = convert::page_request(request.page_size, request.page_token);
             let names = convert::names(&request.prefix, request.after.as_deref());
-            let page = self.catalog.list_tags(&request.repository, names, &page).await?;
+            let repository = &request.repository;
+            let read = |page| async move { self.catalog.list_tags(repository, names, &page).await }.boxed();
+            let rights = &caller.principal.rights;
+            let page = match rights.coverage(&Action::ListTags.on(Resource::SomeRef(repository.as_str()))) {
+                Coverage::All => read(page).await?,
+                _ => {
+                    visible_page(page, &read, |item| item.name.as_str(), &|item| {
+                        rights.allows(
+                            &Action::ListTags.on(Resource::Ref(repository.as_str(), item.name.as_str())),
+                        )
+                    })
+                    .await?
+                }
+            };
             convert::page(page, |info| Ok(convert::tag(info)))
         };
         self.read(caller, call, request, handle)

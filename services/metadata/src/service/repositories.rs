@@ -1,8 +1,10 @@
 //! Repositories.
 
 use braid_catalog::{CreateRepository, FsckRequest, RequestContext, RestoreEvent};
+use braid_policy::{Action, Coverage, Resource};
 use braid_types::{BranchName, Error, IdentityHasher, RepositoryName};
 use braid_wire as wire;
+use futures::FutureExt;
 use futures::TryStreamExt;
 
 use super::Service;
@@ -13,6 +15,7 @@ use crate::namespaces::{canonical, parse};
 use crate::refs_dump;
 use crate::stream::Batches;
 use crate::stream::items_of;
+use crate::visible_page::visible_page;
 
 /// The first branch of a repository if none is specified.
 const DEFAULT_BRANCH: &str = "main";
@@ -58,7 +61,17 @@ impl Service {
         let handle = move |request: wire::ListRepositories| async move {
             let page = convert::page_request(request.page_size, request.page_token);
             let names = convert::names(&request.prefix, request.after.as_deref());
-            let page = self.catalog.list_repositories(names, &page).await?;
+            let read = |page| async move { self.catalog.list_repositories(names, &page).await }.boxed();
+            let rights = &caller.principal.rights;
+            let page = match rights.coverage(&Action::ListRepositories.on(Resource::SomeRepository)) {
+                Coverage::All => read(page).await?,
+                _ => {
+                    visible_page(page, &read, |item| item.name.as_str(), &|item| {
+                        rights.allows(&Action::ListRepositories.on(Resource::Repository(item.name.as_str())))
+                    })
+                    .await?
+                }
+            };
             convert::page(page, |record| Ok(convert::repository(record)))
         };
         self.read(caller, call!("grpc.repository.list_repositories"), request, handle)

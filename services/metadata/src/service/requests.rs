@@ -1,7 +1,7 @@
 //! Requests that the gRPC contract has no type for.
 
 use braid_types::{BranchName, Error, RepositoryName, RequestId};
-use braid_wire::{CompletedPart, CopyObject, LinkUpload, ListObjects, UploadAddress, UploadTarget};
+use braid_wire::{CompletedPart, CopyObject, LinkUpload, ListObjects, Secret, UploadAddress, UploadTarget};
 use bytes::Bytes;
 
 /// Asks for the server's version and limits.
@@ -11,6 +11,43 @@ pub struct GetServerInfo;
 /// Asks for the caller's identity.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct WhoAmI;
+
+/// Asks for the caller's user.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct GetOwnUser;
+
+/// Asks for the grants of all groups and users.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ListGrants;
+
+/// Begins a session with an access key.
+#[derive(Debug, Clone)]
+pub struct LogIn {
+    /// The key's id.
+    pub id: String,
+    /// Its secret.
+    pub secret: Secret,
+}
+
+/// Begins the code flow.
+#[derive(Debug, Clone)]
+pub struct StartBrowserLogin {
+    /// The name of the issuer; empty for the only one.
+    pub issuer: String,
+    /// The path on this server that the browser ends at.
+    pub next: String,
+}
+
+/// Ends the code flow.
+#[derive(Debug, Clone)]
+pub struct FinishBrowserLogin {
+    /// What the browser was given to keep at the start.
+    pub kept: Secret,
+    /// The state that the issuer sent back.
+    pub state: String,
+    /// The code that it sent.
+    pub code: Secret,
+}
 
 /// Asks for the workers.
 #[derive(Debug, Clone, Copy, Default)]

@@ -11,7 +11,8 @@ use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
-use crate::downloads::READ_AHEAD;
+use crate::downloads::{Downloads, READ_AHEAD};
+use crate::permissions::Sight;
 use crate::stream::size_limited_page;
 
 impl Service {
@@ -25,16 +26,21 @@ impl Service {
 
 impl Service {
     async fn search_page(&self, asked: wire::Search, caller: &Caller) -> Result<wire::SearchResults, Error> {
+        let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
+        let downloads = asked
+            .presign
+            .then(|| self.downloads(false).checking(caller, &asked.repository, &asked.reference, sight));
+        let (catalog, downloads) = (&self.catalog.showing(sight.visible.clone()), downloads.as_ref());
         let (request, total) = (
             &SearchRequest { prefix: asked.prefix, query: asked.query.parse()?, order: asked.order },
             &AtomicU64::new(0),
         );
         let (repository, reference) = (&asked.repository, &asked.reference);
         let read = |page| async move {
-            let (page, count) = self.catalog.search(repository, reference, request, &page).await?;
+            let (page, count) = catalog.search(repository, reference, request, &page).await?;
             total.store(count, Ordering::Relaxed);
             let hits = stream::iter(page.items)
-                .map(|object| self.hit(object, asked.presign))
+                .map(|object| hit(object, sight, downloads))
                 .buffered(READ_AHEAD)
                 .try_collect()
                 .await?;
@@ -52,12 +58,20 @@ impl Service {
             next_page_token: page.next_page_token,
         })
     }
+}
 
-    async fn hit(&self, object: braid_catalog::Object, presign: bool) -> Result<wire::SearchHit, Error> {
-        if !presign {
-            return Ok(wire::SearchHit { object: convert::object(object), url: None, expires_at: None });
-        }
-        let wire::Download { object, url, expires_at } = self.downloads(false).download(object).await?;
-        Ok(wire::SearchHit { object, url: Some(url), expires_at: Some(expires_at) })
-    }
+async fn hit(
+    object: braid_catalog::Object,
+    sight: &Sight,
+    downloads: Option<&Downloads>,
+) -> Result<wire::SearchHit, Error> {
+    let Some(downloads) = downloads else {
+        return Ok(wire::SearchHit {
+            object: sight.shown(convert::object(object)),
+            url: None,
+            expires_at: None,
+        });
+    };
+    let wire::Download { object, url, expires_at } = downloads.download(object).await?;
+    Ok(wire::SearchHit { object, url: Some(url), expires_at: Some(expires_at) })
 }

@@ -27,7 +27,7 @@ impl Service {
 
     /// Returns the caller's user and access key.
     pub fn who_am_i<'a>(&'a self, caller: &'a Caller, request: WhoAmI) -> Reply<'a, wire::Identity> {
-        let Principal { user, key_id } = &caller.principal;
+        let Principal { user, key_id, .. } = &caller.principal;
         let handle =
             move |_| async move { Ok(wire::Identity { user: user.clone(), access_key_id: key_id.clone() }) };
         self.read(caller, call!("grpc.server.who_am_i"), request, handle)

@@ -1,10 +1,11 @@
 use braid_client::ListRepositories;
+use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::Code;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use super::support::*;
-use crate::{Settings, TlsIdentity};
+use crate::Settings;
 
 #[tokio::test]
 async fn the_caller_is_told_who_it_is_and_what_the_server_is() {
@@ -80,11 +81,10 @@ async fn the_older_version_of_reflection_is_open_too() {
 async fn connections_are_encrypted_when_there_is_a_certificate() {
     use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 
-    let certificate = include_bytes!("tls/certificate.pem");
-    let tls = TlsIdentity {
-        certificates: certificate.to_vec(),
-        private_key: include_bytes!("tls/key.pem").to_vec(),
-    };
+    let folder = tempfile::tempdir().unwrap();
+    let authority = braid_tls::testing::Authority::new(folder.path());
+    let tls = ServerTls::load(&authority.issue("node"), &Clients::Anonymous, Protocol::Grpc).unwrap();
+    let certificate = std::fs::read(authority.file("ca.pem")).unwrap();
     let node = Installation::new().start(Settings { tls: Some(tls), ..Settings::default() }).await;
     let trust =
         ClientTlsConfig::new().ca_certificate(Certificate::from_pem(certificate)).domain_name("localhost");
@@ -93,12 +93,4 @@ async fn connections_are_encrypted_when_there_is_a_certificate() {
     let check = || HealthCheckRequest { service: String::new() };
     HealthClient::new(endpoint.connect_lazy()).check(check()).await.unwrap();
     HealthClient::new(node.channel()).check(check()).await.unwrap_err();
-}
-
-#[tokio::test]
-async fn a_certificate_of_no_use_does_not_start() {
-    let tls = TlsIdentity { certificates: b"x".to_vec(), private_key: b"hidden".to_vec() };
-    assert!(!format!("{tls:?}").contains("104"), "the key is not shown");
-    let node = Installation::new().start(Settings { tls: Some(tls), ..Settings::default() }).await;
-    assert!(node.ended().await.is_err());
 }

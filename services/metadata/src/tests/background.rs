@@ -1,6 +1,5 @@
 //! The background tasks of a node that serves no gRPC, as a gateway does.
 
-use braid_auth::Principal;
 use braid_client::{Client, ClientConfig, MoveDirectory};
 use tokio_util::sync::CancellationToken;
 
@@ -24,7 +23,7 @@ async fn a_node_without_grpc_folds_the_layers_of_a_branch() {
     let metadata = metadata(&installation, Settings::default()).await;
     let (random, clock) = (installation.random.clone(), installation.clock.clone());
     let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock).unwrap();
-    let client = client.with_extension(Principal { user: "ada".to_owned(), key_id: "key".to_owned() });
+    let client = client.with_extension(ada());
     let stop = CancellationToken::new();
     let background = tokio::spawn(metadata.run_background_tasks(stop.clone().cancelled_owned()));
     let names = ["a/", "b/"];

@@ -1,6 +1,5 @@
 //! Lists and diffs without generations, and without a snapshot for their next page.
 
-use braid_auth::Principal;
 use braid_client::{
     Client, ClientConfig, DiffKind, DiffMode, DiffSummary, ListDiff, ListItem, ListItemView, ListObjects,
     StreamObjects,
@@ -97,9 +96,8 @@ async fn lists_in_place_have_the_items_of_encoded_ones() {
     let metadata = metadata(&installation, Settings::default()).await;
     let (random, clock) = (installation.random.clone(), installation.clock.clone());
     let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock).unwrap();
-    let client = client.with_extension(Principal { user: "ada".into(), key_id: "K".into() });
-    let (service, caller) =
-        (metadata.service(), Caller::new(Principal { user: "ada".into(), key_id: "K".into() }));
+    let client = client.with_extension(ada());
+    let (service, caller) = (metadata.service(), Caller::new(ada()));
     for (size, after) in [(2, Some("b/")), (3, None)] {
         let request = ListObjects { delimiter: Some("/".to_owned()), ..list(size, None) };
         let encoded = client.list_encoded_objects(request.clone()).await.unwrap().items;

@@ -2,13 +2,16 @@
 
 mod access;
 mod applying;
+mod audit;
 mod background;
 mod collection_model;
 mod collections;
 mod commit_sets;
 mod concurrency;
+mod contract;
 mod deleting;
 mod foreign_links;
+mod hidden_paths;
 mod history;
 mod imports;
 mod inline;
@@ -27,6 +30,7 @@ mod pulls;
 mod refs_dump;
 mod refusals;
 mod requests;
+mod rights;
 mod settings;
 mod storage;
 mod structure;

@@ -1,44 +1,27 @@
-//! Every method of the contract asks for a permission.
+//! Every method of the contract needs a caller, and exactly the permissions that the manual lists.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::path::Path;
 
-use braid_auth::Principal;
 use braid_types::Code;
-use braid_wire::{Call, error_from_status, proto};
-use prost::Message;
-use prost::encoding::{bytes, string, uint64};
+use prost::encoding::{string, uint64};
 use prost_types::field_descriptor_proto::Type;
-use prost_types::{DescriptorProto, FileDescriptorSet};
-use tower::ServiceExt;
 
+use super::contract::{Contract, Method, send, statement, with_policy};
 use super::support::*;
-use crate::{Action, Permission, Policy, Resource, Settings};
+use crate::Settings;
 
-/// Allows what `0` accepts.
-#[derive(Debug)]
-struct Only(fn(&Permission<'_>) -> bool);
-
-impl Policy for Only {
-    fn allows(&self, _: &Principal, permission: &Permission<'_>) -> bool {
-        self.0(permission)
-    }
-}
-
-/// Encodes a valid message in which all texts, enums and nested messages are set.
-fn sample(messages: &BTreeMap<String, &DescriptorProto>, name: &str) -> Vec<u8> {
-    let mut encoded = Vec::new();
-    let Some(message) = messages.get(name) else { return encoded };
-    for field in &message.field {
+/// Encodes a valid request in which all texts, enums and nested messages are set.
+fn sample(contract: &Contract, method: &Method) -> Vec<u8> {
+    contract.encode(&method.request, &mut |message, field, encoded| {
         let tag = field.number().unsigned_abs();
         match field.r#type() {
-            Type::Message => bytes::encode(tag, &sample(messages, field.type_name()), &mut encoded),
-            Type::Enum => uint64::encode(tag, &1, &mut encoded),
-            Type::String => string::encode(tag, &text(name, field.name()), &mut encoded),
+            Type::Enum => uint64::encode(tag, &1, encoded),
+            Type::String => string::encode(tag, &text(message, field.name()), encoded),
             _ => {}
         }
-    }
-    encoded
+        usize::from(field.r#type() == Type::Message)
+    })
 }
 
 fn text(message: &str, field: &str) -> String {
@@ -54,47 +37,55 @@ fn text(message: &str, field: &str) -> String {
 }
 
 #[tokio::test]
-async fn every_method_is_refused_without_permissions() {
-    let settings = Settings { policy: Arc::new(Only(|_| false)), ..Settings::default() };
-    let services = metadata(&Installation::new(), settings).await.in_process();
-    let contract = FileDescriptorSet::decode(&proto::public_descriptors()[..]).unwrap();
-    let ours = || contract.file.iter().filter(|file| file.package() == "braid.v1");
-    let messages = ours().flat_map(|file| &file.message_type);
-    let messages = messages.map(|message| (format!(".braid.v1.{}", message.name()), message)).collect();
-    let (mut refused, mut others) = (0, Vec::new());
-    for service in ours().flat_map(|file| &file.service) {
-        for method in &service.method {
-            let message = sample(&messages, method.input_type());
-            let frame = [&[0][..], &u32::try_from(message.len()).unwrap().to_be_bytes(), &message].concat();
-            let request = http::Request::post(format!("/braid.v1.{}/{}", service.name(), method.name()))
-                .extension(Principal { user: "ada".into(), key_id: "K".into() })
-                .body(tonic::body::Body::new(axum::body::Body::from(frame)));
-            let response = services.clone().oneshot(request.unwrap()).await.unwrap();
-            match tonic::Status::from_header_map(response.headers())
-                .map(|status| error_from_status(&status, Call::Read))
-            {
-                Some(error) if error.code() == Code::PermissionDenied => refused += 1,
-                other => others.push(format!("{}: {other:?}", method.name())),
-            }
+async fn only_the_methods_that_sign_in_take_nobody() {
+    let (node, contract, mut open) = (Node::start().await, Contract::new(), Vec::new());
+    for method in &contract.methods {
+        let (_, error) = send(&node.channel(), method, None, &sample(&contract, method)).await;
+        if error.is_none_or(|error| error.message() != "the call has no access key") {
+            open.push(method.name.as_str());
         }
     }
-    assert!(others.is_empty() && refused > 110, "{refused} were refused, but not {others:#?}");
+    assert_eq!(open, ["ExchangeToken", "StartDeviceLogin", "PollDeviceLogin"]);
 }
 
-#[tokio::test]
-async fn a_refusal_names_the_missing_permission_and_changes_nothing() {
-    let installation = Installation::new();
-    let secret = |permission: &Permission<'_>| {
-        *permission != Action::DeleteObject.on(Resource::Object("lake", "main", "b"))
-    };
-    let node = installation.start(Settings { policy: Arc::new(Only(secret)), ..Settings::default() }).await;
-    let client = node.client();
-    create_lake(&client).await;
-    for name in ["a", "b"] {
-        node.write(&client, &main_branch(), name, "data").await;
+#[tokio::test(start_paused = true)]
+async fn every_method_is_refused_without_each_of_its_permissions() {
+    let (contract, mut table) = (Contract::new(), BTreeMap::<String, Vec<String>>::new());
+    for method in &contract.methods {
+        let services = metadata(&Installation::new(), Settings::default()).await.in_process();
+        let missing = async |statements: &[_]| {
+            let (_, error) =
+                send(&services, method, Some(with_policy(statements)), &sample(&contract, method)).await;
+            error
+                .filter(|error| error.code() == Code::PermissionDenied)
+                .map(|error| error.subject().to_owned())
+        };
+        // Every user has these two, unless they are denied.
+        let mut needed = Vec::new();
+        for action in ["fs:ReadConfig", "braid:CreateToken"] {
+            needed
+                .extend(missing(&[statement("deny", &[action], "*")]).await.filter(|found| found == action));
+        }
+        let mut given = vec![statement("allow", &["fs:ReadConfig"], "*")];
+        while let Some(action) = missing(&given).await {
+            assert!(!needed.contains(&action), "{}: {action} was given", method.name);
+            given.push(statement("allow", &[&action], "*"));
+            needed.push(action);
+        }
+        for action in &needed {
+            let all_others = [statement("allow", &["*"], "*"), statement("deny", &[action], "*")];
+            assert_eq!(missing(&all_others).await.as_ref(), Some(action), "{}", method.name);
+        }
+        needed.sort();
+        let needed = if needed.is_empty() { "none".to_owned() } else { format!("`{}`", needed.join("`, `")) };
+        table.entry(needed).or_default().push(method.name.clone());
     }
-    let error = client.delete_objects(&lake(), &main_branch(), vec![path("a"), path("b")]).await.unwrap_err();
-    assert_eq!(error.message(), "user 'ada' lacks the permission fs:DeleteObject on 'lake/main/b'");
-    assert_eq!(error.reason(), Some(braid_types::Reason::MissingPermission));
-    assert!(client.delete_object(&lake(), &main_branch(), &path("a")).await.unwrap());
+    let rows: Vec<_> =
+        table.iter().map(|(needed, methods)| format!("| {needed} | {} |\n", methods.join(", "))).collect();
+    let page = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/permissions.md");
+    let rows = rows.concat();
+    assert!(
+        std::fs::read_to_string(page).unwrap().contains(&rows),
+        "permissions.md lacks these rows:\n{rows}"
+    );
 }

@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_auth::{Keys, MasterKey, NewKey};
+use braid_auth::{Keys, MasterKey, NewKey, Principal};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_client::{Client, ClientConfig, CommitBranch, CreateBranch, CreateRepository, Credentials, Link};
 use braid_client::{CommitInfo, DiffEntry, DiffItem, RetryPolicy, Upload, UploadTarget};
 use braid_kv::{Kv, Memory, MemorySettings};
 use braid_objects::{MemoryStore, ObjectStore, PutOptions, SingleStore, Stores};
+use braid_policy::Rights;
 use braid_types::{
     BranchName, Clock, Code, CommitId, Entry, Error, ManualClock, ObjectPath, PathPrefix, Random,
     RefExpression, RepositoryName, SeededRandom, Time,
@@ -213,6 +214,11 @@ impl Node {
     pub(crate) async fn ended(self) -> Result<(), ServeError> {
         self.serving.await.unwrap()
     }
+}
+
+/// A caller in this process with full access.
+pub(crate) fn ada() -> Principal {
+    Principal::in_process("ada", Rights::full())
 }
 
 pub(crate) async fn create_lake(client: &Client) {

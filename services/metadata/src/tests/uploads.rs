@@ -201,7 +201,7 @@ async fn a_repeated_link_never_overwrites_what_came_later() {
 async fn data_is_shared_only_with_the_version_that_the_caller_has_seen() {
     let (node, remote) = Node::with_lake().await;
     let service = metadata(&node.installation, crate::Settings::default()).await.service();
-    let caller = crate::Caller::new(braid_auth::Principal { user: "ada".to_owned(), key_id: "K".to_owned() });
+    let caller = crate::Caller::new(ada());
     node.write(&remote, &main_branch(), "a", "old").await;
     let stat = async |at: &str| {
         let request =

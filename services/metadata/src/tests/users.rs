@@ -1,4 +1,3 @@
-use braid_auth::Principal;
 use braid_client::{Client, ClientConfig, ListAccessKeys, ListUsers, Watch};
 use braid_types::{Code, WatchFrom};
 use futures::TryStreamExt;
@@ -39,8 +38,7 @@ async fn a_call_within_the_process_is_made_for_whom_it_says() {
     let (random, clock) = (installation.random.clone(), installation.clock.clone());
     let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock).unwrap();
     assert_eq!(code(client.who_am_i().await), Code::Unauthenticated, "nobody is nobody");
-    let ada = Principal { user: "ada".into(), key_id: "K".into() };
-    let acting = client.with_extension(ada);
+    let acting = client.with_extension(ada());
     assert_eq!(acting.who_am_i().await.unwrap().user, "ada");
     create_lake(&acting).await;
     assert_eq!(commit(&acting, &main_branch(), "m").await.unwrap_err().code(), Code::NothingToCommit);
@@ -52,8 +50,7 @@ async fn a_call_within_the_process_is_made_for_whom_it_says() {
 #[tokio::test]
 async fn nobody_can_say_so_over_a_connection() {
     let node = Node::start().await;
-    let eve = Principal { user: "ada".into(), key_id: node.key.id.clone() };
-    let client = node.connect(&node.config()).with_extension(eve);
+    let client = node.connect(&node.config()).with_extension(ada());
     assert_eq!(code(client.who_am_i().await), Code::Unauthenticated);
 }
 

@@ -23,6 +23,17 @@ use crate::view::scan_all;
 /// Time for which a process holds a webhook after it last stored its progress.
 const LEASE: Duration = Duration::from_secs(60);
 
+/// The user on whose behalf a webhook is delivered.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WebhookAuthor {
+    /// The name.
+    pub user: String,
+    /// Tells the user from others that had the name.
+    pub id: u64,
+    /// The end of the credentials that created the webhook.
+    pub expires: Option<Time>,
+}
+
 /// A webhook as it was read.
 #[derive(Clone)]
 pub struct WebhookHandle {
@@ -41,6 +52,7 @@ impl Context {
         repository: &RepositoryRecord,
         webhook: &Webhook,
         from: WatchFrom,
+        author: Option<WebhookAuthor>,
         by: &RequestContext,
     ) -> Result<()> {
         let Webhook { name, url, filter, attempts } = webhook.clone();
@@ -57,6 +69,10 @@ impl Context {
             ..WebhookRecord::default()
         };
         let request = by.with(IdentityHasher::new().string("create webhook").bytes(&record.to_row()));
+        if let Some(WebhookAuthor { user, id, expires }) = author {
+            (record.author, record.author_id, record.author_expires) =
+                (user, id, expires.map(|time| time.seconds));
+        }
         record.id = hex::encode(self.random().bytes::<16>());
         record.from = self
             .start_position(repository, from)
@@ -161,6 +177,16 @@ impl Context {
 }
 
 impl WebhookHandle {
+    /// Returns its author, unless it is older than rights.
+    pub fn author(&self) -> Option<WebhookAuthor> {
+        let (user, id) = (self.record.author.clone(), self.record.author_id);
+        (!user.is_empty()).then(|| WebhookAuthor {
+            user,
+            id,
+            expires: self.record.author_expires.map(Time::from_seconds),
+        })
+    }
+
     /// Returns an id that is unique even among later webhooks of the same name.
     pub fn id(&self) -> &str {
         &self.record.id

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use braid_policy::PathFilter;
 use braid_tree::{Cursor, RangeStore, TreeCursor, TreeId, Wanted};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, PathPrefix, RepositoryName, Result, limits,
@@ -23,6 +24,7 @@ use crate::path_set::{PathSet, ends_after};
 use crate::protection::DirectChange;
 use crate::record;
 use crate::record::ref_change::CommittedPaths;
+use crate::restriction::visible_only;
 
 /// A request to commit some paths of a branch, and to leave all others uncommitted.
 #[derive(Debug, Clone)]
@@ -67,7 +69,7 @@ impl HeadUpdate for CommitPaths {
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let ranges = plan.ranges(repository).await?;
         let seen = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?.tree;
-        self.refuse_unknown_paths(&ranges, [seen, branch.base]).await?;
+        self.refuse_unknown_paths(&ranges, [seen, branch.base], &step.visible(name)).await?;
         let paths = PathSet::new(self.names());
         let tree = plan.take_paths(repository, branch.base, seen, &paths, Addresses::Taken).await?;
         if !self.commit.allow_empty && !plan.differs(repository, branch.base, tree).await? {
@@ -104,11 +106,17 @@ impl CommitPaths {
     }
 
     /// Rejects a path that none of the trees has, which is probably misspelled.
-    async fn refuse_unknown_paths(&self, ranges: &Arc<dyn RangeStore>, trees: [TreeId; 2]) -> Result<()> {
-        let [mut seen, mut head] = trees.map(|tree| TreeCursor::new(Arc::clone(ranges), tree));
+    async fn refuse_unknown_paths(
+        &self,
+        ranges: &Arc<dyn RangeStore>,
+        trees: [TreeId; 2],
+        visible: &PathFilter,
+    ) -> Result<()> {
+        let [mut seen, mut head] =
+            trees.map(|tree| visible_only(Box::new(TreeCursor::new(Arc::clone(ranges), tree)), visible));
         for path in &self.paths {
             let named = PathSet::new([path.as_str()]);
-            if !has_any(&mut seen, &named).await? && !has_any(&mut head, &named).await? {
+            if !has_any(&mut *seen, &named).await? && !has_any(&mut *head, &named).await? {
                 let branch = &self.commit.branch;
                 let message =
                     format!("neither branch '{branch}' nor its head has an object or a directory '{path}'");
@@ -130,7 +138,7 @@ impl CommitPaths {
     }
 }
 
-async fn has_any(cursor: &mut TreeCursor, paths: &PathSet) -> Result<bool> {
+async fn has_any(cursor: &mut dyn Cursor, paths: &PathSet) -> Result<bool> {
     for interval in paths.intervals() {
         cursor.expect(Wanted { end: interval.until.clone(), first: 1, most: Some(1) });
         cursor.seek(interval.from.as_deref().unwrap_or_default()).await?;

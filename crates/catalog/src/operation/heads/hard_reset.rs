@@ -34,6 +34,7 @@ impl HeadUpdate for HardReset {
         let found = resolve(plan.context, &plan.draft, repository, &self.to).await?;
         let head = found.committed(&self.to)?.commit;
         let tree = plan.context.live_tree(&plan.draft, repository, &head).await?;
+        plan.check_changes(step, &self.branch, tree).await?;
         plan.jump(step, &self.branch, head, tree);
         Ok(head)
     }

@@ -6,6 +6,7 @@ use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpressi
 
 use super::conflicts::conflict_error;
 use super::head_update::HeadUpdate;
+use super::limits::hidden_conflict;
 use super::plan::{Plan, ReaderView, StepContext};
 use super::tables::TableDecisions;
 use super::take_paths::Addresses;
@@ -146,7 +147,11 @@ impl Plan<'_> {
         let format = self.context.tree_format(step.repository)?;
         let tables = TableDecisions::new((&ranges, self.context.pool()), sides, strategy, choices);
         let tables = Box::pin(tables).await?;
-        tables.check(branch)?;
+        let visible = step.visible(branch);
+        tables.check(branch).map_err(|error| match error.subject() {
+            table if table == "/" || visible.shows_directory(table) => error,
+            _ => hidden_conflict(branch),
+        })?;
         let merge = braid_tree::Merge {
             base: sides.base,
             dest: sides.destination,
@@ -171,8 +176,9 @@ impl Plan<'_> {
                 let paths: Vec<String> = conflicts
                     .iter()
                     .map(|conflict| String::from_utf8_lossy(&conflict.key).into_owned())
+                    .filter(|path| visible.contains(path))
                     .collect();
-                Err(conflict_error(branch, &paths))
+                Err(if paths.is_empty() { hidden_conflict(branch) } else { conflict_error(branch, &paths) })
             }
         }
     }

@@ -29,6 +29,7 @@ use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::request_context::RequestContext;
+use crate::restriction::ChangeGuard;
 use crate::snapshot_overlay::SnapshotOverlay;
 
 /// Minimum distance, in short walks, at which a merge base is looked up in packs.
@@ -116,6 +117,7 @@ pub(crate) struct PlannedMove {
 pub(crate) struct StepContext<'a> {
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
+    pub(crate) guard: Option<&'a dyn ChangeGuard>,
 }
 
 /// The effect of a step on readers of a branch.
@@ -275,6 +277,9 @@ impl<'a> Plan<'a> {
         commit: Commit,
         view: ReaderView,
     ) -> Result<CommitId> {
+        if view == ReaderView::Changed {
+            self.check_changes(step, name, commit.metarange).await?;
+        }
         let id = commit.id();
         let key = record::commit::key(&step.repository.id, &id);
         let row = record::commit::encode_made_at(&commit, Some(self.context.now().seconds));

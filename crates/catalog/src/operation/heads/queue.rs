@@ -37,6 +37,7 @@ use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::hooks::{Hook, Hooks};
 use crate::request_context::RequestContext;
+use crate::restriction::ChangeGuard;
 
 /// The queues of all branches in this process. Cheap to clone.
 #[derive(Clone)]
@@ -44,13 +45,15 @@ pub(crate) struct BranchQueues {
     context: Context,
     queues: Cache<BranchAddress, Arc<BranchQueue>>,
     hooks: Hooks,
+    /// Goes with the requests that enter through this clone.
+    pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
 }
 
 impl BranchQueues {
     pub(crate) fn new(context: Context, hooks: Vec<Arc<dyn Hook>>) -> Self {
         let idle = Duration::from_secs(600);
         let queues = Cache::builder().max_capacity(10_000).time_to_idle(idle).build();
-        Self { context, queues, hooks: Hooks::new(hooks) }
+        Self { context, queues, hooks: Hooks::new(hooks), guard: None }
     }
 
     fn of(&self, branch: &BranchAddress) -> Arc<BranchQueue> {
@@ -71,7 +74,8 @@ impl BranchQueues {
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
         let _under_way = InFlight::begin();
-        let (request, answer) = HeadRequest::of_one(repository, update, by);
+        let (mut request, answer) = HeadRequest::of_one(repository, update, by);
+        request.guard.clone_from(&self.guard);
         self.of(&at).enter(self, &at, request)?;
         let made = answer.await.unwrap_or_else(|_| {
             let message =
@@ -95,7 +99,8 @@ impl BranchQueues {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
         let _under_way = InFlight::begin();
         let _slots = self.reserve(&branches).await?;
-        let (set, answer) = HeadRequest::of_set(steps, by, identity);
+        let (mut set, answer) = HeadRequest::of_set(steps, by, identity);
+        set.guard.clone_from(&self.guard);
         self.run_batch(None, vec![set]).await;
         answer.await.expect("a batch that has run has answered its requests")
     }

@@ -18,6 +18,7 @@ use crate::record::RepositoryRecord;
 const TREE_OF_DIFF: u64 = 16;
 
 /// The trees of a diff.
+#[derive(Clone)]
 pub(crate) struct DiffTrees {
     pub(crate) ranges: Arc<dyn RangeStore>,
     pool: Pool,

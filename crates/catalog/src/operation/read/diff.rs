@@ -7,14 +7,14 @@ use braid_tree::{DirectoryQuery, TreeId};
 use braid_types::{BranchName, DiffMode, RefExpression, RepositoryName, Result, View as RefView};
 use bytes::Bytes;
 
+use super::differences::Compared;
 use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Differences, Source};
-use super::staged_diff::StagedDiff;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
 use crate::page::{Page, PageRequest, PageStart};
 use crate::record::RepositoryRecord;
 use crate::resolve::{Resolved, resolve};
-use crate::view::{Stack, View};
+use crate::view::Stack;
 
 /// A request to compare two refs.
 #[derive(Debug, Clone)]
@@ -128,14 +128,15 @@ impl Context {
     ) -> Result<Differences> {
         let DiffSides { base, left, right } = sides;
         let trees = self.diff_trees(&repository, [base, left, right.base]).await?;
-        let source = if right.is_plain_tree() {
-            Source::Trees(Box::new(trees.diff(query)))
-        } else {
-            let view = View { stack: right, ranges: Arc::clone(&trees.ranges) };
-            let staged = |from: &[u8]| view.changes(&snapshot, from);
-            Source::Staged(Box::new(StagedDiff::new(trees, query, staged)))
-        };
-        Ok(Differences { source, namespace: repository.storage_namespace, _snapshot: snapshot })
+        let compared = Compared { trees, right, snapshot };
+        let (source, visible) = (compared.source(query), self.visible.clone());
+        Ok(Differences {
+            source,
+            compared,
+            scan: visible.scan(),
+            visible,
+            namespace: repository.storage_namespace,
+        })
     }
 
     /// Resolves the right side: only a tree, unless uncommitted changes are requested.

@@ -3,11 +3,16 @@
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
+use braid_policy::{Coverage, PathFilter, PathScan};
+use braid_tree::DirectoryQuery;
 use braid_tree::{Difference, DifferenceKind, DirectoryDiff, Record};
 use braid_types::{Code, Error, ObjectPath, PathPrefix, PrefixChanges, Result};
+use bytes::Bytes;
 
 use super::staged_diff::StagedDiff;
+use crate::operation::parts::diff::DiffTrees;
 use crate::view::Object;
+use crate::view::{Stack, View};
 
 /// Filter and grouping of a diff.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -74,8 +79,36 @@ pub(super) trait DiffItem: Sized {
 pub struct Differences {
     pub(crate) source: Source,
     pub(crate) namespace: Arc<str>,
-    /// Keeps the snapshot alive.
-    pub(crate) _snapshot: Arc<dyn Snapshot>,
+    pub(crate) compared: Compared,
+    pub(crate) visible: PathFilter,
+    pub(crate) scan: PathScan,
+}
+
+/// What a diff compares.
+pub(crate) struct Compared {
+    pub(crate) trees: DiffTrees,
+    pub(crate) right: Stack,
+    pub(crate) snapshot: Arc<dyn Snapshot>,
+}
+
+impl Compared {
+    pub(crate) fn source(&self, query: &DirectoryQuery) -> Source {
+        if self.right.is_plain_tree() {
+            return Source::Trees(Box::new(self.trees.diff(query)));
+        }
+        let view = View { stack: self.right.clone(), ranges: Arc::clone(&self.trees.ranges) };
+        let staged = |from: &[u8]| view.changes(&self.snapshot, from);
+        Source::Staged(Box::new(StagedDiff::new(self.trees.clone(), query, staged)))
+    }
+}
+
+impl Source {
+    async fn next(&mut self) -> Result<Option<braid_tree::Changed>> {
+        Ok(match self {
+            Self::Trees(diff) => diff.next().await?,
+            Self::Staged(diff) => diff.next().await?,
+        })
+    }
 }
 
 pub(crate) enum Source {
@@ -90,11 +123,38 @@ impl Differences {
     }
 
     pub(super) async fn next_as<T: DiffItem>(&mut self) -> Result<Option<T>> {
-        let next = match &mut self.source {
-            Source::Trees(diff) => diff.next().await?,
-            Source::Staged(diff) => diff.next().await?,
-        };
-        next.map(|changed| T::of(changed, &self.namespace)).transpose()
+        while let Some(changed) = self.source.next().await? {
+            let visible = match &changed {
+                braid_tree::Changed::Path(difference) => {
+                    self.scan.test(&difference.key).is_member.then_some(changed)
+                }
+                braid_tree::Changed::CommonPrefix(changes) => {
+                    match self.visible.coverage(common_prefix(&changes.prefix)?.as_str()) {
+                        Coverage::All => Some(changed),
+                        Coverage::Some => Box::pin(self.recount(changes.prefix.clone())).await?,
+                        Coverage::None => None,
+                    }
+                }
+            };
+            if let Some(changed) = visible {
+                return T::of(changed, &self.namespace).map(Some);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Counts the visible differences under a common prefix; `None` if there are none.
+    async fn recount(&mut self, prefix: Bytes) -> Result<Option<braid_tree::Changed>> {
+        let mut paths =
+            self.compared.source(&DirectoryQuery { prefix: prefix.clone(), ..DirectoryQuery::default() });
+        let mut counts = braid_tree::PrefixChanges::of(prefix, DifferenceKind::Added, 0);
+        let empty = counts.clone();
+        while let Some(braid_tree::Changed::Path(difference)) = paths.next().await? {
+            if self.scan.test(&difference.key).is_member {
+                counts.count_path(difference.kind, difference.conflict);
+            }
+        }
+        Ok((counts != empty).then_some(braid_tree::Changed::CommonPrefix(counts)))
     }
 }
 

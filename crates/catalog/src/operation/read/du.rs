@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
+use braid_policy::PathFilter;
 use braid_tree::Usage;
 use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -35,6 +36,7 @@ pub struct DirectoryUsages {
     listing: Option<ObjectCursor>,
     view: View,
     snapshot: Arc<dyn Snapshot>,
+    visible: PathFilter,
     sum: Usage,
 }
 
@@ -49,7 +51,7 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let view = self.view(&snapshot, &repository, reference).await?;
-        view.usage(&snapshot, prefix.as_bytes()).await
+        view.visible_usage(&snapshot, prefix, &self.visible).await
     }
 
     /// Returns the usage of each common prefix below `prefix`, up to and including the `delimiter`, followed
@@ -68,7 +70,14 @@ impl Context {
         let repository = load_repository(&snapshot, repository).await?;
         let view = self.view(&snapshot, &repository, reference).await?;
         let prefix = prefix.clone();
-        Ok(DirectoryUsages { prefix, listing: Some(listing), view, snapshot, sum: Usage::default() })
+        Ok(DirectoryUsages {
+            prefix,
+            listing: Some(listing),
+            view,
+            snapshot,
+            visible: self.visible.clone(),
+            sum: Usage::default(),
+        })
     }
 }
 
@@ -99,8 +108,10 @@ impl DirectoryUsages {
                 Listing::CommonPrefix(prefix) => prefixes.push(PathPrefix::new(prefix)?),
             }
         }
-        let sums: Vec<_> =
-            prefixes.into_iter().map(|prefix| of_prefix(&self.view, &self.snapshot, prefix)).collect();
+        let sums: Vec<_> = prefixes
+            .into_iter()
+            .map(|prefix| of_prefix(&self.view, &self.snapshot, prefix, &self.visible))
+            .collect();
         let directories: Vec<PrefixUsage> = stream::iter(sums).buffered(SUMMED_AT_ONCE).try_collect().await?;
         for directory in &directories {
             self.sum = self.sum.plus(directory.usage);
@@ -109,7 +120,12 @@ impl DirectoryUsages {
     }
 }
 
-async fn of_prefix(view: &View, snapshot: &Arc<dyn Snapshot>, prefix: PathPrefix) -> Result<PrefixUsage> {
-    let usage = view.usage(snapshot, prefix.as_bytes()).await?;
+async fn of_prefix(
+    view: &View,
+    snapshot: &Arc<dyn Snapshot>,
+    prefix: PathPrefix,
+    visible: &PathFilter,
+) -> Result<PrefixUsage> {
+    let usage = view.visible_usage(snapshot, &prefix, visible).await?;
     Ok(PrefixUsage { prefix, usage })
 }

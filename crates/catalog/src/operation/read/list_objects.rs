@@ -10,6 +10,7 @@ use bytes::Bytes;
 use crate::context::Context;
 use crate::load::load_repository;
 use crate::page::{Page, PageRequest, PageStart};
+use crate::restriction::visible_only;
 use crate::view::Object;
 
 /// A request to list objects.
@@ -184,7 +185,7 @@ impl Context {
             after: given(&list.after),
             limit: 0,
         };
-        let cursor = view.cursor(&snapshot);
+        let cursor = visible_only(view.cursor(&snapshot), &self.visible);
         let namespace = repository.storage_namespace;
         Ok(ObjectCursor { cursor, query, namespace, done: false, _snapshot: snapshot })
     }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
+use braid_policy::PathScan;
 use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results, Scope};
 use braid_tree::{RangeDescriptor, Record, open_tree, visit_entries};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, SearchOrder};
@@ -73,6 +74,7 @@ impl Context {
             view: &view,
             snapshot: &start.snapshot,
             results: Results::new(*order, after, page.limit() + 1),
+            visible: self.visible.scan(),
             is_counted: resumed.is_some(),
         };
         search.run(self, &repository, from).await?;
@@ -103,7 +105,15 @@ impl Context {
             .try_get_with(range.id, Box::pin(self.load_index(repository, &range)))
             .await
             .map_err(Arc::unwrap_or_clone)?;
-        self.pool().run(move || index.search(&query, scope)).await
+        let visible = self.visible.clone();
+        let search = move || {
+            let (mut matches, mut scan) = (index.search(&query, scope)?, visible.scan());
+            if !visible.is_all() {
+                matches.retain(|path| scan.test(path).is_member)?;
+            }
+            Ok(matches)
+        };
+        self.pool().run(search).await
     }
 
     /// Reads the index of a range. One that is missing or damaged is built, and stored for all nodes.
@@ -135,6 +145,7 @@ struct Search<'a> {
     view: &'a View,
     snapshot: &'a Arc<dyn Snapshot>,
     results: Results,
+    visible: PathScan,
     /// Whether it can stop at a full page.
     is_counted: bool,
 }
@@ -193,7 +204,7 @@ impl Search<'_> {
             }
             if let Some(record) = value.map(|value| Record { key, value }) {
                 let entry = record.entry_view()?;
-                if self.query.matches(&record.key, &entry) {
+                if self.query.matches(&record.key, &entry) && self.visible.test(&record.key).is_member {
                     self.results.add_entry(&record.key, &entry);
                 }
             }

@@ -73,9 +73,9 @@ impl Context {
             let Some((last, _)) = rows.last() else { break };
             range = range.after(last);
             for (key, value) in &rows {
-                let record = UploadRecord::decode(value)?;
-                if record.completed.is_none() {
-                    found.push((UploadPlace::parse_key(key)?, record));
+                let (place, record) = (UploadPlace::parse_key(key)?, UploadRecord::decode(value)?);
+                if record.completed.is_none() && self.visible.contains(place.path.as_str()) {
+                    found.push((place, record));
                 }
             }
         }

@@ -10,6 +10,7 @@ use crate::branch_state::drop_tokens;
 use crate::branch_state::lock_branch;
 use crate::context::Context;
 use crate::load::load_writable;
+use crate::operation::read::differences::{Changed, DiffQuery};
 use crate::protection::DirectChange;
 use crate::record::path_change::PathState;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -17,6 +18,7 @@ use crate::record::request::Answer;
 use crate::record::{self, BranchRecord};
 use crate::request::Request;
 use crate::request_context::RequestContext;
+use crate::restriction::ChangeCheck;
 use crate::view::View;
 
 impl Context {
@@ -62,6 +64,7 @@ impl Context {
         let current = lock_branch(self, &mut *txn, &repository, branch).await?;
         let held = current.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
         held.seal(&mut *txn);
+        Box::pin(self.check_discarded(&repository.name, branch)).await?;
         let key = record::branch::key(&repository.id, branch);
         drop_tokens(&mut *txn, &key, current.tokens(), self.now());
         let record = BranchRecord { sealed: Vec::new(), open: self.fresh_layer(), ..current };
@@ -71,6 +74,18 @@ impl Context {
         request.log(self, &mut *txn, &repository.id, what);
         request.record(self, &mut *txn, Answer::Done);
         finish(txn, branch.as_str()).await
+    }
+
+    /// Refuses to discard changes of paths that the caller may not change. Call it under the branch's fence.
+    async fn check_discarded(&self, repository: &RepositoryName, branch: &BranchName) -> Result<()> {
+        let Some(mut changes) = ChangeCheck::new(self.guard.as_deref(), repository, branch) else {
+            return Ok(());
+        };
+        let mut differences = self.diff_branch(repository, branch, &DiffQuery::default()).await?;
+        while let Some(Changed::Path(side)) = differences.next().await? {
+            changes.check(side.path.as_bytes(), side.left.is_none())?;
+        }
+        Ok(())
     }
 
     /// Resets `path` to its value in the branch's head. A path that only the open layer mentions is removed

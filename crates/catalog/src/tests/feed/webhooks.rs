@@ -15,8 +15,9 @@ async fn one_process_delivers_and_the_next_goes_on_from_its_progress() {
         filter: EventFilter::default(),
         attempts: None,
     };
-    let create =
-        async || lake.catalog.create_webhook(&repository, &webhook, WatchFrom::Snapshot, &lake.by()).await;
+    let create = async || {
+        lake.catalog.create_webhook(&repository, &webhook, WatchFrom::Snapshot, None, &lake.by()).await
+    };
     let open = async || lake.catalog.webhook(&repo(), &webhook.name).await.unwrap();
     create().await.unwrap();
     assert_eq!(create().await.unwrap_err().code(), Code::PreconditionFailed);

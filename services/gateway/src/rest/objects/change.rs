@@ -101,7 +101,18 @@ pub(crate) async fn delete_many(
             .call(Service::get_branch, GetBranch { repository: repository.clone(), branch: branch.clone() })
             .await?;
     } else {
-        service.call(Service::delete_objects, DeleteObjects { repository, branch, paths }).await?;
+        let mut request = DeleteObjects { repository, branch, paths };
+        for (path, error) in service.service.take_refused_deletes(&service.caller, &mut request) {
+            let error = ApiError::from(error);
+            errors.push(ObjectError {
+                status_code: error.status().as_u16(),
+                message: error.message().to_owned(),
+                path: path.into(),
+            });
+        }
+        if !request.paths.is_empty() {
+            service.call(Service::delete_objects, request).await?;
+        }
     }
     Ok(Json(ObjectErrorList { errors }))
 }

@@ -74,7 +74,7 @@ fn meaning(status: &str) -> &'static str {
         "302" => "It is elsewhere",
         "304" => "It has not changed",
         "400" => "The request is malformed",
-        "401" => "No valid credentials",
+        "401" => "No valid credentials, or a missing permission",
         "403" => "It may not be changed",
         "404" => "There is no such thing",
         "409" => "It is in the way of another",

@@ -10,6 +10,7 @@ use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Ref, Schema};
 use utoipa::{PartialSchema, ToSchema};
 
 use crate::rest::query::MAX_AMOUNT;
+use crate::rest::query::PageQuery;
 
 /// A page of a list. The next one begins after the last of its items.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -70,6 +71,13 @@ impl<T: ToSchema> ToSchema for Listed<T> {
 }
 
 impl<T> Listed<T> {
+    /// Returns a page of all items, which are ordered by `name`.
+    pub(crate) fn of_all(mut all: Vec<T>, page: &PageQuery, name: fn(&T) -> &str) -> Self {
+        all.retain(|item| name(item).starts_with(&page.prefix) && Some(name(item)) > page.after.as_deref());
+        let rest = all.split_off(all.len().min(page.amount as usize));
+        Self::new(all, !rest.is_empty(), |item| name(item).to_owned())
+    }
+
     /// Creates a page of items ordered by `name`; `has_more` is set if more follow.
     pub(crate) fn new(results: Vec<T>, has_more: bool, name: impl Fn(&T) -> String) -> Self {
         Self { pagination: Pagination::new(results.len(), has_more, results.last().map(name)), results }

@@ -1,5 +1,7 @@
 //! Queued requests: one update, or a set of updates that is published atomically.
 
+use std::sync::Arc;
+
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
 use tokio::sync::oneshot;
@@ -14,6 +16,7 @@ use crate::operation::heads::plan::{Plan, StepContext};
 use crate::record::request::Answer;
 use crate::request::Request;
 use crate::request_context::RequestContext;
+use crate::restriction::ChangeGuard;
 
 /// The result of a request: the commit that each step created or named.
 type RequestResult = Result<Vec<CommitId>>;
@@ -26,6 +29,7 @@ pub(super) struct HeadRequest {
     /// of a single update.
     pub(super) is_set: bool,
     by: RequestContext,
+    pub(super) guard: Option<Arc<dyn ChangeGuard>>,
     fingerprint: [u8; 32],
     answer: oneshot::Sender<RequestResult>,
     hooks_asked: bool,
@@ -70,7 +74,7 @@ impl HeadRequest {
         let (answer, answered) = oneshot::channel();
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
-        (Self { steps, is_set, by, fingerprint, answer, hooks_asked: false, span }, answered)
+        (Self { steps, is_set, by, guard: None, fingerprint, answer, hooks_asked: false, span }, answered)
     }
 
     pub(super) fn request(&self) -> Request<'_> {
@@ -108,11 +112,11 @@ impl HeadRequest {
 
     /// Adds its steps to a plan and returns their commits; `None` if the caller is gone.
     pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<RequestResult> {
-        let (steps, by) = (&self.steps, &self.by);
+        let (steps, by, guard) = (&self.steps, &self.by, self.guard.as_deref());
         let planned = async {
             let mut made = Vec::with_capacity(steps.len());
             for step in steps {
-                made.push(step.plan(plan, by).await.map_err(|error| step.failed(error))?);
+                made.push(step.plan(plan, by, guard).await.map_err(|error| step.failed(error))?);
             }
             Ok(made)
         };
@@ -168,13 +172,21 @@ impl Step {
     /// Adds the member's name to an error, if the step belongs to a set.
     pub(crate) fn failed(&self, error: Error) -> Error {
         let Some(name) = &self.name else { return error };
-        let failed = Error::new(error.code(), error.subject(), format!("{name}: {error}"));
+        let mut failed = Error::new(error.code(), error.subject(), format!("{name}: {error}"));
+        if let Some(reason) = error.reason() {
+            failed = failed.with_reason(reason);
+        }
         if error.may_have_happened() { failed.that_may_have_happened() } else { failed }
     }
 
-    async fn plan(&self, plan: &mut Plan<'_>, by: &RequestContext) -> Result<CommitId> {
+    async fn plan(
+        &self,
+        plan: &mut Plan<'_>,
+        by: &RequestContext,
+        guard: Option<&dyn ChangeGuard>,
+    ) -> Result<CommitId> {
         let repository = plan.repository(&self.repository).await?;
-        self.update.plan(plan, StepContext { repository: &repository, by }).await
+        self.update.plan(plan, StepContext { repository: &repository, by, guard }).await
     }
 
     /// Returns the event for hooks.

@@ -4,18 +4,21 @@
 //! The first process to open a store writes the record; all others check it. Its key is `v`; its value is
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
-use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot};
+use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
 use bytes::{BufMut, Bytes, BytesMut};
 
 const KEY: &[u8] = b"v";
 const RECORD_FORMAT: u8 = 1;
 
-/// The overall data format that this version writes, and the newest that it reads.
-pub(crate) const DATA_FORMAT: u32 = 1;
+/// The data format of a store in which every access key may do everything.
+const UNRESTRICTED_FORMAT: u32 = 1;
+
+/// The data format of a store with restrictions, and the newest that this version reads.
+const DATA_FORMAT: u32 = 3;
 
 /// The installation record of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Installation {
+struct Installation {
     /// The overall data format.
     data_format: u32,
     /// Human-readable identity of the store that the records were written to.
@@ -24,7 +27,7 @@ pub(crate) struct Installation {
 
 /// An error in opening or checking a store.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum InstallationError {
+pub enum InstallationError {
     /// A newer version wrote it.
     #[error(
         "the records in {home} have format {found}; this version of Braid knows up to format {DATA_FORMAT}"
@@ -64,20 +67,20 @@ pub(crate) enum InstallationError {
 
 impl InstallationError {
     /// Returns whether a retry may succeed.
-    pub(crate) fn may_pass(&self) -> bool {
+    pub fn may_pass(&self) -> bool {
         matches!(self, Self::Kv(error) if error.is_retryable())
     }
 }
 
 /// Checks the record against this version and the store that holds it. Writes the record if it is absent.
-pub(crate) async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
+pub async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
     loop {
         match check(&*kv.snapshot().await?, home).await {
             Err(InstallationError::Absent { .. }) => {}
             checked => return checked,
         }
         let mut txn = kv.begin(Mode::Optimistic).await?;
-        let record = Installation { data_format: DATA_FORMAT, home: home.to_owned() };
+        let record = Installation { data_format: UNRESTRICTED_FORMAT, home: home.to_owned() };
         txn.insert(Bytes::from_static(KEY), record.encode());
         match txn.commit().await {
             // Read the record again, regardless of which process wrote it. That also resolves an unknown
@@ -89,11 +92,20 @@ pub(crate) async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationErr
 }
 
 /// Checks the record, which must exist.
-pub(crate) async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), InstallationError> {
+pub async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), InstallationError> {
     match snapshot.get(KEY).await? {
         None => Err(InstallationError::Absent { home: home.to_owned() }),
         Some(value) => Installation::decode(&value, home)?.compare(home),
     }
+}
+
+/// Raises the data format with the first restriction. Older versions would ignore that, and so must not serve.
+pub(crate) async fn shut_out_older_versions(txn: &mut dyn Transaction) -> Result<(), KvError> {
+    let record = txn.get(KEY).await?.and_then(|value| Installation::decode(&value, "").ok());
+    if let Some(record) = record.filter(|record| record.data_format < DATA_FORMAT) {
+        txn.put(Bytes::from_static(KEY), Installation { data_format: DATA_FORMAT, ..record }.encode());
+    }
+    Ok(())
 }
 
 impl Installation {
@@ -173,12 +185,12 @@ mod tests {
 
     #[tokio::test]
     async fn newer_records_are_refused_by_both_versions() {
-        for (value, found) in [(&b"\x01\0\0\0\x02cluster 7"[..], 2), (&b"\x09whatever"[..], 9)] {
+        for (value, found) in [(&b"\x01\0\0\0\x04cluster 7"[..], 4), (&b"\x09whatever"[..], 9)] {
             let kv = store();
             write(&kv, value).await;
             let error = claim(&kv, HOME).await.unwrap_err();
             assert_eq!(error, InstallationError::Newer { home: HOME.into(), found });
-            let said = format!("have format {found}; this version of Braid knows up to format 1");
+            let said = format!("have format {found}; this version of Braid knows up to format 3");
             assert!(error.to_string().contains(&said), "{error}");
         }
         for value in [&b""[..], &b"\x01\0\0\0"[..], &b"\x01\0\0\0\x01\xff"[..]] {

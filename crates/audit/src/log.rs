@@ -1,0 +1,144 @@
+//! Writing and expiring records.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
+use braid_types::{Clock, Code, Error, Random, Time};
+use bytes::Bytes;
+use parking_lot::Mutex;
+use prost::Message;
+
+use crate::record::{self, BATCH_MICROS, Record};
+
+/// Size at which a batch takes no more records, and number of targets in one record.
+const BATCH_BYTES: usize = 512 << 10;
+const RECORD_TARGETS: usize = 200;
+
+/// Number of batches written, or deleted, in one transaction.
+const WRITTEN_AT_ONCE: usize = 8;
+const DELETED_AT_ONCE: usize = 1000;
+
+/// Maximum number of records of unknown callers between two writes.
+const ANONYMOUS_RECORDS: usize = 100;
+
+/// Decides what is dropped first when records cannot be written as fast as they come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Priority {
+    /// A caller that was not authenticated.
+    Anonymous,
+    /// A read or a refusal.
+    Low,
+    /// A change.
+    High,
+}
+
+/// The audit log of an installation, and the records of this process that are not written yet.
+pub struct AuditLog {
+    pub(crate) kv: Arc<dyn Kv>,
+    clock: Arc<dyn Clock>,
+    random: Arc<dyn Random>,
+    pending: Mutex<Pending>,
+    /// Batches that have their keys, so that writing one again adds nothing. Held while writing.
+    unwritten: tokio::sync::Mutex<VecDeque<(Bytes, Bytes)>>,
+}
+
+#[derive(Default)]
+struct Pending {
+    records: Vec<Record>,
+    bytes: usize,
+    anonymous: usize,
+}
+
+impl AuditLog {
+    /// Opens the log in `kv`.
+    pub fn new(kv: Arc<dyn Kv>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
+        Self { kv, clock, random, pending: Mutex::default(), unwritten: tokio::sync::Mutex::default() }
+    }
+
+    /// Adds a record with the present time. It is written by the next [`flush`](Self::flush).
+    pub fn add(&self, mut record: Record, priority: Priority) {
+        record.micros = record::micros(self.clock.now());
+        let (bytes, mut pending) = (record.encoded_len(), self.pending.lock());
+        let has_room = match priority {
+            Priority::Anonymous => pending.anonymous < ANONYMOUS_RECORDS,
+            Priority::Low => pending.bytes < 16 << 20,
+            Priority::High => pending.bytes < 128 << 20,
+        };
+        if !has_room {
+            return metrics::counter!("braid_audit_records_dropped_total").increment(1);
+        }
+        pending.bytes += bytes;
+        pending.anonymous += usize::from(priority == Priority::Anonymous);
+        if record.targets.len() <= RECORD_TARGETS {
+            return pending.records.push(record);
+        }
+        let targets = std::mem::take(&mut record.targets);
+        let parts =
+            targets.chunks(RECORD_TARGETS).map(|part| Record { targets: part.to_vec(), ..record.clone() });
+        pending.records.extend(parts);
+    }
+
+    /// Writes all records that were added. After an error they are kept for the next call.
+    pub async fn flush(&self) -> Result<(), Error> {
+        let mut unwritten = self.unwritten.lock().await;
+        self.write(&mut unwritten).await?;
+        let pending = std::mem::take(&mut *self.pending.lock());
+        *unwritten = self.batches(pending.records);
+        self.write(&mut unwritten).await
+    }
+
+    /// Deletes the records from before `time`.
+    pub async fn expire(&self, time: Time) -> Result<(), Error> {
+        let mut old = KeyRange::new(record::key(0, [0; 8]), record::key(record::micros(time), [0; 8]));
+        loop {
+            let mut txn = self.kv.begin(Mode::Optimistic).await?;
+            let rows = txn.scan(&old, ScanOptions::first(DELETED_AT_ONCE).keys_only()).await?;
+            let Some((last, _)) = rows.last() else { return Ok(()) };
+            old = old.after(last);
+            rows.into_iter().for_each(|(key, _)| txn.delete(key));
+            match txn.commit().await {
+                // Another process is doing the same.
+                Outcome::Conflict(_) => return Ok(()),
+                outcome => written(outcome)?,
+            }
+        }
+    }
+
+    fn batches(&self, mut records: Vec<Record>) -> VecDeque<(Bytes, Bytes)> {
+        records.sort_by_key(|record| record.micros);
+        let (mut records, mut batches) = (records.into_iter().peekable(), VecDeque::new());
+        while let Some(first) = records.next() {
+            let (mut bytes, mut newest, end) =
+                (first.encoded_len(), first.micros, first.micros + BATCH_MICROS);
+            let mut batch = vec![first];
+            while let Some(next) = records.next_if(|next| bytes < BATCH_BYTES && next.micros <= end) {
+                (bytes, newest) = (bytes + next.encoded_len(), next.micros);
+                batch.push(next);
+            }
+            batches.push_back((record::key(newest, self.random.bytes()), record::encode(batch)));
+        }
+        batches
+    }
+
+    async fn write(&self, batches: &mut VecDeque<(Bytes, Bytes)>) -> Result<(), Error> {
+        while !batches.is_empty() {
+            let (mut txn, count) =
+                (self.kv.begin(Mode::Optimistic).await?, batches.len().min(WRITTEN_AT_ONCE));
+            batches.iter().take(count).for_each(|(key, value)| txn.put(key.clone(), value.clone()));
+            written(txn.commit().await)?;
+            batches.drain(..count);
+        }
+        Ok(())
+    }
+}
+
+fn written(outcome: Outcome) -> Result<(), Error> {
+    let reason = match outcome {
+        Outcome::Committed(_) => return Ok(()),
+        Outcome::Refused(error) => return Err(error.into()),
+        Outcome::Conflict(conflict) => conflict.to_string(),
+        Outcome::Unknown(reason) => reason,
+    };
+    Err(Error::new(Code::Unavailable, "audit log", format!("the audit log cannot be written: {reason}")))
+}

@@ -1,0 +1,111 @@
+//! Records and their stored form.
+//!
+//! A batch has the key `A | time of its newest record (8, microseconds, big endian) | random (8)`. Its value is a format
+//! byte, then protobuf compressed with Snappy.
+
+use braid_types::{Code, Error, Time};
+use bytes::Bytes;
+use prost::Message;
+
+const FORMAT: u8 = 1;
+
+/// Maximum time between the records of one batch, in microseconds.
+pub(crate) const BATCH_MICROS: u64 = 10_000_000;
+
+/// The result of a request that was recorded before it ran, and whose end is not recorded.
+pub const STARTED: &str = "started";
+
+/// One request.
+#[derive(Clone, PartialEq, Message)]
+pub struct Record {
+    /// When it ended, in microseconds since the epoch.
+    #[prost(uint64, tag = "1")]
+    pub micros: u64,
+    /// The user; empty if the caller was not authenticated.
+    #[prost(string, tag = "2")]
+    pub user: String,
+    /// The access key that was used, or from which a token was made.
+    #[prost(string, tag = "3")]
+    pub key_id: String,
+    /// The caller's IP address.
+    #[prost(string, tag = "4")]
+    pub address: String,
+    /// The request, such as `commit.merge`.
+    #[prost(string, tag = "5")]
+    pub operation: String,
+    /// `ok`, or the code of its error.
+    #[prost(string, tag = "6")]
+    pub result: String,
+    /// Its request id, if it has one.
+    #[prost(string, tag = "7")]
+    pub request_id: String,
+    /// What the targets do not say, or the reason of a refusal.
+    #[prost(string, tag = "8")]
+    pub detail: String,
+    /// What it did.
+    #[prost(message, repeated, tag = "9")]
+    pub targets: Vec<Target>,
+    /// Joins a record with the result [`STARTED`] to the one that replaces it; otherwise 0.
+    #[prost(fixed64, tag = "10")]
+    pub pair: u64,
+}
+
+/// An action on a resource. Fields that do not apply are empty.
+#[derive(Clone, PartialEq, Message)]
+pub struct Target {
+    /// The action, such as `fs:WriteObject`.
+    #[prost(string, tag = "1")]
+    pub action: String,
+    /// The repository.
+    #[prost(string, tag = "2")]
+    pub repository: String,
+    /// The ref.
+    #[prost(string, tag = "3")]
+    pub reference: String,
+    /// The path.
+    #[prost(string, tag = "4")]
+    pub path: String,
+    /// Whether all paths that begin with `path` are meant.
+    #[prost(bool, tag = "5")]
+    pub is_prefix: bool,
+    /// A resource outside of repositories, such as `user 'ada'`.
+    #[prost(string, tag = "6")]
+    pub other: String,
+}
+
+impl Record {
+    /// Returns when the request ended.
+    pub fn time(&self) -> Time {
+        Time::default().plus(std::time::Duration::from_micros(self.micros))
+    }
+}
+
+pub(crate) fn micros(time: Time) -> u64 {
+    u64::try_from(time.since(Time::default()).as_micros()).unwrap_or(u64::MAX)
+}
+
+#[derive(Message)]
+struct Batch {
+    #[prost(message, repeated, tag = "1")]
+    records: Vec<Record>,
+}
+
+pub(crate) fn key(micros: u64, unique: [u8; 8]) -> Bytes {
+    [&b"A"[..], &micros.to_be_bytes(), &unique].concat().into()
+}
+
+pub(crate) fn encode(records: Vec<Record>) -> Bytes {
+    let compressed = snap::raw::Encoder::new().compress_vec(&Batch { records }.encode_to_vec());
+    [&[FORMAT][..], &compressed.expect("a batch is far below Snappy's limit")].concat().into()
+}
+
+pub(crate) fn decode(value: &[u8]) -> Result<Vec<Record>, Error> {
+    let unreadable =
+        |code, reason: &str| Error::new(code, "audit log", format!("a batch of the audit log {reason}"));
+    let Some((&FORMAT, compressed)) = value.split_first() else {
+        return Err(unreadable(Code::UnsupportedFormat, "was written by a newer version"));
+    };
+    let bytes = snap::raw::Decoder::new().decompress_vec(compressed).ok();
+    let batch = bytes.and_then(|bytes| Batch::decode(&bytes[..]).ok());
+    Ok(batch.ok_or_else(|| unreadable(Code::Corrupt, "is damaged"))?.records)
+}

@@ -1,0 +1,104 @@
+//! Reading records.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use braid_kv::{KeyRange, Kv, ScanOptions};
+use braid_types::{Error, Time};
+use futures::{Stream, TryStreamExt, stream};
+
+use crate::log::AuditLog;
+use crate::record::{self, BATCH_MICROS, Record, STARTED, Target};
+
+/// Number of batches read per request.
+const PAGE: usize = 64;
+
+/// Selects records and their targets. An empty field selects all.
+#[derive(Debug, Clone, Default)]
+pub struct Filter {
+    /// The user.
+    pub user: String,
+    /// Any of these actions.
+    pub actions: Vec<String>,
+    /// The repository.
+    pub repository: String,
+    /// A prefix of paths. A change of a directory around it counts, too.
+    pub path: String,
+    /// The earliest time.
+    pub since: Option<Time>,
+    /// The time before which they ended.
+    pub until: Option<Time>,
+    /// Whether only requests are wanted that lacked credentials or rights.
+    pub only_refused: bool,
+}
+
+impl Filter {
+    /// Returns the record with those of its targets that are selected.
+    fn select(&self, mut record: Record) -> Option<Record> {
+        let time = record.time();
+        record.targets.retain(|target| self.has_target(target));
+        let is_selected = !record.targets.is_empty()
+            && (self.user.is_empty() || self.user == record.user)
+            && self.since.is_none_or(|since| since <= time)
+            && self.until.is_none_or(|until| time < until)
+            && (!self.only_refused || matches!(&*record.result, "permission_denied" | "unauthenticated"));
+        is_selected.then_some(record)
+    }
+
+    fn has_target(&self, target: &Target) -> bool {
+        (self.actions.is_empty() || self.actions.contains(&target.action))
+            && (self.repository.is_empty() || self.repository == target.repository)
+            && (target.path.starts_with(&self.path)
+                || (target.is_prefix && self.path.starts_with(&target.path)))
+    }
+}
+
+struct Search {
+    kv: Arc<dyn Kv>,
+    filter: Filter,
+    /// `None` at the end.
+    rest: Option<KeyRange>,
+    /// Records that one of an older batch may still precede.
+    held: Vec<Record>,
+    /// The pairs whose end was seen.
+    ended: HashSet<u64>,
+}
+
+impl AuditLog {
+    /// Streams the written records that `filter` selects, the newest first.
+    pub fn search(&self, filter: Filter) -> impl Stream<Item = Result<Record, Error>> + Send + use<> {
+        let end = filter.until.map_or(u64::MAX, |until| record::micros(until).saturating_add(BATCH_MICROS));
+        let start = filter.since.map_or(0, record::micros).min(end);
+        let rest = Some(KeyRange::new(record::key(start, [0; 8]), record::key(end, [0xff; 8])));
+        let search =
+            Search { kv: Arc::clone(&self.kv), filter, rest, held: Vec::new(), ended: HashSet::new() };
+        let pages = stream::try_unfold(search, async |mut search| {
+            Ok::<_, Error>(
+                search.next_page().await?.map(|page| (stream::iter(page.into_iter().map(Ok)), search)),
+            )
+        });
+        pages.try_flatten()
+    }
+}
+
+impl Search {
+    async fn next_page(&mut self) -> Result<Option<Vec<Record>>, Error> {
+        let Some(rest) = self.rest.take() else { return Ok(None) };
+        // Reads of the embedded store never wait, so calls on this thread would.
+        tokio::task::yield_now().await;
+        let rows = self.kv.snapshot().await?.scan(&rest, ScanOptions::last(PAGE)).await?;
+        let mut complete_from = 0;
+        for (key, value) in &rows {
+            let records = record::decode(value)?;
+            complete_from = records.last().map_or(0, |newest| newest.micros);
+            let ends = records.iter().filter(|record| record.pair != 0 && record.result != STARTED);
+            self.ended.extend(ends.map(|record| record.pair));
+            self.held.extend(records.into_iter().rev().filter_map(|record| self.filter.select(record)));
+            self.rest = Some(rest.before(key));
+        }
+        self.held.retain(|record| record.result != STARTED || !self.ended.contains(&record.pair));
+        self.held.sort_by_key(|record| std::cmp::Reverse(record.micros));
+        let ready = self.held.partition_point(|record| record.micros >= complete_from);
+        Ok(Some(self.held.drain(..ready).collect()))
+    }
+}

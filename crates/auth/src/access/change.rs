@@ -1,0 +1,244 @@
+//! Changes of groups, policies and grants.
+
+use async_trait::async_trait;
+use braid_kv::{KeyRange, ScanOptions, Transaction};
+use braid_policy::{Document, Grant};
+use braid_types::{Code, Error, Reason};
+use bytes::Bytes;
+
+use super::{Edit, Subject, load};
+use crate::installation::shut_out_older_versions;
+use crate::loader::{Named, find, live, load_user};
+use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRights, StoredUser};
+use crate::users::keys_of;
+use crate::{AuthError, Keys};
+
+/// Maximum number of groups, of policies and of grants of one user or group.
+pub(crate) const MOST_LINKS: usize = 1000;
+
+const NAME_BYTES: usize = 255;
+const DESCRIPTION_BYTES: usize = 4096;
+
+/// Number of rows of members that go with their group. Any others are never read again.
+const DELETED_MEMBERS: usize = 100_000;
+
+/// A change of groups, policies or grants. To give what was given already changes nothing.
+#[derive(Debug, Clone)]
+pub enum AccessChange {
+    /// Creates a group with a description.
+    CreateGroup(String, String),
+    /// Deletes a group.
+    DeleteGroup(String),
+    /// Adds a user, the second name, to a group.
+    AddMember(String, String),
+    /// Removes a user, the second name, from a group.
+    RemoveMember(String, String),
+    /// Creates a policy.
+    CreatePolicy(String, Document),
+    /// Replaces the statements of a policy.
+    UpdatePolicy(String, Document),
+    /// Deletes a policy, and so detaches it everywhere.
+    DeletePolicy(String),
+    /// Attaches a policy.
+    Attach(Subject, String),
+    /// Detaches a policy.
+    Detach(Subject, String),
+    /// Adds a grant.
+    Grant(Subject, Grant),
+    /// Removes a grant.
+    Revoke(Subject, Grant),
+}
+
+impl Keys {
+    /// Makes a change. Other nodes follow it within 10 seconds.
+    ///
+    /// # Errors
+    /// [`Reason::LastAdministrator`]; those for names that exist, do not exist or are built in.
+    pub async fn change_access(&self, change: &AccessChange) -> Result<(), AuthError> {
+        self.revise("rights", change).await
+    }
+}
+
+#[async_trait]
+impl Edit for AccessChange {
+    async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
+        let created_seconds = keys.clock.now().seconds;
+        match self {
+            Self::CreateGroup(name, description) => {
+                if description.len() > DESCRIPTION_BYTES {
+                    let message = format!("the description of a group can have {DESCRIPTION_BYTES} bytes");
+                    return Err(Error::new(Code::LimitExceeded, name, message).into());
+                }
+                let (id, description) = (keys.new_id(), description.clone());
+                let group = StoredGroup { id, created_seconds, description, rights: StoredRights::default() };
+                create(txn, name, &group, Reason::GroupExists).await
+            }
+            Self::DeleteGroup(name) => {
+                let link = Link::new(name, changeable::<StoredGroup>(txn, name).await?.id);
+                let members = KeyRange::prefix(&record::member(&link, ""));
+                for (key, _) in txn.scan(&members, ScanOptions::first(DELETED_MEMBERS).keys_only()).await? {
+                    txn.delete(key);
+                }
+                txn.delete(record::group(name));
+                Ok(())
+            }
+            Self::AddMember(group, user) => set_member(txn, group, user, true).await,
+            Self::RemoveMember(group, user) => set_member(txn, group, user, false).await,
+            Self::CreatePolicy(name, document) => {
+                let policy = StoredPolicy { id: keys.new_id(), created_seconds, json: document.to_json() };
+                create(txn, name, &policy, Reason::PolicyExists).await
+            }
+            Self::UpdatePolicy(name, document) => {
+                let policy = StoredPolicy { json: document.to_json(), ..changeable(txn, name).await? };
+                txn.put(record::policy(name), record::encode(&policy, false));
+                Ok(())
+            }
+            Self::DeletePolicy(name) => {
+                changeable::<StoredPolicy>(txn, name).await?;
+                txn.delete(record::policy(name));
+                Ok(())
+            }
+            Self::Attach(subject, name) | Self::Detach(subject, name) => {
+                let link = Link::new(name, load::<StoredPolicy>(txn, name).await?.id);
+                let (is_given, what) = (matches!(self, Self::Attach(..)), format!("policy '{name}'"));
+                edit_rights(txn, subject, |rights| set(&mut rights.policies, link, is_given, subject, &what))
+                    .await
+            }
+            Self::Grant(subject, grant) | Self::Revoke(subject, grant) => {
+                let (is_given, what) = (matches!(self, Self::Grant(..)), format!("role {grant}"));
+                let grant = StoredGrant::new(grant);
+                edit_rights(txn, subject, |rights| set(&mut rights.grants, grant, is_given, subject, &what))
+                    .await
+            }
+        }
+    }
+}
+
+async fn create<T: Named>(
+    txn: &mut dyn Transaction,
+    name: &str,
+    stored: &T,
+    exists: Reason,
+) -> Result<(), AuthError> {
+    let kind = T::KIND;
+    if name.is_empty() || name.len() > NAME_BYTES || name.contains(|c: char| c == '/' || c.is_control()) {
+        let message = format!(
+            "'{}' is not the name of a {kind}: 1 to {NAME_BYTES} bytes without '/' and control characters",
+            name.escape_debug()
+        );
+        return Err(Error::new(Code::InvalidName, name, message).into());
+    }
+    if find::<T>(txn, name).await?.is_some() {
+        return Err(Error::new(Code::UserExists, name, format!("{kind} '{name}' already exists"))
+            .with_reason(exists)
+            .into());
+    }
+    txn.put(T::key(name), record::encode(stored, false));
+    Ok(())
+}
+
+/// Loads a group or a policy that is not built in.
+async fn changeable<T: Named>(txn: &dyn Transaction, name: &str) -> Result<T, AuthError> {
+    if T::built_in(name).is_some() {
+        let message = format!("the {} '{name}' is built in: it cannot be replaced or deleted", T::KIND);
+        return Err(Error::new(Code::InvalidArgument, name, message).into());
+    }
+    load(txn, name).await
+}
+
+/// Adds an item to a list, or removes it.
+fn set<T: PartialEq>(
+    list: &mut Vec<T>,
+    item: T,
+    is_given: bool,
+    subject: &Subject,
+    what: &str,
+) -> Result<(), Error> {
+    let (kind, name) = match subject {
+        Subject::User(name) => ("user", name),
+        Subject::Group(name) => ("group", name),
+    };
+    match (list.iter().position(|other| *other == item), is_given) {
+        (Some(_), true) => {}
+        (Some(index), false) => drop(list.remove(index)),
+        (None, true) if list.len() < MOST_LINKS => list.push(item),
+        (None, true) => {
+            let message =
+                format!("{kind} '{name}' cannot get the {what}: it has {MOST_LINKS}, which is the limit");
+            return Err(Error::new(Code::LimitExceeded, name, message));
+        }
+        (None, false) => {
+            return Err(Error::new(
+                Code::SettingNotFound,
+                name,
+                format!("{kind} '{name}' does not have the {what}"),
+            ));
+        }
+    }
+    Ok(())
+}
+
+async fn edit_rights(
+    txn: &mut dyn Transaction,
+    subject: &Subject,
+    edit: impl FnOnce(&mut StoredRights) -> Result<(), Error>,
+) -> Result<(), AuthError> {
+    match subject {
+        Subject::Group(name) => {
+            let mut group: StoredGroup = load(txn, name).await?;
+            group.rights.policies = live::<StoredPolicy>(txn, &group.rights.policies).await?;
+            edit(&mut group.rights)?;
+            txn.put(record::group(name), record::encode(&group, false));
+            Ok(())
+        }
+        Subject::User(name) => {
+            let before = load_user(txn, name).await?;
+            let mut rights = before.rights.clone().unwrap_or_default();
+            rights.policies = live::<StoredPolicy>(txn, &rights.policies).await?;
+            edit(&mut rights)?;
+            let mut user = before.clone();
+            user.rights = Some(rights);
+            save_user(txn, name, &before, user).await
+        }
+    }
+}
+
+async fn set_member(
+    txn: &mut dyn Transaction,
+    group: &str,
+    name: &str,
+    is_member: bool,
+) -> Result<(), AuthError> {
+    let link = Link::new(group, load::<StoredGroup>(txn, group).await?.id);
+    let before = load_user(txn, name).await?;
+    let mut user = before.clone();
+    user.groups = live::<StoredGroup>(txn, &before.groups).await?;
+    user.groups.iter_mut().filter(|known| known.name == group).for_each(|known| known.is_claimed = false);
+    set(&mut user.groups, link, is_member, &Subject::User(name.to_owned()), &format!("group '{group}'"))?;
+    save_user(txn, name, &before, user).await
+}
+
+/// Writes a user with the rows of its groups, and ends its full access for good.
+pub(crate) async fn save_user(
+    txn: &mut dyn Transaction,
+    name: &str,
+    before: &StoredUser,
+    mut user: StoredUser,
+) -> Result<(), AuthError> {
+    if before.rights.is_none() {
+        shut_out_older_versions(txn).await?;
+        for (id, mut key) in keys_of(txn, name).await? {
+            key.is_restricted = true;
+            txn.put(record::key(&id), key.encode_value());
+        }
+    }
+    for link in before.groups.iter().filter(|link| !user.groups.contains(link)) {
+        txn.delete(record::member(link, name));
+    }
+    for link in user.groups.iter().filter(|link| !before.groups.contains(link)) {
+        txn.put(record::member(link, name), Bytes::from_static(&[1]));
+    }
+    user.rights.get_or_insert_default();
+    txn.put(record::user(name), user.encode_value());
+    Ok(())
+}

@@ -1,0 +1,66 @@
+//! Changes of rights happen one at a time: each holds the revision, and raises it.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use braid_kv::{Mode, Transaction};
+use bytes::Bytes;
+
+use crate::change::{Change, carry_out};
+use crate::record::{self, StoredRevision};
+use crate::{AuthError, Keys};
+
+const LOCK_WAIT: Duration = Duration::from_secs(20);
+
+/// Number of changes whose ids are kept.
+const REMEMBERED: usize = 256;
+
+/// A change of who may do what.
+#[async_trait]
+pub(crate) trait Edit: Sync {
+    /// Whether it is refused if it removes the last administrator.
+    const KEEPS_ADMINISTRATOR: bool = true;
+
+    /// Writes the change.
+    async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError>;
+}
+
+impl Keys {
+    /// Applies an edit once. It holds in this process at once. `record` names it in errors.
+    pub(crate) async fn revise(&self, record: &str, edit: &impl Edit) -> Result<(), AuthError> {
+        let (now, id) = (self.clock.now(), self.new_id());
+        let revision = carry_out(&self.kv, record, &Revise { keys: self, edit, id }).await?;
+        self.cache.note_revision(revision, now);
+        Ok(())
+    }
+}
+
+struct Revise<'a, E> {
+    keys: &'a Keys,
+    edit: &'a E,
+    id: u64,
+}
+
+#[async_trait]
+impl<E: Edit> Change for Revise<'_, E> {
+    type Answer = u64;
+
+    const MODE: Mode = Mode::Pessimistic;
+
+    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<u64, AuthError> {
+        let value = txn.lock_for_update(record::REVISION, LOCK_WAIT).await?;
+        let mut revision = StoredRevision::decode_value(value.as_deref())?;
+        if again && revision.changes.contains(&self.id) {
+            return Ok(revision.number);
+        }
+        self.edit.write(self.keys, txn).await?;
+        if E::KEEPS_ADMINISTRATOR {
+            revision.administrator = self.keys.keep_administrator(txn, &revision.administrator).await?;
+        }
+        revision.number += 1;
+        revision.changes.insert(0, self.id);
+        revision.changes.truncate(REMEMBERED);
+        txn.put(Bytes::from_static(record::REVISION), record::encode(&revision, false));
+        Ok(revision.number)
+    }
+}

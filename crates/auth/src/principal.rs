@@ -1,0 +1,74 @@
+//! Authenticated callers.
+
+use std::fmt::Debug;
+use std::sync::Arc;
+
+use braid_policy::{Grant, Rights};
+use braid_types::{Error, Time};
+
+/// An authenticated caller.
+#[derive(Debug, Clone)]
+pub struct Principal {
+    /// The user's name: 1 to 255 bytes without control characters. Empty for nobody.
+    pub user: String,
+    /// The access key that was used, or from which a token was made; empty if there is none.
+    pub key_id: String,
+    /// What the caller could do when it was authenticated.
+    pub rights: Rights,
+    /// When its credentials expire.
+    pub expires: Option<Time>,
+    /// `None` for a caller that is not a stored user.
+    pub(crate) user_id: Option<u64>,
+    pub(crate) key_expires: Option<Time>,
+    pub(crate) scopes: Vec<Grant>,
+    pub(crate) proof: Option<Arc<dyn Proof>>,
+}
+
+/// Credentials that can be revoked elsewhere, such as a certificate.
+pub trait Proof: Debug + Send + Sync {
+    /// Checks that they still hold.
+    fn confirm(&self) -> Result<(), Error>;
+}
+
+/// The user on whose behalf something goes on after a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Author {
+    /// The name.
+    pub user: String,
+    /// Tells the user from others that had the name.
+    pub id: u64,
+    /// The end of the credentials with which it was begun, if they limit what they create.
+    pub expires: Option<Time>,
+}
+
+impl Principal {
+    /// Returns a caller in this process. It is not a stored user, and keeps these rights.
+    pub fn in_process(user: &str, rights: Rights) -> Self {
+        Self {
+            user: user.to_owned(),
+            key_id: String::new(),
+            rights,
+            expires: None,
+            user_id: None,
+            key_expires: None,
+            scopes: Vec::new(),
+            proof: None,
+        }
+    }
+
+    /// Returns a caller that has not signed in.
+    pub fn anonymous() -> Self {
+        Self::in_process("", Rights::new([]))
+    }
+
+    /// Returns the time beyond which no access key may last that this caller creates for `user`. Who signs in
+    /// through an issuer cannot outlast that with a key.
+    pub fn key_limit(&self, user: &str) -> Option<Time> {
+        if self.key_id.is_empty() && self.user == user { self.expires } else { self.key_expires }
+    }
+
+    /// Returns the caller as an author; `None` if it is not a stored user.
+    pub fn author(&self) -> Option<Author> {
+        Some(Author { user: self.user.clone(), id: self.user_id?, expires: self.key_expires })
+    }
+}

@@ -1,0 +1,123 @@
+//! Callers that may see or change only some paths.
+
+use std::fmt::Debug;
+
+use async_trait::async_trait;
+use braid_policy::{PathFilter, PathScan};
+use braid_tree::{Cursor, Record, TreeError, Wanted, prefix_end};
+use braid_types::{BranchName, Error, RepositoryName, Result};
+use bytes::Bytes;
+
+/// Limits the paths that a merge, a revert, a cherry-pick or a reset may change.
+pub trait ChangeGuard: Debug + Send + Sync {
+    /// Returns the caller's limits on a branch.
+    fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits;
+
+    /// Returns the error for a change beyond the limits. There is no `path` if the caller may not see it.
+    fn refusal(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        path: Option<&str>,
+        is_removal: bool,
+    ) -> Error;
+}
+
+/// What a caller may do to the paths of a branch.
+#[derive(Debug, Clone)]
+pub struct PathLimits {
+    /// The paths that errors may name.
+    pub visible: PathFilter,
+    /// The paths that may be added or changed.
+    pub writable: PathFilter,
+    /// The paths that may be removed.
+    pub removable: PathFilter,
+}
+
+/// Checks the changes of one branch, which come in order.
+pub(crate) struct ChangeCheck<'a> {
+    guard: &'a dyn ChangeGuard,
+    at: (&'a RepositoryName, &'a BranchName),
+    visible: PathFilter,
+    writable: PathScan,
+    removable: PathScan,
+}
+
+impl<'a> ChangeCheck<'a> {
+    /// Returns `None` if every change is allowed.
+    pub(crate) fn new(
+        guard: Option<&'a dyn ChangeGuard>,
+        repository: &'a RepositoryName,
+        branch: &'a BranchName,
+    ) -> Option<Self> {
+        let (guard, at) = (guard?, (repository, branch));
+        let PathLimits { visible, writable, removable } = guard.limits(repository, branch);
+        let is_limited = !(writable.is_all() && removable.is_all());
+        is_limited.then(|| Self {
+            guard,
+            at,
+            visible,
+            writable: writable.scan(),
+            removable: removable.scan(),
+        })
+    }
+
+    /// Checks one change. Returns a prefix below which no other needs a check.
+    pub(crate) fn check<'p>(&mut self, path: &'p [u8], is_removal: bool) -> Result<Option<&'p [u8]>> {
+        let (write, removal) = (self.writable.test(path), self.removable.test(path));
+        if !if is_removal { removal.is_member } else { write.is_member } {
+            let named = str::from_utf8(path).ok().filter(|path| self.visible.contains(path));
+            return Err(self.guard.refusal(self.at.0, self.at.1, named, is_removal));
+        }
+        let regions = write.region.zip(removal.region).filter(|_| write.is_member && removal.is_member);
+        Ok(regions.map(|(one, other)| one.max(other)))
+    }
+}
+
+/// Returns a cursor over those records of `inner` whose paths are in `visible`.
+pub(crate) fn visible_only(inner: Box<dyn Cursor>, visible: &PathFilter) -> Box<dyn Cursor> {
+    match visible.is_all() {
+        true => inner,
+        false => Box::new(VisibleCursor { inner, scan: visible.scan(), end: None }),
+    }
+}
+
+/// Skips hidden prefixes by seeks.
+struct VisibleCursor {
+    inner: Box<dyn Cursor>,
+    scan: PathScan,
+    end: Option<Bytes>,
+}
+
+#[async_trait]
+impl Cursor for VisibleCursor {
+    async fn seek(&mut self, key: &[u8]) -> Result<(), TreeError> {
+        self.inner.seek(key).await
+    }
+
+    async fn next(&mut self) -> Result<Option<Record>, TreeError> {
+        while let Some(record) = self.inner.next().await? {
+            if self.end.as_ref().is_some_and(|end| record.key >= *end) {
+                break;
+            }
+            let verdict = self.scan.test(&record.key);
+            match verdict.region.map(prefix_end) {
+                _ if verdict.is_member => return Ok(Some(record)),
+                Some(Some(end)) => self.inner.seek(&end).await?,
+                Some(None) => break,
+                None => {}
+            }
+        }
+        Ok(None)
+    }
+
+    fn take_ready(&mut self, take: &mut dyn FnMut(&[u8], &[u8]) -> bool) {
+        let scan = &mut self.scan;
+        self.inner.take_ready(&mut |key, value| scan.test(key).is_member && take(key, value));
+    }
+
+    fn expect(&mut self, wanted: Wanted) {
+        self.end.clone_from(&wanted.end);
+        self.inner.expect(Wanted { most: None, ..wanted });
+    }
+}

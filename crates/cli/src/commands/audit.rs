@@ -1,0 +1,62 @@
+//! `audit`: who changed what, and who was refused.
+
+use braid_client::ReadAudit;
+use clap::Args;
+use futures::TryStreamExt;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::moment::Moment;
+use crate::session::Session;
+use crate::view::AuditLine;
+
+/// Arguments of `audit`.
+#[derive(Debug, Args)]
+#[command(after_help = "The newest record comes first. Reads are recorded if the servers have --audit-reads.
+
+Examples:
+  braid audit --user ada --since 2h
+  braid audit --repo lake --path images/ --action DeleteObject
+  braid audit --refused --limit 20")]
+pub struct Audit {
+    /// Only requests of this user
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
+    /// Only this action, such as WriteObject or auth:AttachPolicy
+    #[arg(long)]
+    action: Option<String>,
+    /// Only this repository
+    #[arg(long, value_name = "NAME")]
+    repo: Option<String>,
+    /// Only paths that begin with this, and directories around them
+    #[arg(long, value_name = "PREFIX", allow_hyphen_values = true)]
+    path: Option<String>,
+    /// Only from this date or time on, or from so long ago, such as 2h
+    #[arg(long, value_name = "TIME")]
+    since: Option<Moment>,
+    /// Only before this date or time, or until so long ago
+    #[arg(long, value_name = "TIME")]
+    until: Option<Moment>,
+    /// Only requests that lacked credentials or rights
+    #[arg(long)]
+    refused: bool,
+    /// Show at most this many records
+    #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    limit: Option<u32>,
+}
+
+impl Audit {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let (mut request, now) = (ReadAudit::default(), session.clock.now());
+        [request.user, request.action, request.repository, request.path] =
+            [self.user, self.action, self.repo, self.path].map(Option::unwrap_or_default);
+        [request.since, request.until] =
+            [self.since, self.until].map(|moment| moment.map(|moment| moment.before(now)));
+        (request.only_refused, request.limit) = (self.refused, self.limit);
+        let mut records = session.client.read_audit(request);
+        while let Some(record) = records.try_next().await? {
+            session.console.show(&AuditLine::from(record)).await?;
+        }
+        Ok(Exit::Done)
+    }
+}

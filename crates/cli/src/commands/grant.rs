@@ -1,0 +1,153 @@
+//! `grant`, `revoke` and `grants`: roles.
+
+use braid_client::{self as client, AddGrant, GetAccess, RemoveGrant, Subject, SubjectGrant};
+use clap::Args;
+use futures::TryStreamExt;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::view::{DeletedView, GrantLine};
+
+pub(super) const ROLES: [&str; 4] = ["reader", "writer", "maintainer", "admin"];
+
+/// A user or a group.
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+pub(super) struct Who {
+    /// Name of a user
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
+    /// Name of a group
+    #[arg(long, value_name = "NAME")]
+    group: Option<String>,
+}
+
+impl Who {
+    pub(super) fn subject(self) -> Subject {
+        self.user.map_or_else(|| Subject::Group(self.group.unwrap_or_default()), Subject::User)
+    }
+}
+
+/// The limits of a role. An empty one is refused: it would mean all, and is usually a variable that was not set.
+#[derive(Debug, Args)]
+pub(super) struct Limits {
+    /// Only this repository; '*' and '?' are wildcards
+    #[arg(long, value_name = "NAME", value_parser = not_empty)]
+    repo: Option<String>,
+    /// Only this branch or tag; '*' and '?' are wildcards
+    #[arg(long = "ref", value_name = "NAME", value_parser = not_empty)]
+    reference: Option<String>,
+    /// Only paths that begin with this, such as images/
+    #[arg(long, value_name = "PREFIX", value_parser = prefix, allow_hyphen_values = true)]
+    path: Option<String>,
+}
+
+fn not_empty(text: &str) -> Result<String, &'static str> {
+    if text.is_empty() { Err("it must not be empty") } else { Ok(text.to_owned()) }
+}
+
+fn prefix(text: &str) -> Result<String, &'static str> {
+    match text.starts_with('/') || text.contains('*') {
+        true => {
+            Err("it is the beginning of paths, without wildcards and without '/' in front, such as images/")
+        }
+        false => not_empty(text),
+    }
+}
+
+impl Limits {
+    pub(super) fn is_empty(&self) -> bool {
+        self.repo.is_none() && self.reference.is_none() && self.path.is_none()
+    }
+
+    pub(super) fn grant(self, role: &str) -> client::Grant {
+        client::Grant::new(
+            role,
+            self.repo.unwrap_or_default(),
+            self.reference.unwrap_or_default(),
+            self.path.unwrap_or_default(),
+        )
+    }
+}
+
+/// Says so if a user is about to lose the full access of a user without a role. Who may not read that is not told.
+pub(super) async fn full_access_note(session: &Session<'_>, subject: &Subject) -> Option<String> {
+    let Subject::User(name) = subject else { return None };
+    let access = session.client.get_access(GetAccess::new(subject.clone(), false)).await.ok()?;
+    access.unrestricted.then(|| format!("user '{name}' had full access, and now has only what it is given"))
+}
+
+/// Arguments of `grant`.
+#[derive(Debug, Args)]
+#[command(
+    after_help = "A reader reads. A writer also changes objects and branches; it reads its paths on every ref, since \
+a new branch can start anywhere. A maintainer also changes settings and collects garbage. An admin does everything, \
+and without --repo manages users, too.
+
+Examples:
+  braid grant writer --group ml --repo lake --ref 'dev-*' --path images/
+  braid grant reader --user ada --repo '*'"
+)]
+pub struct Grant {
+    /// The role
+    #[arg(value_parser = ROLES)]
+    role: String,
+    #[command(flatten)]
+    who: Who,
+    #[command(flatten)]
+    limits: Limits,
+}
+
+impl Grant {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role));
+        let note = full_access_note(&session, &subject).await;
+        session.client.add_grant(AddGrant::new(subject.clone(), grant.clone())).await?;
+        session.console.report(&GrantLine::from(SubjectGrant::new(subject, grant))).await?;
+        note.into_iter().for_each(|note| session.console.note(note));
+        Ok(Exit::Done)
+    }
+}
+
+/// Arguments of `revoke`.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  braid revoke writer --group ml --repo lake --ref 'dev-*' --path images/")]
+pub struct Revoke {
+    /// The role, with the limits that it was given with
+    #[arg(value_parser = ROLES)]
+    role: String,
+    #[command(flatten)]
+    who: Who,
+    #[command(flatten)]
+    limits: Limits,
+}
+
+impl Revoke {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role));
+        session.client.remove_grant(RemoveGrant::new(subject.clone(), grant.clone())).await?;
+        let deleted = format!("grant {}", GrantLine::from(SubjectGrant::new(subject, grant)));
+        session.console.report(&DeletedView { deleted }).await?;
+        Ok(Exit::Done)
+    }
+}
+
+/// Arguments of `grants`.
+#[derive(Debug, Args)]
+#[command(after_help = "`braid user show` and `braid group show` also tell policies and groups.
+
+Example:
+  braid grants -o json")]
+pub struct Grants {}
+
+impl Grants {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let mut grants = session.client.list_grants();
+        while let Some(grant) = grants.try_next().await? {
+            session.console.show(&GrantLine::from(grant)).await?;
+        }
+        Ok(Exit::Done)
+    }
+}

@@ -1,0 +1,145 @@
+//! `group`: groups and their members.
+
+use braid_client::{
+    AddGroupMember, CreateGroup, DeleteGroup, GetAccess, ListGroupMembers, ListGroups, RemoveGroupMember,
+    Subject,
+};
+use clap::{Args, Subcommand};
+
+use super::grant::full_access_note;
+use crate::confirm::confirm;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::view::{AccessView, DeletedView, GroupLine, MemberView, UserLine};
+
+/// Arguments of `group`.
+#[derive(Debug, Args)]
+pub struct Group {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Create a group
+    #[command(after_help = "Example:
+  braid group create ml")]
+    Create {
+        /// Name of the group
+        group: String,
+        /// What the group is for
+        #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
+        description: Option<String>,
+    },
+    /// List groups
+    #[command(after_help = "Example:
+  braid group list")]
+    List,
+    /// Show a group's roles and policies
+    #[command(after_help = "Example:
+  braid group show ml")]
+    Show {
+        /// Name of the group
+        group: String,
+    },
+    /// Delete a group; its members lose its rights
+    #[command(after_help = "Example:
+  braid group delete ml --yes")]
+    Delete {
+        /// Name of the group
+        group: String,
+        /// Skip the confirmation prompt
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Add a user to a group
+    #[command(after_help = "Example:
+  braid group add ml ada")]
+    Add {
+        /// Name of the group
+        group: String,
+        /// Name of the user
+        user: String,
+    },
+    /// Remove a user from a group
+    #[command(after_help = "Example:
+  braid group remove ml ada")]
+    Remove {
+        /// Name of the group
+        group: String,
+        /// Name of the user
+        user: String,
+    },
+    /// List a group's members
+    #[command(after_help = "Example:
+  braid group members ml")]
+    Members {
+        /// Name of the group
+        group: String,
+    },
+}
+
+impl Group {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        match self.action {
+            Action::Create { group, description } => {
+                let made = session
+                    .client
+                    .create_group(CreateGroup::new(group, description.unwrap_or_default()))
+                    .await?;
+                session.console.report(&GroupLine::from(made)).await?;
+            }
+            Action::List => return list(session).await,
+            Action::Show { group } => {
+                let access =
+                    session.client.get_access(GetAccess::new(Subject::Group(group.clone()), false)).await?;
+                session.console.show(&AccessView::new(group, access)).await?;
+            }
+            Action::Delete { group, yes } => {
+                confirm(&mut session, yes, format_args!("delete group '{group}'")).await?;
+                session.client.delete_group(DeleteGroup::new(&group)).await?;
+                session.console.report(&DeletedView { deleted: format!("group {group}") }).await?;
+            }
+            Action::Add { group, user } => {
+                let note = full_access_note(&session, &Subject::User(user.clone())).await;
+                session.client.add_group_member(AddGroupMember::new(&group, &user)).await?;
+                session.console.report(&MemberView { group, user, member: true }).await?;
+                note.into_iter().for_each(|note| session.console.note(note));
+            }
+            Action::Remove { group, user } => {
+                session.client.remove_group_member(RemoveGroupMember::new(&group, &user)).await?;
+                session.console.report(&MemberView { group, user, member: false }).await?;
+            }
+            Action::Members { group } => return members(group, session).await,
+        }
+        Ok(Exit::Done)
+    }
+}
+
+async fn list(session: Session<'_>) -> Result<Exit, Failure> {
+    let mut request = ListGroups::default();
+    loop {
+        let page = session.client.list_groups(request.clone()).await?;
+        let last = page.groups.last().map(|group| group.name.clone()).filter(|_| page.more);
+        for group in page.groups {
+            session.console.show(&GroupLine::from(group)).await?;
+        }
+        let Some(last) = last else { return Ok(Exit::Done) };
+        request.after = last;
+    }
+}
+
+async fn members(group: String, session: Session<'_>) -> Result<Exit, Failure> {
+    let mut request = ListGroupMembers::default();
+    request.group = group;
+    loop {
+        let page = session.client.list_group_members(request.clone()).await?;
+        let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);
+        for user in page.users {
+            session.console.show(&UserLine::from(user)).await?;
+        }
+        let Some(last) = last else { return Ok(Exit::Done) };
+        request.after = last;
+    }
+}

@@ -1,0 +1,77 @@
+//! Sessions and credentials for jobs.
+
+use std::fmt;
+
+use braid_client::{Login, TemporaryCredentials};
+use serde::Serialize;
+
+use crate::text::Plain;
+
+/// Writes a line for a shell.
+fn export(f: &mut fmt::Formatter<'_>, variable: &str, value: &str) -> fmt::Result {
+    write!(f, "export {variable}={}", Plain(&shlex::try_quote(value).map_err(|_| fmt::Error)?))
+}
+
+/// A session; its token only if that was asked for.
+#[derive(Serialize)]
+pub(crate) struct LoginView {
+    user: String,
+    expires_at: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    token: Option<String>,
+}
+
+impl LoginView {
+    pub(crate) fn new(login: Login, shows_token: bool) -> Self {
+        let token = shows_token.then(|| login.token.expose().to_owned());
+        Self { user: login.user, expires_at: login.expires_at.to_string(), token }
+    }
+}
+
+impl fmt::Display for LoginView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.token {
+            Some(token) => export(f, "BRAID_TOKEN", token),
+            None => write!(f, "signed in as {} until {}", Plain(&self.user), self.expires_at),
+        }
+    }
+}
+
+/// Temporary credentials, as lines for a shell.
+#[derive(Serialize)]
+pub(crate) struct TokenView {
+    token: String,
+    access_key_id: String,
+    secret_access_key: String,
+    session_token: String,
+    expires_at: String,
+}
+
+impl From<TemporaryCredentials> for TokenView {
+    fn from(made: TemporaryCredentials) -> Self {
+        let [token, secret_access_key, session_token] =
+            [made.token, made.secret_access_key, made.session_token].map(|secret| secret.expose().to_owned());
+        Self {
+            token,
+            access_key_id: made.access_key_id,
+            secret_access_key,
+            session_token,
+            expires_at: made.expires_at.to_string(),
+        }
+    }
+}
+
+impl fmt::Display for TokenView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let variables = [
+            ("BRAID_TOKEN", &self.token),
+            ("AWS_ACCESS_KEY_ID", &self.access_key_id),
+            ("AWS_SECRET_ACCESS_KEY", &self.secret_access_key),
+            ("AWS_SESSION_TOKEN", &self.session_token),
+        ];
+        variables
+            .into_iter()
+            .try_for_each(|(variable, value)| export(f, variable, value).and_then(|()| writeln!(f)))?;
+        write!(f, "# valid until {}", self.expires_at)
+    }
+}

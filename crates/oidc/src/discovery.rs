@@ -1,0 +1,85 @@
+//! The endpoints and the keys of an issuer.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_types::{Error, Time};
+use jsonwebtoken::jwk::{AlgorithmParameters, Jwk, PublicKeyUse};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::issuer::Issuer;
+
+/// Time for which keys are trusted without asking again.
+pub(crate) const KEYS_LIFETIME: Duration = Duration::from_secs(300);
+
+/// Minimum time between two requests for keys, so that unknown key ids cause no flood.
+pub(crate) const PAUSE: Duration = Duration::from_secs(2);
+
+#[derive(Deserialize)]
+pub(crate) struct Endpoints {
+    issuer: String,
+    jwks_uri: String,
+    pub(crate) authorization_endpoint: Option<String>,
+    pub(crate) token_endpoint: Option<String>,
+    pub(crate) device_authorization_endpoint: Option<String>,
+}
+
+pub(crate) struct Discovered {
+    pub(crate) endpoints: Endpoints,
+    /// The public keys for signatures.
+    pub(crate) keys: Vec<Jwk>,
+}
+
+/// The last success and the last attempt.
+#[derive(Default)]
+pub(crate) struct Known {
+    valid: Option<(Time, Arc<Discovered>)>,
+    attempt: Option<(Time, Result<Arc<Discovered>, Error>)>,
+}
+
+impl Issuer {
+    /// Returns what is known of the issuer, and asks again if that is old or `suffices` rejects it.
+    pub(crate) async fn discover(
+        &self,
+        suffices: impl Fn(&Discovered) -> bool,
+    ) -> Result<Arc<Discovered>, Error> {
+        let mut known = self.known.lock().await;
+        let now = self.clock.now();
+        let is_within = |time: &Time, age| *time <= now && now.since(*time) < age;
+        if let Some((_, valid)) =
+            known.valid.as_ref().filter(|(read, valid)| is_within(read, KEYS_LIFETIME) && suffices(valid))
+        {
+            return Ok(Arc::clone(valid));
+        }
+        if let Some((_, result)) = known.attempt.as_ref().filter(|(ended, _)| is_within(ended, PAUSE)) {
+            return result.clone();
+        }
+        let result = self.fetch().await.map(Arc::new);
+        match &result {
+            Ok(found) => known.valid = Some((now, Arc::clone(found))),
+            Err(error) => tracing::warn!(%error, "cannot read the keys of an OIDC issuer"),
+        }
+        known.attempt = Some((self.clock.now(), result.clone()));
+        result
+    }
+
+    async fn fetch(&self) -> Result<Discovered, Error> {
+        #[derive(Deserialize)]
+        struct KeySet {
+            keys: Vec<Value>,
+        }
+        let url = format!("{}/.well-known/openid-configuration", self.config.url.trim_end_matches('/'));
+        let endpoints: Endpoints = self.get(&url).await?;
+        if endpoints.issuer != self.config.url {
+            return Err(self.unavailable(format!("it calls itself '{}'", endpoints.issuer.escape_debug())));
+        }
+        // A key of an unknown kind does not spoil the others.
+        let keys = self.get::<KeySet>(&endpoints.jwks_uri).await?.keys.into_iter();
+        let keys = keys.filter_map(|key| serde_json::from_value(key).ok()).filter(|key: &Jwk| {
+            key.common.public_key_use.as_ref().is_none_or(|usage| *usage == PublicKeyUse::Signature)
+                && !matches!(key.algorithm, AlgorithmParameters::OctetKey(_))
+        });
+        Ok(Discovered { endpoints, keys: keys.collect() })
+    }
+}

@@ -1,0 +1,116 @@
+//! Requests to an issuer.
+
+use std::path::Path;
+use std::time::Duration;
+
+use braid_types::{Code, Error};
+use reqwest::redirect::Policy;
+use reqwest::{Certificate, Client, RequestBuilder, StatusCode};
+use serde::de::DeserializeOwned;
+
+use crate::config::{IssuerConfig, secure_url};
+use crate::issuer::Issuer;
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+const RESPONSE_BYTES: usize = 1 << 20;
+
+/// Builds a client that follows no redirect.
+pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
+    // Fails only if there is a provider already.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let builder = || {
+        let builder = Client::builder().redirect(Policy::none()).timeout(TIMEOUT).user_agent("braid");
+        // Only an issuer on this machine is reached without TLS.
+        if config.url.starts_with("http:") { builder.no_proxy() } else { builder }
+    };
+    let built = match &config.ca {
+        None => builder().build().or_else(|_| builder().tls_certs_only([]).build()),
+        Some(file) => {
+            let authorities =
+                Certificate::from_pem_bundle(read(file)?.as_bytes()).ok().filter(|all| !all.is_empty());
+            let authorities = authorities
+                .ok_or_else(|| format!("'{}' has no certificate in PEM format", file.display()))?;
+            builder().tls_certs_only(authorities).build()
+        }
+    };
+    built.map_err(|error| root_cause(&error))
+}
+
+/// Reads a file without its byte-order mark and the blanks around its text.
+pub(crate) fn read(file: &Path) -> Result<String, String> {
+    let text = std::fs::read_to_string(file)
+        .map_err(|error| format!("cannot read '{}': {error}", file.display()))?;
+    Ok(text.trim_start_matches('\u{feff}').trim().to_owned())
+}
+
+fn root_cause(error: &dyn std::error::Error) -> String {
+    error.source().map_or_else(|| error.to_string(), root_cause)
+}
+
+impl Issuer {
+    pub(crate) fn unavailable(&self, reason: impl std::fmt::Display) -> Error {
+        let url = &self.config.url;
+        Error::new(Code::Unavailable, url, format!("the OIDC issuer {url} cannot be used: {reason}"))
+    }
+
+    pub(crate) async fn get<T: DeserializeOwned>(&self, url: &str) -> Result<T, Error> {
+        let mut request = self.http.get(secure_url(url).map_err(|reason| self.unavailable(reason))?);
+        if let Some(file) = &self.config.token_file {
+            request = request.bearer_auth(read(file).map_err(|reason| self.unavailable(reason))?);
+        }
+        match self.send(request).await? {
+            (StatusCode::OK, body) => self.parse(&body, url),
+            (status, _) => Err(self.unavailable(format!("{url} answers {status}"))),
+        }
+    }
+
+    /// Posts a form as the client. Returns the response, or the code of an OAuth error.
+    pub(crate) async fn post<T: DeserializeOwned>(
+        &self,
+        url: &str,
+        fields: &[(&str, &str)],
+    ) -> Result<Result<T, String>, Error> {
+        #[derive(serde::Deserialize)]
+        struct Refusal {
+            error: String,
+        }
+        let id = self.client_id()?;
+        let form = form_urlencoded::Serializer::new(String::new())
+            .extend_pairs(fields)
+            .append_pair("client_id", id)
+            .finish();
+        let request = self.http.post(secure_url(url).map_err(|reason| self.unavailable(reason))?);
+        let mut request = request.header("content-type", "application/x-www-form-urlencoded").body(form);
+        if let Some(file) = &self.config.client_secret_file {
+            let encode = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
+            request = request.basic_auth(
+                encode(id),
+                Some(encode(&read(file).map_err(|reason| self.unavailable(reason))?)),
+            );
+        }
+        match self.send(request).await? {
+            (StatusCode::OK, body) => self.parse(&body, url).map(Ok),
+            (status, body) if status.is_client_error() => Ok(Err(self.parse::<Refusal>(&body, url)?.error)),
+            (status, _) => Err(self.unavailable(format!("{url} answers {status}"))),
+        }
+    }
+
+    async fn send(&self, request: RequestBuilder) -> Result<(StatusCode, Vec<u8>), Error> {
+        let failed = |error: reqwest::Error| self.unavailable(root_cause(&error.without_url()));
+        let mut response = request.header("accept", "application/json, */*").send().await.map_err(failed)?;
+        let mut body = Vec::new();
+        while let Some(chunk) = response.chunk().await.map_err(failed)? {
+            body.extend_from_slice(&chunk);
+            if body.len() > RESPONSE_BYTES {
+                return Err(self.unavailable(format!("its response has more than {RESPONSE_BYTES} bytes")));
+            }
+        }
+        Ok((response.status(), body))
+    }
+
+    /// The parser's error is left out: it may quote a token.
+    fn parse<T: DeserializeOwned>(&self, body: &[u8], url: &str) -> Result<T, Error> {
+        serde_json::from_slice(body)
+            .map_err(|_| self.unavailable(format!("the response of {url} is not what OIDC prescribes")))
+    }
+}

@@ -1,0 +1,49 @@
+//! Conditions of statements.
+
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+
+use crate::glob::{Coverage, Glob};
+use crate::resource::EVERY_REF;
+
+/// A test of one field. One of its values must match, or none if it is negated.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Condition {
+    pub(crate) field: Field,
+    pub(crate) is_negated: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Field {
+    SourceIp(Vec<IpNet>),
+    Ref(Vec<Glob>),
+    /// A field of lakeFS's Iceberg catalog, which no request has.
+    Absent,
+}
+
+impl Condition {
+    pub(crate) fn on_ref(pattern: Glob) -> Self {
+        Self { field: Field::Ref(vec![pattern]), is_negated: false }
+    }
+
+    /// Returns for how many of the refs in question the condition holds. As in lakeFS, it fails without its
+    /// field, also if it is negated. An unknown address decides nothing, which denies.
+    pub(crate) fn holds(&self, reference: Option<&str>, address: Option<IpAddr>, is_deny: bool) -> Coverage {
+        let matching =
+            match (&self.field, reference, address) {
+                (Field::Absent, ..) | (Field::Ref(_), None, _) => return Coverage::None,
+                (Field::SourceIp(_), _, None) => return Coverage::of(is_deny),
+                (Field::SourceIp(networks), _, Some(address)) => {
+                    Coverage::of(networks.iter().any(|network| network.contains(&address.to_canonical())))
+                }
+                (Field::Ref(patterns), Some(EVERY_REF), _) => {
+                    if patterns.iter().any(Glob::matches_everything) { Coverage::All } else { Coverage::Some }
+                }
+                (Field::Ref(patterns), Some(name), _) => {
+                    Coverage::of(patterns.iter().any(|pattern| pattern.matches(name)))
+                }
+            };
+        if self.is_negated { matching.inverse() } else { matching }
+    }
+}

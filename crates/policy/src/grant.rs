@@ -1,0 +1,194 @@
+//! Roles, and the grants that give them on repositories, refs and paths.
+
+use std::fmt;
+use std::str::FromStr;
+
+use braid_types::{Code, Error, PathPrefix, RepositoryName, limits};
+
+use crate::action::Action::{self, *};
+use crate::action::Actions;
+use crate::condition::Condition;
+use crate::glob::{Glob, literal};
+use crate::resource::{BRANCH, OBJECT, TAG, USER};
+use crate::rule::{Rule, Rules};
+
+const READ_REPOSITORY: &[Action] = &[
+    ListRepositories,
+    ReadRepository,
+    GetBranchProtectionRules,
+    GetGarbageCollectionRules,
+    ListPullRequests,
+    ReadPullRequest,
+    ReadAction,
+];
+const READ_REFS: &[Action] =
+    &[ListBranches, ListTags, ReadBranch, ReadTag, ReadCommit, ListCommits, WatchEvents];
+const READ_OBJECTS: &[Action] = &[ListObjects, ReadObject];
+const WRITE_OBJECTS: &[Action] = &[WriteObject, DeleteObject];
+const COMMIT: &[Action] = &[CommitBranch, WriteRefAttributes];
+/// These bring the content of other refs to a ref.
+const MOVE_REFS: &[Action] =
+    &[CreateBranch, CreateTag, MergeBranch, RevertBranch, CreateCommit, ImportCancel];
+const COLLABORATE: &[Action] = &[WritePullRequest, WriteConsumer];
+const MAINTAIN: &[Action] = &[
+    DeleteTag,
+    UpdateRepository,
+    SetBranchProtectionRules,
+    SetGarbageCollectionRules,
+    PrepareGarbageCollectionCommits,
+    PrepareGarbageCollectionUncommitted,
+    DeleteData,
+    MaintainRepository,
+    ReadTreeFiles,
+    DumpRefs,
+    ManageWebhooks,
+];
+const OWN_KEYS: &[Action] = &[ListCredentials, CreateCredentials, ReadCredentials, DeleteCredentials];
+
+/// A named set of rights. Each includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Role {
+    /// Reads objects, refs and history.
+    Reader,
+    /// Changes objects and branches.
+    Writer,
+    /// Changes settings, and collects garbage.
+    Maintainer,
+    /// Does everything.
+    Admin,
+}
+
+impl Role {
+    /// Returns the role's name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Reader => "reader",
+            Self::Writer => "writer",
+            Self::Maintainer => "maintainer",
+            Self::Admin => "admin",
+        }
+    }
+}
+
+impl FromStr for Role {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        let mut all = [Self::Reader, Self::Writer, Self::Maintainer, Self::Admin].into_iter();
+        all.find(|role| role.name() == text).ok_or_else(|| {
+            invalid(text, format!("there is no role '{text}': expected reader, writer, maintainer or admin"))
+        })
+    }
+}
+
+/// A role on some repositories, refs and paths.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Grant {
+    /// The role.
+    pub role: Role,
+    /// A pattern of names of repositories; empty for the whole installation.
+    pub repository: String,
+    /// A pattern of names of refs; empty for all.
+    pub reference: String,
+    /// A prefix of paths, without wildcards; empty for all.
+    pub path: String,
+}
+
+fn invalid(subject: &str, message: String) -> Error {
+    Error::new(Code::InvalidArgument, subject, message)
+}
+
+impl Grant {
+    /// Creates a grant.
+    ///
+    /// # Errors
+    /// [`Code::InvalidArgument`] for a limit that the role cannot have, or that nothing can match.
+    pub fn new(role: &str, repository: &str, reference: &str, path: &str) -> Result<Self, Error> {
+        let role: Role = role.parse()?;
+        let name = role.name();
+        if repository.is_empty() && role != Role::Admin {
+            return Err(invalid(
+                name,
+                format!("the role {name} needs a repository: its name, or '*' for all"),
+            ));
+        }
+        if role >= Role::Maintainer && !(reference.is_empty() && path.is_empty()) {
+            let message = format!("the role {name} is for whole repositories: it takes no ref and no path");
+            return Err(invalid(name, message));
+        }
+        let sample = repository.replace(['*', '?'], "a") + if repository.contains('*') { "aa" } else { "" };
+        if !repository.is_empty() && RepositoryName::new(sample).is_err() {
+            return Err(invalid(repository, format!("no repository can have a name like '{repository}'")));
+        }
+        let is_foreign = |c: char| c.is_whitespace() || c.is_control() || "/~^".contains(c);
+        if reference.len() > limits::REF_NAME_BYTES || reference.contains(is_foreign) {
+            return Err(invalid(reference, format!("no branch or tag can have a name like '{reference}'")));
+        }
+        PathPrefix::new(path)?;
+        let (repository, reference, path) = (repository.to_owned(), reference.to_owned(), path.to_owned());
+        Ok(Self { role, repository, reference, path })
+    }
+
+    /// Returns the rules of a user who has the grant. A writer reads on every ref: a new branch can start anywhere.
+    pub fn rules(&self, user: &str) -> Rules {
+        let mut rules = self.role_rules(self.role == Role::Reader, true);
+        rules.push(Rule::allow(Actions::of(OWN_KEYS), vec![literal(USER).chain(literal(user)).collect()]));
+        Rules { label: format!("role {self}"), rules }
+    }
+
+    /// Returns the rules that narrow a token. With a ref, they allow nothing that reaches another.
+    pub fn scope(&self) -> Rules {
+        Rules {
+            label: format!("the token's scope, {self}"),
+            rules: self.role_rules(true, self.reference.is_empty()),
+        }
+    }
+
+    fn role_rules(&self, limits_reads: bool, moves_refs: bool) -> Vec<Rule> {
+        let repositories = (!self.repository.is_empty()).then(|| Glob::parse(&self.repository));
+        let rule = |actions, resources: &[Glob], by_ref: bool| {
+            let by_ref = by_ref && !self.reference.is_empty();
+            let conditions =
+                by_ref.then(|| Condition::on_ref(Glob::parse(&self.reference))).into_iter().collect();
+            Rule {
+                repositories: repositories.clone(),
+                conditions,
+                ..Rule::allow(actions, resources.to_vec())
+            }
+        };
+        if self.role == Role::Admin {
+            return vec![rule(Actions::ALL, &[Glob::under("")], false)];
+        }
+        let refs = [Glob::parse(""), Glob::under(BRANCH), Glob::under(TAG)];
+        let objects = [Glob::under(&[OBJECT, &self.path].concat())];
+        let (writes, of) = (self.role >= Role::Writer, Actions::of);
+        // To delete a branch discards all its paths.
+        let deletes_branches = self.path.is_empty() || !self.reference.is_empty();
+        let all = [
+            (true, rule(of(READ_REPOSITORY), &refs, false)),
+            (true, rule(of(READ_REFS), &refs, limits_reads)),
+            (true, rule(of(READ_OBJECTS), &objects, limits_reads)),
+            (writes, rule(of(WRITE_OBJECTS), &objects, true)),
+            (writes, rule(of(COMMIT), &refs, true)),
+            (writes && moves_refs, rule(of(MOVE_REFS), &refs, true)),
+            (writes && moves_refs, rule(of(COLLABORATE), &refs, false)),
+            (writes && moves_refs && deletes_branches, rule(of(&[DeleteBranch]), &refs, true)),
+            (self.role == Role::Maintainer, rule(of(MAINTAIN), &refs, false)),
+        ];
+        all.into_iter().filter_map(|(is_given, rule)| is_given.then_some(rule)).collect()
+    }
+}
+
+impl fmt::Display for Grant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.role.name())?;
+        for (label, limit) in [(" on", &self.repository), (", ref", &self.reference), (", path", &self.path)]
+        {
+            if !limit.is_empty() {
+                write!(f, "{label} '{limit}'")?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,179 @@
+//! The evaluator: a matching deny wins, and without a matching allow the answer is no.
+
+use std::net::IpAddr;
+use std::sync::{Arc, LazyLock};
+
+use crate::action::{Action, Actions};
+use crate::glob::{Coverage, Glob};
+use crate::path_filter::PathFilter;
+use crate::resource::{Permission, Query, Resource};
+use crate::rule::{Rule, Rules};
+
+/// Clients ask for the configuration unprompted, and a token has no right that its maker lacks.
+static OF_EVERYONE: LazyLock<Arc<Rules>> = LazyLock::new(|| {
+    let rule = Rule::allow(Actions::of(&[Action::ReadConfig, Action::CreateToken]), vec![Glob::under("")]);
+    Arc::new(Rules { label: "the rights of every user".to_owned(), rules: vec![rule] })
+});
+
+/// What a caller may do. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Rights {
+    /// The user's rules, then those of each scope. Each layer must allow.
+    layers: Arc<[Layer]>,
+    is_full: bool,
+    address: Option<IpAddr>,
+}
+
+type Layer = Arc<[Arc<Rules>]>;
+
+/// A policy or a grant that applies to a permission.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Match {
+    /// Its name, such as `policy 'x'`.
+    pub source: String,
+    /// Whether it denies.
+    pub is_deny: bool,
+    /// Whether it applies to only a part of the resource.
+    pub is_partial: bool,
+}
+
+fn rules(layer: &Layer) -> impl Iterator<Item = &Rule> {
+    layer.iter().flat_map(|source| &source.rules)
+}
+
+fn layer(sources: impl IntoIterator<Item = Arc<Rules>>) -> Layer {
+    sources.into_iter().chain([Arc::clone(&OF_EVERYONE)]).collect()
+}
+
+impl Rights {
+    /// Returns the rights of a user with these policies and grants.
+    pub fn new(sources: impl IntoIterator<Item = Arc<Rules>>) -> Self {
+        let mut rights = Self { layers: [layer(sources)].into(), is_full: false, address: None };
+        rights.is_full = rights.unconditional() == Actions::ALL;
+        rights
+    }
+
+    /// Returns the right to do everything.
+    pub fn full() -> Self {
+        let rules = vec![Rule::allow(Actions::ALL, vec![Glob::under("")])];
+        Self::new([Arc::new(Rules { label: "the full access of a user without a role".to_owned(), rules })])
+    }
+
+    /// Returns those of the rights that `scope` allows, too.
+    #[must_use]
+    pub fn narrowed(&self, scope: Rules) -> Self {
+        let layers = self.layers.iter().cloned().chain([layer([Arc::new(scope)])]).collect();
+        Self { layers, is_full: false, address: self.address }
+    }
+
+    /// Returns the rights of a request from this address.
+    #[must_use]
+    pub fn from_address(self, address: Option<IpAddr>) -> Self {
+        Self { address, ..self }
+    }
+
+    /// Returns the address of the request.
+    pub fn address(&self) -> Option<IpAddr> {
+        self.address
+    }
+
+    /// Returns whether everything is allowed, always.
+    pub fn is_full(&self) -> bool {
+        self.is_full
+    }
+
+    /// Returns whether users, keys, groups and policies can always be managed, and so any right be regained.
+    pub fn can_administer(&self) -> bool {
+        let actions = self.unconditional();
+        Action::ALL
+            .iter()
+            .filter(|action| action.name().starts_with("auth:"))
+            .all(|action| actions.contains(*action))
+    }
+
+    /// Returns the actions that are allowed on everything, and denied nowhere.
+    fn unconditional(&self) -> Actions {
+        let is_unconditional = |action: &&Action| {
+            self.layers.iter().all(|layer| {
+                let named = || rules(layer).filter(|rule| rule.actions.contains(**action));
+                named().any(Rule::is_universal) && !named().any(|rule| rule.is_deny)
+            })
+        };
+        Actions::of(&Action::ALL.iter().filter(is_unconditional).copied().collect::<Vec<_>>())
+    }
+
+    /// Returns whether a permission is given.
+    pub fn allows(&self, permission: &Permission<'_>) -> bool {
+        self.coverage(permission)
+            >= if permission.resource.takes_part() { Coverage::Some } else { Coverage::All }
+    }
+
+    /// Returns on how much of its resource a permission is given.
+    pub fn coverage(&self, permission: &Permission<'_>) -> Coverage {
+        if self.is_full {
+            return Coverage::All;
+        }
+        let query = Query::new(permission);
+        let of_layer = |layer| {
+            let (mut allowed, mut denied) = (Coverage::None, Coverage::None);
+            for rule in rules(layer) {
+                let so_far = if rule.is_deny { &mut denied } else { &mut allowed };
+                if *so_far != Coverage::All {
+                    *so_far = rule.coverage(&query, self.address).max(*so_far);
+                }
+            }
+            allowed.min(denied.inverse())
+        };
+        self.layers.iter().map(of_layer).min().unwrap_or(Coverage::None)
+    }
+
+    /// Returns the paths of a ref on which an action is allowed. The answer is valid only below `prefix`.
+    pub fn paths(&self, action: Action, repository: &str, reference: &str, prefix: &str) -> PathFilter {
+        if self.allows(&action.on(Resource::Prefix(repository, reference, prefix))) {
+            return PathFilter::ALL;
+        }
+        let query = Query::new(&action.on(Resource::Prefix(repository, reference, "")));
+        let of_layer = |layer| {
+            let patterns = |is_deny| {
+                let all = rules(layer).filter(|rule| rule.is_deny == is_deny);
+                let all = all.flat_map(|rule| rule.paths(&query, self.address));
+                all.filter(|glob| glob.coverage(prefix) != Coverage::None).collect()
+            };
+            PathFilter::new(patterns(false), patterns(true))
+        };
+        self.layers.iter().map(of_layer).fold(PathFilter::ALL, |all, one| all.and(&one))
+    }
+
+    /// Returns the policies and grants that apply to a permission.
+    pub fn explain(&self, permission: &Permission<'_>) -> Vec<Match> {
+        let (query, mut matches) = (Query::new(permission), Vec::new());
+        for source in self.layers.iter().flat_map(|layer| layer.iter()) {
+            for is_deny in [true, false] {
+                let rules = source.rules.iter().filter(|rule| rule.is_deny == is_deny);
+                let coverage = rules.map(|rule| rule.coverage(&query, self.address)).max();
+                let found = Match {
+                    source: source.label.clone(),
+                    is_deny,
+                    is_partial: coverage < Some(Coverage::All),
+                };
+                if coverage > Some(Coverage::None) && !matches.contains(&found) {
+                    matches.push(found);
+                }
+            }
+        }
+        matches
+    }
+
+    /// Returns whether these rights certainly include all of `earlier`.
+    pub fn include(&self, earlier: &Self) -> bool {
+        let includes = |(now, before): (&Layer, &Layer)| {
+            let has = |layer, rule: &Rule| rules(layer).any(|other| other == rule);
+            now == before
+                || (rules(before).all(|rule| rule.is_deny || has(now, rule))
+                    && rules(now).all(|rule| !rule.is_deny || has(before, rule)))
+        };
+        self.is_full
+            || (self.layers.len() == earlier.layers.len()
+                && self.layers.iter().zip(&*earlier.layers).all(includes))
+    }
+}

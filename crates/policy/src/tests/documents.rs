@@ -1,0 +1,128 @@
+use std::sync::Arc;
+
+use serde_json::json;
+
+use super::{rights_of, statement};
+use crate::{Action, BUILT_IN_GROUPS, DOCUMENT_BYTES, Document, Resource, Rights, built_in_policy};
+
+#[test]
+fn what_is_wrong_is_named() {
+    let with = |field: &str, value| {
+        let mut wrong = statement("deny", "fs:*", "*");
+        wrong[field] = value;
+        json!({"statement": [statement("allow", "fs:*", "*"), wrong]}).to_string()
+    };
+    let arn = |arn: &str| with("resource", json!(arn));
+    let cases = [
+        (with("action", json!(["fs:ReadObjects"])), "statement 2: 'fs:ReadObjects' matches no action"),
+        (with("action", json!(["s3:*"])), "matches no action"),
+        (with("action", json!([])), "no action"),
+        (with("effect", json!("Deny")), "unknown variant `Deny`"),
+        (with("conditions", json!({})), "unknown field `conditions`"),
+        (with("condition", json!({"StringEquals": {"braid:Ref": ["a"]}})), "no condition 'StringEquals'"),
+        (with("condition", json!({"StringLike": {"Ref": ["a"]}})), "on 'Ref'"),
+        (with("condition", json!({"StringLike": {}})), "has no field"),
+        (with("condition", json!({"IpAddress": {"SourceIp": ["10.0.0/8"]}})), "not an IP address"),
+        (arn("arn:aws:s3:::lake/*"), "not the ARN"),
+        (arn("arn:lakefs:fs::repository/lake"), "not the ARN"),
+        (arn("arn:lakefs:fs:::repo/lake"), "repository/NAME"),
+        (arn("arn:lakefs:auth:::repository/lake"), "repository/NAME"),
+        (arn("arn:lakefs:fs:::repository/lake/objects/*"), "object/PATH"),
+        (arn("arn:lakefs:fs:::repository/lake/"), "object/PATH"),
+        (arn("arn:lakefs:auth:::user/${name}"), "unknown variable"),
+        (arn("[\"*\""), "JSON array"),
+        (arn(&format!("arn:lakefs:fs:::{}", "*".repeat(3000))), "the limit is 2048"),
+        ("{\"statement\": []}".to_owned(), "no statement"),
+        ("[".repeat(DOCUMENT_BYTES + 1), "the limit is"),
+    ];
+    for (json, said) in cases {
+        let error = Document::parse(&json).unwrap_err();
+        assert!(error.message().contains(said), "{error} does not say {said}");
+    }
+}
+
+#[test]
+fn a_policy_is_read_as_lakefs_returns_it_and_as_editors_save_it() {
+    let resources = json!(["arn:lakefs:fs:::repository/one", "arn:lakefs:fs:::repository/two"]).to_string();
+    let statement =
+        json!({"effect": "allow", "action": ["fs:Read*", "catalog:ReadTable"], "resource": resources});
+    let json = json!({"id": "p", "creation_date": 1, "statement": [statement]});
+    let document = Document::parse(&format!("\u{feff}{json:#}\r\n")).unwrap();
+    assert_eq!(Document::parse(&document.to_json()).unwrap(), document);
+    let rights = Rights::new([Arc::new(document.rules("p", "ada"))]);
+    let reads = |name| rights.allows(&Action::ReadRepository.on(Resource::Repository(name)));
+    assert_eq!(["one", "two", "one2"].map(reads), [true, true, false]);
+}
+
+#[test]
+fn the_name_of_a_user_is_no_pattern() {
+    let own = [statement("allow", "auth:*", "auth:::user/${user}")];
+    for name in ["*", "a?min", "${user}"] {
+        let allows = |user| rights_of(name, &own).allows(&Action::CreateCredentials.on(Resource::User(user)));
+        assert!(allows(name) && !allows("admin"), "{name}");
+    }
+}
+
+#[test]
+fn commit_and_merge_are_separate_parts_of_one_action() {
+    let has = |statements: &[_]| {
+        let rights = rights_of("ada", statements);
+        [Action::CommitBranch, Action::MergeBranch]
+            .map(|action| rights.allows(&action.on(Resource::Ref("lake", "main"))))
+    };
+    let main = "fs:::repository/lake/branch/main";
+    assert_eq!(has(&[statement("allow", "fs:CreateCommit", main)]), [true, true]);
+    assert_eq!(has(&[statement("allow", "braid:MergeBranch", main)]), [false, true]);
+    assert_eq!(
+        has(&[statement("allow", "*", "*"), statement("deny", "braid:MergeBranch", main)]),
+        [true, false]
+    );
+    assert_eq!(
+        has(&[statement("allow", "*", "*"), statement("deny", "fs:CreateCommit", main)]),
+        [false, false]
+    );
+}
+
+#[test]
+fn an_unknown_address_denies() {
+    let from = |mut statement: serde_json::Value, operator: &str| {
+        statement["condition"] = json!({operator: {"SourceIp": ["10.0.0.0/8", "::1"]}});
+        statement
+    };
+    let allowing = vec![from(statement("allow", "*", "*"), "IpAddress")];
+    let denying = vec![statement("allow", "*", "*"), from(statement("deny", "*", "*"), "NotIpAddress")];
+    for statements in [allowing, denying] {
+        let allows = |address: &str| {
+            let rights = rights_of("ada", &statements).from_address(address.parse().ok());
+            rights.allows(&Action::ListUsers.on(Resource::Installation))
+        };
+        assert_eq!(
+            ["10.1.2.3", "::ffff:10.1.2.3", "::1", "11.0.0.1", ""].map(allows),
+            [true, true, true, false, false]
+        );
+    }
+}
+
+#[test]
+fn the_built_in_groups_have_the_rights_that_they_have_in_lakefs() {
+    let actions = [Action::ReadObject, Action::WriteObject, Action::DeleteRepository, Action::CreateUser];
+    for ((group, policies), count) in BUILT_IN_GROUPS.into_iter().zip([4, 2, 3, 1]) {
+        let rules = |name: &&str| {
+            Arc::new(Document::parse(&built_in_policy(name).unwrap()).unwrap().rules(name, "ada"))
+        };
+        let rights = Rights::new(policies.iter().map(rules));
+        let allowed = actions.map(|action| rights.allows(&action.on(Resource::Repository("lake"))));
+        assert_eq!(allowed, [0, 1, 2, 3].map(|index| index < count), "{group}");
+        assert_eq!((rights.is_full(), rights.can_administer()), (count == 4, count == 4), "{group}");
+        assert!(rights.allows(&Action::CreateCredentials.on(Resource::User("ada"))));
+    }
+}
+
+#[test]
+fn rights_include_earlier_ones_unless_an_allow_went_or_a_deny_came() {
+    let [read, write] = ["fs:Read*", "fs:Write*"].map(|action| statement("allow", action, "*"));
+    let (one, both) = (rights_of("a", std::slice::from_ref(&read)), rights_of("a", &[read.clone(), write]));
+    let denied = rights_of("a", &[read, statement("deny", "fs:ReadTag", "*")]);
+    assert!(both.include(&one) && one.include(&denied) && Rights::full().include(&both));
+    assert!(!one.include(&both) && !denied.include(&one) && !both.include(&Rights::full()));
+}

@@ -1,0 +1,114 @@
+use std::sync::Arc;
+
+use proptest::prelude::*;
+
+use crate::Action::{self, *};
+use crate::Resource::{self, Installation, Object, Prefix, Ref, Repository};
+use crate::{Grant, Rights};
+
+fn rights(role: &str, repository: &str, reference: &str, path: &str) -> Rights {
+    Rights::new([Arc::new(Grant::new(role, repository, reference, path).unwrap().rules("ada"))])
+}
+
+#[track_caller]
+fn check(rights: &Rights, expected: &[(Action, Resource<'_>, bool)]) {
+    for (action, resource, is_allowed) in expected {
+        assert_eq!(rights.allows(&action.on(*resource)), *is_allowed, "{}", action.on(*resource));
+    }
+}
+
+#[test]
+fn a_writer_changes_its_refs_and_paths_and_reads_its_paths_on_every_ref() {
+    check(
+        &rights("writer", "lake", "dev-*", "images/"),
+        &[
+            (WriteObject, Object("lake", "dev-1", "images/a"), true),
+            (WriteObject, Object("lake", "main", "images/a"), false),
+            (WriteObject, Object("lake", "dev-1", "images2/a"), false),
+            (WriteObject, Object("lake2", "dev-1", "images/a"), false),
+            (ReadObject, Object("lake", "main", "images/a"), true),
+            (ListObjects, Prefix("lake", "main", ""), false),
+            (ListObjects, Resource::Within("lake", "main", ""), true),
+            (MergeBranch, Ref("lake", "dev-1"), true),
+            (MergeBranch, Ref("lake", "main"), false),
+            (DumpRefs, Repository("lake"), false),
+            (CreateCredentials, Resource::User("ada"), true),
+            (CreateCredentials, Resource::User("bob"), false),
+        ],
+    );
+    check(&rights("writer", "lake", "", "images/"), &[(DeleteBranch, Ref("lake", "side"), false)]);
+}
+
+#[test]
+fn a_reader_reads_only_its_refs() {
+    let expected = [
+        (ReadObject, Object("lake", "main", "a"), true),
+        (ReadObject, Object("lake", "dev", "a"), false),
+        (ListBranches, Resource::SomeRef("lake"), true),
+        (ListBranches, Ref("lake", "dev"), false),
+    ];
+    check(&rights("reader", "lake", "main", ""), &expected);
+}
+
+#[test]
+fn only_the_admin_of_the_installation_manages_users() {
+    let expected = [(DeleteRepository, Repository("lake"), true), (ListUsers, Installation, false)];
+    check(&rights("admin", "*", "", ""), &expected);
+    check(&rights("maintainer", "lake", "", ""), &[(DeleteRepository, Repository("lake"), false)]);
+    assert!(rights("admin", "", "", "").is_full());
+}
+
+#[test]
+fn no_wildcard_reaches_from_a_repository_into_paths_and_a_path_has_none() {
+    check(
+        &rights("reader", "ml-*", "", "images/"),
+        &[(ReadObject, Object("ml-1", "main", "x/object/images/a"), false)],
+    );
+    let expected = [
+        (ReadObject, Object("lake", "main", "*?$\"/a"), true),
+        (ReadObject, Object("lake", "main", "ab$\"/a"), false),
+    ];
+    check(&rights("reader", "lake", "", "*?$\"/"), &expected);
+}
+
+#[test]
+fn limits_that_would_be_ignored_are_refused() {
+    let wrong = [
+        ["owner", "lake", "", ""],
+        ["reader", "", "", ""],
+        ["admin", "lake", "main", ""],
+        ["maintainer", "lake", "", "a/"],
+        ["reader", "Lake", "", ""],
+        ["reader", "lake/main", "", ""],
+        ["reader", "lake", "main/a", ""],
+    ];
+    for [role, repository, reference, path] in wrong {
+        assert!(
+            Grant::new(role, repository, reference, path).is_err(),
+            "{role} {repository} {reference} {path}"
+        );
+    }
+}
+
+fn grant() -> impl Strategy<Value = Grant> {
+    ("reader|writer", "lake|\\*|other", "|main|m\\*|dev", "|a/|a/b/|c/").prop_map(
+        |(role, repository, reference, path)| Grant::new(&role, &repository, &reference, &path).unwrap(),
+    )
+}
+
+proptest! {
+    #[test]
+    fn a_scope_only_narrows(own in grant(), scope in grant()) {
+        let maker = Rights::new([Arc::new(own.rules("ada"))]);
+        let token = maker.narrowed(scope.scope());
+        let resources = [Installation, Resource::User("ada"), Repository("lake"), Ref("lake", "main"), Ref("lake", "dev")];
+        let objects = ["a/b/x", "c/x"].map(|path| ["main", "dev"].map(|reference| Object("lake", reference, path)));
+        for permission in resources.iter().chain(objects.as_flattened()).flat_map(|on| Action::ALL.iter().map(|action| action.on(*on))) {
+            if token.allows(&permission) && ![ReadConfig, CreateToken].contains(&permission.action) {
+                prop_assert!(maker.allows(&permission) && !permission.action.manages_access(), "{}", permission);
+                prop_assert!(permission.resource.path().is_none_or(|(path, _)| path.starts_with(&scope.path)));
+                prop_assert!(scope.reference != "main" || !matches!(permission.resource, Object(_, "dev", _)));
+            }
+        }
+    }
+}

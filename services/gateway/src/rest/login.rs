@@ -1,0 +1,139 @@
+//! Sessions: for an access key, for the token of an OIDC issuer, and for a browser.
+
+use axum::Json;
+use axum::extract::State;
+use axum::response::{AppendHeaders, IntoResponse, Response};
+use braid_metadata::{FinishBrowserLogin, LogIn, Service, StartBrowserLogin};
+use braid_wire::{ExchangeToken, Login};
+use http::header::{CACHE_CONTROL, LOCATION, SET_COOKIE};
+use http::{HeaderMap, StatusCode};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::App;
+use super::body::JsonBody;
+use super::error::ApiError;
+use super::query::Query;
+use super::setup::Key;
+use crate::http::{Anonymous, SESSION_COOKIE, cookie};
+
+/// Holds the secrets of a code flow.
+const FLOW_COOKIE: &str = "braid-oidc";
+
+pub(crate) fn routes() -> OpenApiRouter<App> {
+    OpenApiRouter::new()
+        .routes(routes!(by_key))
+        .routes(routes!(by_token))
+        .routes(routes!(start))
+        .routes(routes!(finish))
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = AuthenticationToken)]
+struct Token {
+    token: String,
+    token_expiration: i64,
+}
+
+impl From<&Login> for Token {
+    fn from(login: &Login) -> Self {
+        Self { token: login.token.expose().to_owned(), token_expiration: login.expires_at.seconds }
+    }
+}
+
+fn secure(is_secure: bool) -> &'static str {
+    if is_secure { "; Secure" } else { "" }
+}
+
+fn session_cookie(app: &App, login: &Login, is_secure: bool) -> String {
+    let (token, age) = (login.token.expose(), login.expires_at.since(app.parts.clock.now()).as_secs());
+    format!("{SESSION_COOKIE}={token}; Path=/; Max-Age={age}; HttpOnly; SameSite=Strict{}", secure(is_secure))
+}
+
+/// The browser must send it when the issuer's site sends it back, so it cannot be `Strict`.
+fn flow_cookie(value: &str, seconds: u32, is_secure: bool) -> String {
+    format!("{FLOW_COOKIE}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{}", secure(is_secure))
+}
+
+fn redirect(location: String, cookies: impl IntoIterator<Item = String>) -> Response {
+    let cookies = AppendHeaders(cookies.into_iter().map(|cookie| (SET_COOKIE, cookie)));
+    (StatusCode::FOUND, [(LOCATION, location), (CACHE_CONTROL, "no-store".to_owned())], cookies)
+        .into_response()
+}
+
+/// Create a session for an access key.
+#[utoipa::path(
+    post, path = "/auth/login", operation_id = "login",
+    request_body = Key, responses((status = 200, body = Token), (status = 400), (status = 401)),
+)]
+async fn by_key(
+    State(app): State<App>,
+    caller: Anonymous,
+    JsonBody(key): JsonBody<Key>,
+) -> Result<Response, ApiError> {
+    let request = LogIn { id: key.access_key_id, secret: key.secret_access_key.into() };
+    let login = caller.service.call(Service::log_in, request).await?;
+    Ok(([(SET_COOKIE, session_cookie(&app, &login, caller.is_encrypted))], Json(Token::from(&login)))
+        .into_response())
+}
+
+#[derive(Deserialize, ToSchema)]
+struct JwtLogin {
+    token: String,
+}
+
+/// Trade the token of an OIDC issuer for a session.
+#[utoipa::path(
+    post, path = "/auth/jwt/login", operation_id = "jwtLogin",
+    request_body = JwtLogin, responses((status = 200, body = Token), (status = 400), (status = 401)),
+)]
+async fn by_token(caller: Anonymous, JsonBody(asked): JsonBody<JwtLogin>) -> Result<Json<Token>, ApiError> {
+    Ok(Json(Token::from(
+        &caller.service.call(Service::exchange_token, ExchangeToken::new(asked.token)).await?,
+    )))
+}
+
+/// Send a browser to an OIDC issuer to sign in.
+#[utoipa::path(
+    get, path = "/oidc/login", operation_id = "oidcLogin",
+    params(("issuer" = Option<String>, Query), ("next" = Option<String>, Query)),
+    responses((status = 302), (status = 400)),
+)]
+async fn start(caller: Anonymous, query: Query) -> Result<Response, ApiError> {
+    let (issuer, next) = (query.text("issuer")?.unwrap_or_default(), query.text("next")?.unwrap_or("/"));
+    let request = StartBrowserLogin { issuer: issuer.to_owned(), next: next.to_owned() };
+    let begun = caller.service.call(Service::start_browser_login, request).await?;
+    Ok(redirect(begun.url, [flow_cookie(begun.kept.expose(), 600, begun.is_secure)]))
+}
+
+/// Receive a browser from an OIDC issuer, and set its session cookie.
+#[utoipa::path(
+    get, path = "/oidc/callback", operation_id = "oauthCallback",
+    params(("code" = String, Query), ("state" = String, Query)),
+    responses((status = 302), (status = 400), (status = 401)),
+)]
+async fn finish(
+    State(app): State<App>,
+    caller: Anonymous,
+    query: Query,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    if let Some(error) = query.text("error")? {
+        return Err(ApiError::new(
+            StatusCode::UNAUTHORIZED,
+            format!("the issuer refused the sign-in: {error}"),
+        ));
+    }
+    let request = FinishBrowserLogin {
+        kept: cookie(&headers, FLOW_COOKIE).unwrap_or_default().into(),
+        state: query.required("state")?.to_owned(),
+        code: query.required("code")?.into(),
+    };
+    let done = caller.service.call(Service::finish_browser_login, request).await?;
+    Ok(redirect(
+        done.next,
+        [session_cookie(&app, &done.login, done.is_secure), flow_cookie("", 0, done.is_secure)],
+    ))
+}

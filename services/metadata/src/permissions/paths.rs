@@ -1,0 +1,157 @@
+//! Rights by path: what a caller sees of listings and events, and what its merges may change.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use braid_auth::Principal;
+use braid_catalog::{Catalog, ChangeGuard, PathLimits};
+use braid_policy::{Action, Coverage, EVERY_REF, PathFilter, Resource, Rights};
+use braid_types::{BranchName, Code, Error, EventKind, Reason, RepositoryName, inline};
+use braid_wire::{Event, Object};
+
+use super::refusal;
+use crate::caller::Caller;
+use crate::service::Service;
+
+/// What a caller may see of some refs.
+#[derive(Debug, Clone)]
+pub(crate) struct Sight {
+    /// The paths whose names and metadata it may see.
+    pub(crate) visible: PathFilter,
+    /// The paths whose content it may see.
+    pub(crate) readable: PathFilter,
+}
+
+impl Sight {
+    /// Returns what may be seen below `prefix` at all of these refs.
+    pub(crate) fn new(rights: &Rights, repository: &RepositoryName, refs: &[&str], prefix: &str) -> Self {
+        let paths = |action| {
+            let each = refs.iter().map(|name| rights.paths(action, repository.as_str(), name, prefix));
+            each.fold(PathFilter::ALL, |all, one| all.and(&one))
+        };
+        Self { visible: paths(Action::ListObjects), readable: paths(Action::ReadObject) }
+    }
+
+    /// Returns an object without its content, unless that may be read.
+    pub(crate) fn shown(&self, object: Object) -> Object {
+        withhold(object, |path| self.readable.contains(path))
+    }
+}
+
+/// Replaces the address of an inline object, which is its content, unless its path may be read.
+pub(crate) fn withhold(mut object: Object, is_readable: impl FnOnce(&str) -> bool) -> Object {
+    if object.entry.address.starts_with(inline::PREFIX) && !is_readable(object.path.as_str()) {
+        inline::WITHHELD.clone_into(&mut object.entry.address);
+    }
+    object
+}
+
+impl Service {
+    /// Returns the catalog in which a caller's merges, reverts, cherry-picks and resets are held to its paths.
+    pub(crate) fn guarded(&self, caller: &Caller) -> Cow<'_, Catalog> {
+        match caller.principal.rights.is_full() {
+            true => Cow::Borrowed(&self.catalog),
+            false => Cow::Owned(self.catalog.guarded(Arc::new(Changer(caller.principal.clone())))),
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Changer(Principal);
+
+impl ChangeGuard for Changer {
+    fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits {
+        let paths = |action| self.0.rights.paths(action, repository.as_str(), branch.as_str(), "");
+        let [visible, writable, removable] =
+            [Action::ListObjects, Action::WriteObject, Action::DeleteObject].map(paths);
+        PathLimits { visible, writable, removable }
+    }
+
+    fn refusal(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        path: Option<&str>,
+        is_removal: bool,
+    ) -> Error {
+        let action = if is_removal { Action::DeleteObject } else { Action::WriteObject };
+        if let Some(path) = path {
+            return refusal(
+                &self.0,
+                &action.on(Resource::Object(repository.as_str(), branch.as_str(), path)),
+            );
+        }
+        let (user, action) = (&self.0.user, action.name());
+        let message = format!(
+            "user '{user}' lacks the permission {action} on a path of '{repository}/{branch}' that would change, and that the \
+             user may not list"
+        );
+        Error::new(Code::PermissionDenied, action, message).with_reason(Reason::MissingPermission)
+    }
+}
+
+/// Selects the events of a repository that a caller may see.
+pub(crate) struct VisibleEvents {
+    rights: Rights,
+    repository: RepositoryName,
+    /// The ref of the last event, and what may be seen of it.
+    last: Option<(String, Option<Sight>)>,
+}
+
+impl VisibleEvents {
+    pub(crate) fn new(rights: Rights, repository: RepositoryName) -> Self {
+        Self { rights, repository, last: None }
+    }
+
+    /// Returns an event as the caller may see it. A change of a directory that cannot be told without hidden names becomes
+    /// `feed.incomplete`.
+    pub(crate) fn select(&mut self, mut event: Event) -> Option<Event> {
+        use EventKind::*;
+        let is_general = matches!(
+            event.kind,
+            FeedCheckpoint | SnapshotStarted | SnapshotFinished | RepositoryCreated | RepositoryChanged
+        );
+        if is_general || self.rights.is_full() {
+            return Some(event);
+        }
+        let sight =
+            self.sight(if event.kind == CommitAttributesChanged { EVERY_REF } else { &event.reference })?;
+        let (visible, path, source) = (&sight.visible, &event.path, &event.source);
+        let covered = |directory| visible.coverage(directory);
+        match event.kind {
+            DirectoryMoved => match (covered(source), covered(path)) {
+                (Coverage::All, Coverage::All) => Some(event),
+                (Coverage::None, Coverage::None) => None,
+                (_, Coverage::None) if visible.shows_directory(source) => {
+                    let path = std::mem::take(&mut event.source);
+                    Some(Event { kind: DirectoryDeleted, path, ..event })
+                }
+                _ => Some(incomplete(event)),
+            },
+            DirectoryDeleted | DirectoryReplaced | FeedIncomplete if !path.is_empty() => {
+                match covered(path) {
+                    Coverage::None => None,
+                    _ if visible.shows_directory(path) => Some(event),
+                    _ => Some(incomplete(event)),
+                }
+            }
+            _ => (path.is_empty() || visible.contains(path))
+                .then(|| event.map(|object| Some(sight.shown(object)))),
+        }
+    }
+
+    fn sight(&mut self, reference: &str) -> Option<&Sight> {
+        self.last.take_if(|(last, _)| last != reference);
+        let (rights, repository) = (&self.rights, &self.repository);
+        let (_, sight) = self.last.get_or_insert_with(|| {
+            let is_watched =
+                rights.allows(&Action::WatchEvents.on(Resource::Ref(repository.as_str(), reference)));
+            (reference.to_owned(), is_watched.then(|| Sight::new(rights, repository, &[reference], "")))
+        });
+        sight.as_ref()
+    }
+}
+
+fn incomplete(event: Event) -> Event {
+    Event { kind: EventKind::FeedIncomplete, path: String::new(), source: String::new(), tree: None, ..event }
+}

@@ -1,0 +1,59 @@
+//! Reading the audit log.
+
+use braid_audit::{Filter, Record};
+use braid_policy::Action;
+use braid_wire as wire;
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::Service;
+use super::access::action;
+use super::call::{Reply, call};
+use crate::caller::Caller;
+use crate::stream::Batches;
+
+impl Service {
+    /// Streams records of the audit log, the newest first.
+    pub fn read_audit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ReadAudit,
+    ) -> Reply<'a, Batches<wire::AuditRecord>> {
+        let open = move |request: wire::ReadAudit| async move {
+            let wire::ReadAudit {
+                user,
+                action: name,
+                repository,
+                path,
+                since,
+                until,
+                only_refused,
+                limit,
+                ..
+            } = request;
+            let named = (!name.is_empty()).then(|| action(&name)).transpose()?;
+            let actions = Action::ALL
+                .iter()
+                .filter(|one| named.is_some_and(|named| **one == named || one.part_of() == Some(named)));
+            let actions = actions.map(|action| action.name().to_owned()).collect();
+            self.audit.flush().await?;
+            let records =
+                self.audit.search(Filter { user, actions, repository, path, since, until, only_refused });
+            let rows = records.map_ok(|record| stream::iter(rows(record)).map(Ok)).try_flatten();
+            Ok(rows.take(limit.map_or(usize::MAX, |limit| limit as usize)))
+        };
+        self.stream(caller, call!("grpc.audit.read_audit"), request, open)
+    }
+}
+
+fn rows(record: Record) -> impl Iterator<Item = wire::AuditRecord> {
+    let mut common = wire::AuditRecord::default();
+    (common.time, common.user, common.access_key_id) = (record.time(), record.user, record.key_id);
+    (common.address, common.operation, common.result) = (record.address, record.operation, record.result);
+    (common.request_id, common.detail) = (record.request_id, record.detail);
+    record.targets.into_iter().map(move |target| {
+        let mut row = common.clone();
+        (row.action, row.repository, row.reference) = (target.action, target.repository, target.reference);
+        (row.path, row.is_prefix, row.resource) = (target.path, target.is_prefix, target.other);
+        row
+    })
+}
