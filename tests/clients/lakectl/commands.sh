@@ -121,6 +121,19 @@ runs '' lakectl gc set-config lakefs://lake -f rules
 runs 'Default Retention Days: 7' lakectl gc get-config lakefs://lake
 runs 'commits_meta_range_id' lakectl refs-dump lakefs://lake
 runs 'admin' lakectl auth users list
+echo '{"statement": [{"effect": "allow", "action": ["fs:List*"], "resource": "*"}]}' >policy.json
+runs 'Lists' lakectl auth policies create --id Lists --statement-document policy.json
+runs 'fs:List*' lakectl auth policies show --id Lists
+runs 'team' lakectl auth groups create --id team
+runs 'Viewers' lakectl auth groups list
+runs 'ada' lakectl auth users create --id ada
+runs 'success' lakectl auth groups members add --id team --user ada
+runs 'ada' lakectl auth groups members list --id team
+runs 'success' lakectl auth groups policies attach --id team --policy Lists
+runs 'Lists' lakectl auth users policies list --id ada --effective
+runs 'yes' "$BRAID" can-i ListObjects lake/main/ --user ada
+runs 'success' lakectl auth policies delete --id Lists
+fails 'no role or policy' "$BRAID" can-i ListObjects lake/main/ --user ada
 fails 'not recorded' lakectl usage summary
 fails '501' lakectl actions runs list lakefs://lake
 

@@ -100,7 +100,7 @@ def test_what_is_malformed_is_refused_as_such(server, client, repo):
         ("PUT", f"{at}/branches/main/staging/backing?path=a", {"staging": {}, "checksum": "x"}, 400),
         ("PATCH", f"{at}/branches/main", None, 405),
         ("GET", f"{at}/actions/runs", None, 501),
-        ("GET", "/api/v1/auth/groups", None, 501),
+        ("GET", "/api/v1/auth/groups/Admins/acl", None, 501),
     ]:
         found, headers, text = send(server, method, path, body, key)
         assert found == status, (method, path, found, text)

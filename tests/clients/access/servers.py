@@ -1,0 +1,101 @@
+"""A server, and its users with each kind of client."""
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import time
+
+import boto3
+import botocore.config
+from lakefs.client import Client
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+def eventually(check, seconds=30):
+    deadline = time.monotonic() + seconds
+    while not (result := check()):
+        assert time.monotonic() < deadline, "it did not happen in time"
+        time.sleep(0.2)
+    return result
+
+
+class Server:
+    def __init__(self, folder, *options, port=0, ca=None, **variables):
+        self.folder, self.log, self.ca = folder, folder / "log", ca
+        addresses = ["--grpc", "127.0.0.1:0", "--http", f"127.0.0.1:{port}"]
+        command = [os.environ["BRAID"], "up", "--data", folder / "data", *addresses, *options]
+        with self.log.open("w") as log:
+            self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, text=True, env=variables)
+        self.said = ""
+        while "BRAID_SECRET_ACCESS_KEY" not in self.said:
+            line = self.process.stdout.readline()
+            assert line, self.log.read_text()
+            self.said += line
+        self.url, self.grpc = self.after("HTTP +"), self.after("gRPC +")
+        self.admin = self.with_key(self.after("BRAID_ACCESS_KEY_ID="), self.after("BRAID_SECRET_ACCESS_KEY="))
+
+    def after(self, label):
+        return re.search(label + r"(\S+)", self.said).group(1)
+
+    def with_key(self, key, secret):
+        return User(self, BRAID_ACCESS_KEY_ID=key, BRAID_SECRET_ACCESS_KEY=secret)
+
+    def create_user(self, name, role="none"):
+        self.admin.run(f"user create {name} --role {role}")
+        said = self.admin.run(f"user key create {name}")
+        return self.with_key(*(re.search(label + r"=(\S+)", said).group(1) for label in ["KEY_ID", "ACCESS_KEY"]))
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.send_signal(signal.SIGTERM)
+        assert self.process.wait(timeout=60) == 0
+
+
+class Refused(Exception):
+    pass
+
+
+class User:
+    def __init__(self, server, **variables):
+        self.server = server
+        self.key, self.secret = variables.get("BRAID_ACCESS_KEY_ID"), variables.get("BRAID_SECRET_ACCESS_KEY")
+        self.variables = {
+            "HOME": server.folder,
+            "BRAID_ENDPOINT": server.grpc,
+            "BRAID_CA_FILE": server.ca or "",
+            **variables,
+        }
+
+    def start(self, line):
+        pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
+        return subprocess.Popen([os.environ["BRAID"], *line.split()], env=self.variables, text=True, **pipes)
+
+    def run(self, line, stdin=""):
+        process = self.start(line)
+        said, errors = process.communicate(stdin, timeout=120)
+        if process.returncode:
+            raise Refused(errors + said)
+        return said
+
+    def json(self, line):
+        return [json.loads(text) for text in self.run(f"{line} -o json").splitlines()]
+
+    def lakefs(self):
+        return Client(host=self.server.url, username=self.key, password=self.secret)
+
+    def s3(self, **keys):
+        keys = keys or {"aws_access_key_id": self.key, "aws_secret_access_key": self.secret}
+        config = botocore.config.Config(signature_version="s3v4", retries={"total_max_attempts": 1})
+        ca = self.server.ca and str(self.server.ca)
+        return boto3.client(
+            "s3", endpoint_url=self.server.url, region_name="us-east-1", config=config, verify=ca, **keys
+        )

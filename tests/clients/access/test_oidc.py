@@ -1,0 +1,122 @@
+"""Sign-in at npm's oidc-provider."""
+
+import html
+import os
+import re
+import subprocess
+from urllib.parse import urljoin
+
+import pytest
+import requests
+from servers import Refused, Server, User, eventually, free_port
+
+pytestmark = pytest.mark.skipif("OIDC_PROVIDER" not in os.environ, reason="there is no npm")
+
+CLIENT_SECRET = "the-secret-of-the-client"
+
+
+class Issuer:
+    def __init__(self):
+        self.port, self.server_port = free_port(), free_port()
+        self.url, self.callback = (
+            f"http://127.0.0.1:{self.port}",
+            f"http://127.0.0.1:{self.server_port}/api/v1/oidc/callback",
+        )
+
+    def start(self):
+        command = ["node", os.environ["OIDC_PROVIDER"], str(self.port), self.callback]
+        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+        assert "listening\n" in iter(self.process.stdout.readline, "")
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+    def token(self, audience="urn:braid"):
+        form = {"grant_type": "client_credentials", "resource": audience}
+        return requests.post(f"{self.url}/token", form, auth=("ci", "ci")).json()["access_token"]
+
+
+@pytest.fixture
+def issuer():
+    issuer = Issuer()
+    issuer.start()
+    yield issuer
+    issuer.stop()
+
+
+@pytest.fixture
+def server(tmp_path, issuer):
+    (tmp_path / "secret").write_text(CLIENT_SECRET + "\n")
+    client = f"client-id=braid&client-secret-file={tmp_path}/secret&redirect-uri={issuer.callback}"
+    setting = f"{issuer.url}?name=corp&audience=urn:braid&groups-claim=groups&{client}"
+    with Server(tmp_path, "--oidc-issuers", setting, port=issuer.server_port, BRAID_LOG="debug") as server:
+        for line in ["repo create lake", "repo create other", "group create ml", "grant reader --group ml --repo lake"]:
+            server.admin.run(line)
+        yield server
+    assert CLIENT_SECRET not in server.log.read_text() and "eyJ" not in server.log.read_text()
+
+
+def sign_in(browser, url):
+    """Submits each page's first form, as the user ada."""
+    page = browser.get(url)
+    while form := re.search(r'<form[^>]* action="([^"]*)"(.*?)</form>', page.text, re.DOTALL):
+        fields = dict(re.findall(r'<input type="hidden" name="([^"]*)" value="([^"]*)"', form[2]))
+        page = browser.post(urljoin(page.url, html.unescape(form[1])), {**fields, "login": "ada", "password": "any"})
+    return page
+
+
+def trade(server, token):
+    return requests.post(f"{server.url}/api/v1/auth/jwt/login", json={"token": token})
+
+
+def test_a_job_trades_its_token(server, issuer):
+    job = User(server)
+    assert "signed in as corp:ci" in job.run("login --jwt-file -", issuer.token())
+    assert [repository["name"] for repository in job.json("repo list")] == ["lake"]
+    job.run("logout")
+    with pytest.raises(Refused, match="no access key"):
+        job.run("repo list")
+    ours = trade(server, issuer.token()).json()["token"]
+    for wrong, cause in [
+        (issuer.token("urn:other"), "audience"),
+        (issuer.token()[:-8] + "A" * 8, "signature"),
+        (ours, "token"),
+    ]:
+        refused = trade(server, wrong)
+        assert refused.status_code == 401 and cause in refused.text
+
+
+def test_a_person_signs_in_by_the_device_flow(server):
+    person = User(server)
+    login = person.start("login")
+    url = next(found[0] for line in login.stderr if (found := re.search(r"http://\S+", line)))
+    assert "Success" in sign_in(requests.Session(), url).text
+    assert "signed in as corp:ada" in login.communicate(timeout=60)[0]
+    assert person.run("can-i ReadObject lake/main/a").startswith("yes")
+    assert server.admin.json("user show corp:ada")[0]["groups"] == ["ml"]
+
+
+def test_a_browser_signs_in_by_the_code_flow(server):
+    login, browser = f"{server.url}/api/v1/oidc/login", requests.Session()
+    page = sign_in(browser, f"{login}?next=/api/v1/user")
+    assert page.json()["user"]["id"] == "corp:ada"
+    callback = page.history[-1].url
+    assert (
+        "/oidc/callback" in callback and requests.get(callback).status_code == browser.get(callback).status_code == 401
+    )
+    assert requests.get(f"{login}?next=//127.0.0.1:1/", allow_redirects=False).status_code == 400
+
+
+def test_an_issuer_that_is_down_is_named_and_its_new_key_is_found(server, issuer):
+    old = issuer.token()
+    issuer.stop()
+    refused = trade(server, old)
+    assert refused.status_code == 503 and issuer.url in refused.text
+    for _ in range(2):
+        issuer.start()
+        new = issuer.token()
+        eventually(lambda new=new: trade(server, new).ok, 60)
+        assert trade(server, old).status_code == 401
+        issuer.stop()
+        old = new

@@ -1,0 +1,103 @@
+"""TLS on the ports for users, and client certificates."""
+
+import ssl
+from datetime import UTC, datetime, timedelta
+from ipaddress import ip_address
+from urllib.parse import urlsplit
+
+import pytest
+import requests
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from servers import Refused, Server, User, eventually
+
+NOW, DAY = datetime.now(UTC), timedelta(days=1)
+
+
+class Authority:
+    def __init__(self, folder):
+        folder.mkdir()
+        self.folder, self.key, self.serials = folder, ec.generate_private_key(ec.SECP256R1()), {}
+        self.name = x509.Name.from_rfc4514_string("CN=ca")
+        self.file, self.list = self.issue("ca")[0], folder / "crl.pem"
+        self.revoke()
+
+    def issue(self, name, end=NOW + DAY):
+        key = self.key if name == "ca" else ec.generate_private_key(ec.SECP256R1())
+        self.serials[name] = x509.random_serial_number()
+        subject = x509.Name.from_rfc4514_string(f"CN={name}")
+        builder = x509.CertificateBuilder(self.name, subject, key.public_key(), self.serials[name], NOW - 2 * DAY, end)
+        builder = builder.add_extension(x509.BasicConstraints(name == "ca", None), True)
+        builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))]), False)
+        files = self.folder / f"{name}.pem", self.folder / f"{name}.key"
+        files[0].write_bytes(builder.sign(self.key, SHA256()).public_bytes(Encoding.PEM))
+        files[1].write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
+        return tuple(map(str, files))
+
+    def revoke(self, *names):
+        revoked = [x509.RevokedCertificateBuilder(self.serials[name], NOW - DAY).build() for name in names]
+        builder = x509.CertificateRevocationListBuilder(self.name, NOW - DAY, NOW + DAY, [], revoked)
+        builder = builder.add_extension(x509.CRLNumber(1), False)
+        self.list.write_bytes(builder.sign(self.key, SHA256()).public_bytes(Encoding.PEM))
+
+
+@pytest.fixture
+def authority(tmp_path):
+    return Authority(tmp_path / "ca")
+
+
+@pytest.fixture
+def server(tmp_path, authority):
+    certificate, key = authority.issue("server")
+    options = ["--tls-cert", certificate, "--tls-key", key, "--http-tls-cert", certificate, "--http-tls-key", key]
+    options += ["--client-ca", authority.file, "--client-crl", authority.list, "--monitoring", "127.0.0.1:0"]
+    with Server(tmp_path, *options, ca=authority.file) as server:
+        server.admin.run("repo create lake")
+        yield server
+
+
+def test_data_and_metrics_go_by_tls_each_on_its_port(server):
+    server.admin.run("put - braid://lake/main/a", "data")
+    assert server.admin.s3().get_object(Bucket="lake", Key="main/a")["Body"].read() == b"data"
+    for path in ["/metrics", "/readyz"]:
+        assert requests.get(server.after("monitoring +") + path, verify=server.ca).ok
+        assert not requests.get(server.url + path, verify=server.ca).ok
+
+
+def test_a_new_certificate_is_served_without_a_restart(server, authority):
+    authority.issue("server")
+    for url in map(urlsplit, [server.url, server.grpc]):
+
+        def is_new(url=url):
+            served = ssl.get_server_certificate((url.hostname, url.port)).encode()
+            return x509.load_pem_x509_certificate(served).serial_number == authority.serials["server"]
+
+        eventually(is_new)
+
+
+def test_a_certificate_is_an_identity_until_it_is_revoked(server, authority):
+    files = authority.issue("spark")
+    user, connection = User(server, BRAID_CLIENT_CERT=files[0], BRAID_CLIENT_KEY=files[1]), requests.Session()
+
+    def get(**headers):
+        return connection.get(f"{server.url}/api/v1/repositories/lake", cert=files, verify=server.ca, headers=headers)
+
+    assert "'cert:spark' lacks" in get().text
+    server.admin.run("grant reader --user cert:spark --repo lake")
+    assert get().ok and "lake" in user.run("repo list")
+    assert get(Origin="https://elsewhere.invalid").status_code == 401
+    authority.revoke("spark")
+    eventually(lambda: "revoked" in get().text, 10)
+    with pytest.raises(Refused, match="revoked"):
+        user.run("repo list")
+
+
+def test_an_expired_or_foreign_certificate_is_refused_by_its_fault(server, authority, tmp_path):
+    foreign = Authority(tmp_path / "other").issue("spark")
+    for files, fault in [(authority.issue("old", NOW - DAY), "expired"), (foreign, "certificate")]:
+        refused = requests.get(f"{server.url}/api/v1/user", cert=files, verify=server.ca)
+        assert refused.status_code == 401 and fault in refused.text
+        with pytest.raises(Refused, match=fault):
+            User(server, BRAID_CLIENT_CERT=files[0], BRAID_CLIENT_KEY=files[1]).run("repo list")
