@@ -60,7 +60,9 @@ storage:
 tls:
   # -- Whether gRPC is encrypted. Clients send access keys by TLS only, or to their own machine: turn it off only if something in front of the nodes does it
   enabled: true
-  # -- Secret with `tls.crt` and `tls.key` for the gRPC port, and `ca.crt` if clients do not know the authority
+  # -- Also encrypt the HTTP and monitoring ports, and use mutual TLS between pods. The certificate must [name the pods](../../docs/kubernetes.md#tls)
+  allPorts: false
+  # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` with `tls.allPorts` or if clients do not know the authority
   secretName: ""
   certManager:
     # -- Issuer of cert-manager that makes the certificate, instead of `tls.secretName`
@@ -69,12 +71,26 @@ tls:
     kind: Issuer
     # -- More names for the certificate, such as the one that clients outside of the cluster use
     dnsNames: []
-    # -- How long a certificate is valid. Servers read it when they start: restart them before it ends
+    # -- How long a certificate is valid. Servers read a renewed one without a restart
     duration: 8760h
     # -- How long before that it is renewed
     renewBefore: 1440h
 
-# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/configuration.md lists them
+auth:
+  clientCertificates:
+    # -- Secret with `ca.crt`, the CA of the certificates with which clients sign in. Gateways accept them only with `tls.allPorts`
+    secretName: ""
+    # -- Whether the secret also has `ca.crl`, a certificate revocation list
+    crl: false
+  oidc:
+    # -- OpenID Connect issuers, each a URL with options, such as `https://idp.example/realm?name=corp&client-id=braid`
+    issuers: []
+    # -- Secret with the files that the options name, mounted at `/etc/braid/oidc`
+    secretName: ""
+    # -- Give nodes and gateways `token` and `ca.crt` in `/etc/braid/kubernetes`, for Kubernetes' own issuer
+    serviceAccountToken: false
+
+# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/configuration.md lists them. `mode: single` takes only those for [rights and audit](../../docs/kubernetes.md#sign-in-rights-and-audit)
 settings: {}
 
 metadata:
@@ -122,7 +138,7 @@ gateway:
   # -- Resources of each
   resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 4Gi}}
   ingress:
-    # -- Route a host to the gateways. Their port is not encrypted: let the ingress do that
+    # -- Route a host to the gateways. Their port is encrypted only with `tls.allPorts`
     enabled: false
     # -- Ingress class
     className: ""
@@ -240,10 +256,14 @@ networkPolicy:
   kvPorts: [20160]
   # -- Where the storage is; by default anywhere, as the addresses of S3 change
   storage: []
+  # -- Where the issuers of `auth.oidc.issuers` are; by default anywhere, on the ports of their URLs
+  issuers: []
   # -- More rules for what pods may reach
   egress: []
 
 monitoring:
+  # -- Port for `/metrics` and `/readyz`, such as 9090, which no service or ingress publishes. With 0 they are on the HTTP port
+  port: 0
   podMonitor:
     # -- Have Prometheus Operator read the metrics of all pods. `networkPolicy.monitoring` must let its Prometheus in
     enabled: false

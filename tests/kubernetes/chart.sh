@@ -97,6 +97,24 @@ gateway.ingress.host is not set|--set gateway.ingress.enabled=true
 metadata.autoscaling.min is above metadata.autoscaling.max|--set metadata.autoscaling.min=20
 monitoring.podMonitor cannot reach the pods|--set monitoring.podMonitor.enabled=true
 test.accessKeySecretName needs tls|--set test.accessKeySecretName=key,tls.enabled=false
+tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,tls.enabled=false
+tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,mode=single,tls.secretName=
+single.publicUrl begins with http://|--set tls.allPorts=true,mode=single
+settings.BRAID_CLUSTER_TLS_CA and tls.allPorts are both set|--set tls.allPorts=true,settings.BRAID_CLUSTER_TLS_CA=/ca
+Use tls.allPorts|--set settings.BRAID_HTTP_TLS_CERT=/cert
+Use monitoring.port|--set settings.BRAID_MONITORING=0.0.0.0:9090
+Use auth.oidc.issuers|--set settings.BRAID_OIDC_ISSUERS=https://idp.example
+monitoring.port is in use|--set monitoring.port=8002
+auth.clientCertificates.secretName needs tls|--set auth.clientCertificates.secretName=ca,tls.enabled=false
+auth.clientCertificates.crl needs the secret|--set auth.clientCertificates.crl=true
+auth.oidc.issuers is not set|--set auth.oidc.secretName=oidc
+auth.oidc.issuers[0] has no name|--set auth.oidc.issuers={https://idp.example?audience=a}
+auth.oidc.issuers[0] has neither audience nor client-id|--set auth.oidc.issuers={https://idp.example?name=a}
+in auth.oidc.secretName|--set auth.oidc.issuers={https://idp.example?name=a&audience=a&ca=%2Fetc%2Fbraid%2Foidc%2Fca}
+Set auth.oidc.serviceAccountToken=true|--set auth.oidc.issuers={https://idp.example?name=a&audience=a&token-file=/etc/braid/kubernetes/token}
+'/auth/oidc/issuers/0'|--set auth.oidc.issuers={idp.example}
+'/monitoring/port'|--set monitoring.port=80
+'/settings/BRAID_DEFAULT_ROLE'|--set settings.BRAID_DEFAULT_ROLE=reader
 'storge' not allowed|--set storge.uri=s3://lake
 '/mode'|--set mode=clustered
 '/kv/pd'|--set kv.pd=pd:2379
@@ -109,6 +127,8 @@ test.accessKeySecretName needs tls|--set test.accessKeySecretName=key,tls.enable
 '/metadata/replicas'|--set metadata.replicas=0
 '/settings/BRAID_S3_CONCURRENCY'|--set settings.BRAID_S3_CONCURRENCY=12
 CASES
+
+check "TLS, monitoring port and sign-in" "$cache/venv/bin/python" tests/kubernetes/rendered.py
 
 check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.yaml deploy/kustomize/base/braid.yaml
 for file in deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml; do

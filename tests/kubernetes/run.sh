@@ -83,7 +83,8 @@ build_images() {
 
 # One authority and one certificate for all: of the nodes, of TiKV, and of those who may call it.
 make_secrets() {
-  local names="DNS:braid-metadata.$NAMESPACE.svc,DNS:tikv"
+  local names="DNS:braid-metadata.$NAMESPACE.svc,DNS:tikv,DNS:*.braid-worker.$NAMESPACE.svc"
+  for number in 0 1 2; do names+=",DNS:braid-coordinator-$number.braid-coordinator"; done
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=test-authority \
     -addext keyUsage=critical,keyCertSign -keyout "$work/ca.key" -out "$work/ca.crt" 2>/dev/null
   openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=test -keyout "$work/tls.key" 2>/dev/null |
@@ -206,6 +207,25 @@ cat "$work/load.log"
 [ "$(grep -c '^client .* 0 failed' "$work/load.log")" = 3 ] || die "clients met errors"
 restarts=$(kubectl get pods -l app.kubernetes.io/name=braid -o jsonpath='{.items[*].status.containerStatuses[*].restartCount}')
 [ -z "${restarts//[0 ]/}" ] || die "containers were restarted: $restarts"
+
+say "TLS on every port, and a monitoring port"
+upgrade --set tls.allPorts=true,monitoring.port=9090 || { cat "$work/upgrade.log"; die "upgrade to TLS on every port"; }
+rolled_out >"$work/rollout.log"
+helm test braid --logs --timeout 3m >"$work/test.log" 2>&1 || { cat "$work/test.log"; die "helm test with TLS on every port"; }
+health() { kubectl exec deployment/braid-gateway -- braid health "$@" >/dev/null 2>&1; }
+health --tls --ready --http 127.0.0.1:9090 || die "/readyz is not on the monitoring port"
+if health --tls --ready --http 127.0.0.1:8000; then die "/readyz is still on the HTTP port"; fi
+if health --http 127.0.0.1:8000; then die "the HTTP port answers without TLS"; fi
+# Workers register, and nodes hear of them, by mutual TLS.
+knows_workers() {
+  kubectl get --raw "/api/v1/namespaces/$NAMESPACE/pods/https:$(pods_of metadata | sed -n '1s,pod/,,p'):9090/proxy/metrics" >"$work/metrics" &&
+    grep -q '^braid_coordinators_heard 1' "$work/metrics" && grep -q '^braid_workers{state="used"} 2' "$work/metrics"
+}
+end=$((SECONDS + 60))
+until knows_workers; do
+  [ $SECONDS -lt $end ] || die "with mutual TLS, a node does not know both workers"
+  sleep 2
+done
 
 say "TiKV is lost with all it held; a dump brings the repository back"
 client braid dump load >/dev/null 2>&1

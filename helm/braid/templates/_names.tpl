@@ -26,11 +26,26 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 {{- .part.serviceAccount.name | default (ternary (printf "%s-%s" (include "braid.name" .root) .role) "default" .part.serviceAccount.create) }}
 {{- end }}
 
-{{/* Name of the secret with the certificate of the gRPC port, if it is encrypted. */}}
+{{/* Name of the secret with the certificate, if any port is encrypted. */}}
 {{- define "braid.tlsSecret" -}}
 {{- with .Values.tls }}
 {{- if and .enabled .certManager.issuer }}{{ include "braid.name" $ }}-tls{{ else if .enabled }}{{ .secretName }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{/* Scheme of the HTTP port and of the monitoring port. */}}
+{{- define "braid.httpScheme" -}}
+{{- if .Values.tls.allPorts }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* Name of the container port with /metrics and /readyz. */}}
+{{- define "braid.monitoringPort" -}}
+{{- if .Values.monitoring.port }}monitoring{{ else }}http{{ end }}
+{{- end }}
+
+{{/* What follows the pod's name in the address of a worker. A wildcard in a certificate matches only with two or more labels after it. */}}
+{{- define "braid.workerDomain" -}}
+{{- include "braid.name" . }}-worker{{ if .Values.tls.allPorts }}.{{ .Release.Namespace }}.svc{{ end }}
 {{- end }}
 
 {{/* Whether a kind of pod runs in a cluster: `true` or nothing. Coordinators are for workers. */}}

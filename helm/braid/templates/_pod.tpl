@@ -3,6 +3,16 @@ The pod of a server. Takes root, role (metadata, gateway, worker, single), part 
 besides HTTP, ready (path of the readiness probe), mounts, volumes, affinity.
 */}}
 {{- define "braid.pod" -}}
+{{- $tls := include "braid.tls" . | fromYaml }}
+{{- $auth := include "braid.auth" . | fromYaml }}
+{{- $all := dict }}
+{{- range $list := list "env" "mounts" "volumes" }}
+{{- range list $ $tls $auth }}
+{{- $_ := set $all $list (concat (get $all $list | default list) (get . $list | default list)) }}
+{{- end }}
+{{- end }}
+{{- $monitoring := int .root.Values.monitoring.port }}
+{{- $scheme := ternary ", scheme: HTTPS" "" (eq (include "braid.httpScheme" .root) "https") -}}
 metadata:
   annotations:
     braid/settings: {{ include "braid.settings" .root | sha256sum }}
@@ -51,7 +61,10 @@ spec:
       {{- end }}
       env:
         - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
-        {{- with .env }}
+        {{- with $monitoring }}
+        - {name: BRAID_MONITORING, value: "0.0.0.0:{{ . }}"}
+        {{- end }}
+        {{- with $all.env }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
         {{- if and (not (has .role (list "coordinator" "single"))) (include "braid.runs" (dict "root" .root "role" "coordinator")) }}
@@ -66,22 +79,25 @@ spec:
         {{- end }}
       ports:
         - {name: http, containerPort: 8000}
+        {{- with $monitoring }}
+        - {name: monitoring, containerPort: {{ . }}}
+        {{- end }}
         {{- with .ports }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       startupProbe:
-        httpGet: {path: /healthz, port: http}
+        httpGet: {path: /healthz, port: http{{ $scheme }}}
         periodSeconds: 1
         timeoutSeconds: 5
         failureThreshold: 120
       # Never what others do: a restart would not bring them back.
       livenessProbe:
-        httpGet: {path: /healthz, port: http}
+        httpGet: {path: /healthz, port: http{{ $scheme }}}
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: 6
       readinessProbe:
-        httpGet: {path: {{ .ready | default "/readyz" }}, port: http}
+        httpGet: {path: {{ .ready | default "/readyz" }}, port: {{ include "braid.monitoringPort" .root }}{{ $scheme }}}
         periodSeconds: 3
         timeoutSeconds: 5
       lifecycle:
@@ -90,12 +106,12 @@ spec:
       resources: {{- toYaml .part.resources | nindent 8 }}
       volumeMounts:
         {{- include "braid.mounts" .root | nindent 8 }}
-        {{- with .mounts }}
+        {{- with $all.mounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
   volumes:
     {{- include "braid.volumes" .root | nindent 4 }}
-    {{- with .volumes }}
+    {{- with $all.volumes }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- end }}

@@ -23,6 +23,56 @@
 {{- if and .Values.tls.secretName .Values.tls.certManager.issuer }}
 {{- $problems = append $problems "tls.secretName and tls.certManager.issuer are both set. Choose one" }}
 {{- end }}
+{{- range $variable, $place := dict "BRAID_HTTP_TLS_CERT" "tls.allPorts" "BRAID_HTTP_TLS_KEY" "tls.allPorts" "BRAID_MONITORING" "monitoring.port"
+  "BRAID_CLIENT_CA" "auth.clientCertificates.secretName" "BRAID_CLIENT_CRL" "auth.clientCertificates.crl" "BRAID_OIDC_ISSUERS" "auth.oidc.issuers" }}
+{{- if hasKey $.Values.settings $variable }}
+{{- $problems = append $problems (printf "settings.%s is set by the chart, with the probes, mounts and network policies for it. Use %s" $variable $place) }}
+{{- end }}
+{{- end }}
+{{- if .Values.tls.allPorts }}
+{{- if not (include "braid.tlsSecret" .) }}
+{{- $problems = append $problems "tls.allPorts needs tls.enabled=true, and a certificate in tls.secretName or tls.certManager.issuer" }}
+{{- end }}
+{{- range $variable, $_ := .Values.settings }}
+{{- if hasPrefix "BRAID_CLUSTER_TLS_" $variable }}
+{{- $problems = append $problems (printf "settings.%s and tls.allPorts are both set. Choose one" $variable) }}
+{{- end }}
+{{- end }}
+{{- if and (eq .Values.mode "single") (hasPrefix "http://" .Values.single.publicUrl) }}
+{{- $problems = append $problems "single.publicUrl begins with http://, but tls.allPorts encrypts that port. Set it to https://HOST:PORT, with a host that the certificate names" }}
+{{- end }}
+{{- end }}
+{{- if has (int .Values.monitoring.port) (list 8000 8001 8002 8003) }}
+{{- $problems = append $problems "monitoring.port is in use: Braid has 8000 to 8003. Choose another, such as 9090" }}
+{{- end }}
+{{- with (.Values.auth).clientCertificates }}
+{{- if and .secretName (not (include "braid.tlsSecret" $)) }}
+{{- $problems = append $problems "auth.clientCertificates.secretName needs tls.enabled=true, and a certificate in tls.secretName or tls.certManager.issuer" }}
+{{- end }}
+{{- if and .crl (not .secretName) }}
+{{- $problems = append $problems "auth.clientCertificates.crl needs the secret with ca.crt and ca.crl in auth.clientCertificates.secretName" }}
+{{- end }}
+{{- end }}
+{{- with $oidc := (.Values.auth).oidc }}
+{{- if and (or .secretName .serviceAccountToken) (not .issuers) }}
+{{- $problems = append $problems "auth.oidc.issuers is not set. Name an issuer, or leave out the rest of auth.oidc" }}
+{{- end }}
+{{- range $index, $issuer := .issuers }}
+{{- $plain := regexReplaceAll "%2[Ff]" $issuer "/" }}
+{{- if not (regexMatch "[?&]name=[^&]" $plain) }}
+{{- $problems = append $problems (printf "auth.oidc.issuers[%d] has no name. Add name=NAME to its query" $index) }}
+{{- end }}
+{{- if not (regexMatch "[?&](audience|client-id)=[^&]" $plain) }}
+{{- $problems = append $problems (printf "auth.oidc.issuers[%d] has neither audience nor client-id. Add one to its query" $index) }}
+{{- end }}
+{{- if and (contains "=/etc/braid/oidc/" $plain) (not $oidc.secretName) }}
+{{- $problems = append $problems (printf "auth.oidc.issuers[%d] names a file in /etc/braid/oidc. Name the secret with it in auth.oidc.secretName" $index) }}
+{{- end }}
+{{- if and (contains "=/etc/braid/kubernetes/" $plain) (not $oidc.serviceAccountToken) }}
+{{- $problems = append $problems (printf "auth.oidc.issuers[%d] names a file in /etc/braid/kubernetes. Set auth.oidc.serviceAccountToken=true" $index) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- with .Values.storage.express }}
 {{- if and (eq .durability "express") (not .trees) }}
 {{- $problems = append $problems "storage.express.durability=express needs the directory bucket in storage.express.trees" }}

@@ -28,7 +28,7 @@
 {{- else if .Values.worker.replicas }}
 {{- $workers := list }}
 {{- range until (int .Values.worker.replicas) }}
-{{- $workers = append $workers (printf "%s-worker-%d.%s-worker:8002" $name . $name) }}
+{{- $workers = append $workers (printf "%s-worker-%d.%s:8002" $name . (include "braid.workerDomain" $)) }}
 {{- end }}
 {{- $_ := set $set "BRAID_WORKERS" (join "," $workers) }}
 {{- end }}

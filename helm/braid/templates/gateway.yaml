@@ -30,7 +30,7 @@ spec:
   type: {{ $part.service.type }}
   selector: {{- include "braid.selector" $pod | nindent 4 }}
   ports:
-    - {name: http, port: 8000, targetPort: http}
+    - {name: http, port: 8000, targetPort: http{{ if .Values.tls.allPorts }}, appProtocol: https{{ end }}}
 {{- with $part.ingress }}
 {{- if .enabled }}
 ---
@@ -39,7 +39,11 @@ kind: Ingress
 metadata:
   name: {{ include "braid.name" $ }}-gateway
   labels: {{- include "braid.labels" $pod | nindent 4 }}
-  {{- with .annotations }}
+  {{- $annotations := merge (dict) (.annotations | default dict) }}
+  {{- if $.Values.tls.allPorts }}
+  {{- $_ := merge $annotations (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS" "alb.ingress.kubernetes.io/backend-protocol" "HTTPS") }}
+  {{- end }}
+  {{- with $annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:

@@ -14,7 +14,16 @@ spec:
   selector:
     matchLabels: {{- omit (include "braid.selector" (dict "root" $ "role" "") | fromYaml) "app.kubernetes.io/component" | toYaml | nindent 6 }}
   podMetricsEndpoints:
-    - {port: http, path: /metrics, interval: {{ .podMonitor.interval }}}
+    - port: {{ include "braid.monitoringPort" $ }}
+      path: /metrics
+      interval: {{ .podMonitor.interval }}
+      {{- if $.Values.tls.allPorts }}
+      scheme: https
+      tlsConfig:
+        ca: {secret: {name: {{ include "braid.tlsSecret" $ }}, key: ca.crt}}
+        # Prometheus calls pods by their IP addresses. All of them have the same certificate.
+        serverName: {{ $name }}{{ ternary "-metadata" "" (eq $.Values.mode "cluster") }}.{{ $.Release.Namespace }}.svc
+      {{- end }}
 {{- end }}
 {{- if .alerts.enabled }}
 ---

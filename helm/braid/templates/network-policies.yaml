@@ -6,6 +6,11 @@
 {{- end }}
 {{- $endpoint := urlParse (.Values.storage.endpoint | default "https://s3") }}
 {{- $storagePort := regexFind ":[0-9]+$" $endpoint.host | trimPrefix ":" | default (ternary "80" "443" (eq $endpoint.scheme "http")) | int }}
+{{- $issuerPorts := list }}
+{{- range ((.Values.auth).oidc).issuers }}
+{{- $issuer := urlParse . }}
+{{- $issuerPorts = append $issuerPorts (regexFind ":[0-9]+$" $issuer.host | trimPrefix ":" | default (ternary "80" "443" (eq $issuer.scheme "http")) | int) }}
+{{- end }}
 {{- $roles := list "job" }}
 {{- range list "metadata" "gateway" "worker" "coordinator" }}
 {{- if include "braid.runs" (dict "root" $ "role" .) }}{{ $roles = append $roles . }}{{ end }}
@@ -28,10 +33,14 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{- include "braid.selector" (dict "root" $ "role" "job") | nindent 14 }}
-        {{- with $policy.monitoring }}
-        {{- toYaml . | nindent 8 }}
+        {{- if and $policy.monitoring (not $.Values.monitoring.port) }}
+        {{- toYaml $policy.monitoring | nindent 8 }}
         {{- end }}
       ports: [{port: 8000}]
+    {{- if and $policy.monitoring $.Values.monitoring.port }}
+    - from: {{- toYaml $policy.monitoring | nindent 8 }}
+      ports: [{port: {{ int $.Values.monitoring.port }}}]
+    {{- end }}
     {{- end }}
     {{- if eq $role "worker" }}
     - from:
@@ -53,20 +62,28 @@ spec:
         - port: {{ . }}
         {{- end }}
     {{- end }}
-  {{- if ne $role "single" }}
+  {{- if or (ne $role "single") $issuerPorts }}
   egress:
     - to:
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}
         # NodeLocal DNSCache.
         - ipBlock: {cidr: 169.254.20.10/32}
       ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
-    {{- if and (has "coordinator" $roles) (ne $role "job") }}
+    {{- if and $issuerPorts (has $role (list "metadata" "gateway" "single")) }}
+    - ports: {{- range uniq $issuerPorts }}
+        - port: {{ . }}
+        {{- end }}
+      {{- with $policy.issuers }}
+      to: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
+    {{- if and (has "coordinator" $roles) (not (has $role (list "job" "single"))) }}
     - to:
         - podSelector:
             matchLabels: {{- include "braid.selector" (dict "root" $ "role" "coordinator") | nindent 14 }}
       ports: [{port: 8003}]
     {{- end }}
-    {{- if ne $role "coordinator" }}
+    {{- if not (has $role (list "coordinator" "single")) }}
     - ports: [{port: {{ $storagePort }}}]
       {{- with $policy.storage }}
       to: {{- toYaml . | nindent 8 }}
@@ -76,8 +93,6 @@ spec:
     - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
       ports: [{port: 80}]
     {{- end }}
-    {{- end }}
-    {{- if ne $role "coordinator" }}
     - ports: {{- range uniq $kvPorts }}
         - port: {{ . }}
         {{- end }}

@@ -2,11 +2,9 @@
 {{- $part := merge (dict "serviceAccount" (dict "create" false "name" "")) .Values.single }}
 {{- $pod := dict "root" . "role" "single" "part" $part "args" (list "up")
   "ports" (list (dict "name" "grpc" "containerPort" 8001)) }}
-{{- $grpc := include "braid.grpc" . | fromYaml }}
-{{- $_ := set $pod "env" (concat $grpc.env (list
-  (dict "name" "BRAID_DATA" "value" "/data/lake") (dict "name" "BRAID_PUBLIC_URL" "value" $part.publicUrl))) }}
-{{- $_ := set $pod "mounts" (append ($grpc.mounts | default list) (dict "name" "data" "mountPath" "/data")) }}
-{{- $_ := set $pod "volumes" ($grpc.volumes | default list) }}
+{{- $_ := set $pod "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001")
+  (dict "name" "BRAID_DATA" "value" "/data/lake") (dict "name" "BRAID_PUBLIC_URL" "value" $part.publicUrl)) }}
+{{- $_ := set $pod "mounts" (list (dict "name" "data" "mountPath" "/data")) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -36,5 +34,5 @@ spec:
   selector: {{- include "braid.selector" $pod | nindent 4 }}
   ports:
     - {name: grpc, port: 8001, targetPort: grpc}
-    - {name: http, port: 8000, targetPort: http}
+    - {name: http, port: 8000, targetPort: http{{ if .Values.tls.allPorts }}, appProtocol: https{{ end }}}
 {{- end }}

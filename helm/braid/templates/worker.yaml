@@ -13,7 +13,7 @@
 {{- if include "braid.runs" (dict "root" . "role" "coordinator") }}
 {{- $_ := set $pod "env" (concat $env (list
   (dict "name" "POD" "valueFrom" (dict "fieldRef" (dict "fieldPath" "metadata.name")))
-  (dict "name" "BRAID_ADVERTISE" "value" (printf "$(POD).%s-worker:8002" (include "braid.name" .))))) }}
+  (dict "name" "BRAID_ADVERTISE" "value" (printf "$(POD).%s:8002" (include "braid.workerDomain" .))))) }}
 {{- end }}
 {{- $zone := regexFind "--[a-z0-9-]+--x-s3" .Values.storage.express.trees | trimPrefix "--" | trimSuffix "--x-s3" }}
 {{- if and $zone .Values.storage.express.zoneLabel }}

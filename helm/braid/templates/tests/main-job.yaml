@@ -19,7 +19,8 @@ spec:
   {{ ternary "initContainers" "containers" (ne $key "") }}:
     - name: ready
       {{- include "braid.containerBasics" . | nindent 6 }}
-      args: [health, --ready, --http, "{{ ternary $name (printf "%s-gateway" $name) $single }}.{{ .Release.Namespace }}.svc:8000"]
+      {{- /* No service has the monitoring port. A service leads to ready pods only, so an answer says as much as /readyz. */}}
+      args: [health, {{ if not .Values.monitoring.port }}--ready, {{ end }}{{ if .Values.tls.allPorts }}--tls, {{ end }}--http, "{{ ternary $name (printf "%s-gateway" $name) $single }}.{{ .Release.Namespace }}.svc:8000"]
       resources: {{- toYaml $resources | nindent 8 }}
   {{- end }}
   {{- if $key }}

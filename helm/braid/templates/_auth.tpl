@@ -1,0 +1,43 @@
+{{/* Variables, mounts and volumes for sign-in. Takes root and role. `helm upgrade --reuse-values` may leave `auth` out. */}}
+{{- define "braid.auth" -}}
+{{- $auth := .root.Values.auth | default dict }}
+{{- $env := list }}
+{{- $sources := dict }}
+{{- if has .role (list "metadata" "gateway" "single") }}
+{{- /* A server refuses a client CA if none of its ports has TLS, and a gateway has the HTTP port only. */}}
+{{- if and ($auth.clientCertificates).secretName (or (ne .role "gateway") .root.Values.tls.allPorts) }}
+{{- $_ := set $sources "clients" (list (dict "secret" (dict "name" $auth.clientCertificates.secretName))) }}
+{{- $env = append $env (dict "name" "BRAID_CLIENT_CA" "value" "/etc/braid/clients/ca.crt") }}
+{{- if $auth.clientCertificates.crl }}
+{{- $env = append $env (dict "name" "BRAID_CLIENT_CRL" "value" "/etc/braid/clients/ca.crl") }}
+{{- end }}
+{{- end }}
+{{- with ($auth.oidc).issuers }}
+{{- /* Kubernetes expands $(NAME) in values. */}}
+{{- $env = append $env (dict "name" "BRAID_OIDC_ISSUERS" "value" (join "," . | replace "$" "$$")) }}
+{{- with $auth.oidc.secretName }}
+{{- $_ := set $sources "oidc" (list (dict "secret" (dict "name" .))) }}
+{{- end }}
+{{- if $auth.oidc.serviceAccountToken }}
+{{- $_ := set $sources "kubernetes" (list (dict "serviceAccountToken" (dict "path" "token")) (dict "configMap" (dict "name" "kube-root-ca.crt"))) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if eq .role "single" }}
+{{- /* Only these: others, such as BRAID_STORAGE, would move the data of the one pod. */}}
+{{- range $variable, $value := .root.Values.settings }}
+{{- if regexMatch "^BRAID_(DEFAULT_ROLE|TRUSTED_PROXIES|SESSION_LIFETIME|AUDIT_.+)$" $variable }}
+{{- $env = append $env (dict "name" $variable "value" $value) }}
+{{- end }}
+{{- end }}
+{{- end }}
+env: {{ toJson $env }}
+mounts:
+  {{- range $name, $_ := $sources }}
+  - {name: {{ $name }}, mountPath: /etc/braid/{{ $name }}, readOnly: true}
+  {{- end }}
+volumes:
+  {{- range $name, $files := $sources }}
+  - {name: {{ $name }}, projected: {defaultMode: 0440, sources: {{ toJson $files }}}}
+  {{- end }}
+{{- end }}

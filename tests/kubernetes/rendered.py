@@ -1,0 +1,149 @@
+"""What the chart renders for TLS, the monitoring port and sign-in. Run by chart.sh; needs Helm and PyYAML."""
+
+import subprocess
+import unittest
+
+import yaml
+
+SINGLE = "mode=single,single.publicUrl=https://lake.example"
+
+
+class Release:
+    def __init__(self, example, values=""):
+        command = [
+            "helm",
+            "template",
+            "braid",
+            "helm/braid",
+            "--namespace",
+            "lake",
+            "--values",
+            f"helm/braid/ci/{example}.yaml",
+        ]
+        text = subprocess.run([*command, "--set", values], check=True, stdout=subprocess.PIPE, text=True).stdout
+        self.objects = [each for each in yaml.safe_load_all(text) if each]
+        self.pods = {
+            role: each["spec"]["template"]["spec"] for role, each in self.of("Deployment", "StatefulSet").items()
+        }
+
+    def of(self, *kinds):
+        return {
+            each["metadata"]["labels"]["app.kubernetes.io/component"]: each
+            for each in self.objects
+            if each["kind"] in kinds
+        }
+
+    def container(self, role):
+        return self.pods[role]["containers"][0]
+
+    def env(self, role):
+        return {each["name"]: each.get("value") for each in self.container(role)["env"]}
+
+    def having(self, variable):
+        return {role for role in self.pods if variable in self.env(role)}
+
+    def ports(self, role, direction):
+        rules = self.of("NetworkPolicy")[role]["spec"].get(direction, [])
+        return {port["port"] for rule in rules for port in rule["ports"]}
+
+
+class Rendered(unittest.TestCase):
+    def test_by_default_only_grpc_has_tls_and_there_is_no_monitoring_port(self):
+        # The second is what `helm upgrade --reuse-values` makes of values that lack these keys.
+        for values in "", "auth=null,tls.allPorts=null,monitoring.port=null,networkPolicy.issuers=null":
+            release = Release("smallest", values)
+            self.assertEqual(release.having("BRAID_TLS_CERT"), {"metadata"})
+            for variable in "BRAID_HTTP_TLS_CERT", "BRAID_CLUSTER_TLS_CERT", "BRAID_MONITORING":
+                self.assertEqual(release.having(variable), set())
+            self.assertEqual(
+                release.container("gateway")["readinessProbe"]["httpGet"], {"path": "/readyz", "port": "http"}
+            )
+
+    def test_every_pod_has_tls_and_is_probed_by_it(self):
+        for release in Release("all-ports"), Release("all-ports", SINGLE):
+            self.assertEqual(release.having("BRAID_HTTP_TLS_KEY"), set(release.pods))
+            self.assertEqual(release.having("BRAID_CLUSTER_TLS_CA"), set(release.pods) - {"single"})
+            for role in release.pods:
+                probes = [
+                    release.container(role)[f"{kind}Probe"]["httpGet"] for kind in ("startup", "liveness", "readiness")
+                ]
+                self.assertEqual(
+                    [(probe["scheme"], probe["port"]) for probe in probes],
+                    [("HTTPS", "http")] * 2 + [("HTTPS", "monitoring")],
+                )
+
+    def test_the_certificate_names_every_address_between_pods(self):
+        release, listed = (
+            Release("all-ports", "coordinator.replicas=5"),
+            Release("all-ports", "coordinator.enabled=false"),
+        )
+        certificate = release.of("Certificate")["tls"]["spec"]
+        self.assertIn("client auth", certificate["usages"])
+        addresses = [
+            *release.env("coordinator")["BRAID_PEERS"].split(","),
+            *listed.of("ConfigMap")["settings"]["data"]["BRAID_WORKERS"].split(","),
+            release.env("worker")["BRAID_ADVERTISE"],
+            release.of("PodMonitor")["monitoring"]["spec"]["podMetricsEndpoints"][0]["tlsConfig"]["serverName"],
+            "braid-gateway.lake.svc",
+        ]
+        for address in addresses:
+            host = address.split(":")[0]
+            domain = host.split(".", 1)[1]
+            self.assertTrue(
+                host in certificate["dnsNames"] or ("." in domain and f"*.{domain}" in certificate["dnsNames"]), host
+            )
+
+    def test_the_monitoring_port_is_for_prometheus_only(self):
+        release = Release("all-ports")
+        for service in release.of("Service").values():
+            self.assertLessEqual({port["targetPort"] for port in service["spec"]["ports"]}, {"http", "grpc"})
+        for role in release.pods:
+            self.assertEqual(release.env(role)["BRAID_MONITORING"], "0.0.0.0:9090")
+            for rule in release.of("NetworkPolicy")[role]["spec"]["ingress"]:
+                self.assertEqual(
+                    {"port": 9090} in rule["ports"], any("namespaceSelector" in peer for peer in rule["from"])
+                )
+            self.assertIn(9090, release.ports(role, "ingress"))
+        endpoint = release.of("PodMonitor")["monitoring"]["spec"]["podMetricsEndpoints"][0]
+        self.assertEqual((endpoint["scheme"], endpoint["port"]), ("https", "monitoring"))
+
+    def test_the_ingress_and_helm_test_use_tls(self):
+        release = Release("all-ports")
+        self.assertEqual(
+            release.of("Ingress")["gateway"]["metadata"]["annotations"]["nginx.ingress.kubernetes.io/backend-protocol"],
+            "HTTPS",
+        )
+        self.assertEqual(
+            release.of("Pod")["job"]["spec"]["initContainers"][0]["args"],
+            ["health", "--tls", "--http", "braid-gateway.lake.svc:8000"],
+        )
+
+    def test_a_gateway_without_tls_gets_no_client_ca(self):
+        self.assertEqual(Release("sign-in").having("BRAID_CLIENT_CRL"), {"metadata", "gateway"})
+        self.assertEqual(Release("sign-in", "tls.allPorts=false").having("BRAID_CLIENT_CA"), {"metadata"})
+
+    def test_only_pods_that_sign_in_get_its_files_and_reach_the_issuers(self):
+        for release in Release("sign-in"), Release("sign-in", SINGLE):
+            for role, pod in release.pods.items():
+                signs_in = role not in ("worker", "coordinator")
+                mounts = {mount["name"] for mount in release.container(role)["volumeMounts"]}
+                for names in mounts, {volume["name"] for volume in pod["volumes"]}:
+                    self.assertEqual(
+                        [name in names for name in ("tls", "clients", "oidc", "kubernetes")], [True] + [signs_in] * 3
+                    )
+                self.assertEqual("BRAID_OIDC_ISSUERS" in release.env(role), signs_in)
+                self.assertEqual(8443 in release.ports(role, "egress"), signs_in)
+
+    def test_one_pod_takes_settings_for_rights_and_audit_only(self):
+        release = Release(
+            "single",
+            "settings.BRAID_DEFAULT_ROLE=none,settings.BRAID_AUDIT_RETENTION=9d,settings.BRAID_STORAGE=s3://other",
+        )
+        self.assertEqual(
+            [release.env("single").get(f"BRAID_{name}") for name in ("DEFAULT_ROLE", "AUDIT_RETENTION", "STORAGE")],
+            ["none", "9d", None],
+        )
+        self.assertEqual(release.ports("single", "egress"), set())
+
+
+unittest.main()
