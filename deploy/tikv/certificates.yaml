@@ -54,6 +54,17 @@ spec:
   ipAddresses: [127.0.0.1]
   issuerRef: {name: tikv}
 ---
+# The operator calls PD with this one, to label the stores with their zones. Without labels, PD keeps only one replica of the data.
+apiVersion: cert-manager.io/v1
+kind: Certificate
+metadata: {name: lake-operator}
+spec:
+  secretName: lake-cluster-client-secret
+  duration: 8760h
+  commonName: TiDB Operator
+  usages: [client auth]
+  issuerRef: {name: tikv}
+---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata: {name: braid-tikv-client}
