@@ -13,6 +13,11 @@ terraform {
 variable "bucket" {
   description = "Name of the bucket for data and committed trees"
   type        = string
+
+  validation {
+    condition     = can(regex("^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$", var.bucket))
+    error_message = "A bucket name has 3 to 63 lowercase letters, digits, dots and hyphens, and begins and ends with a letter or digit."
+  }
 }
 
 variable "prefix" {
@@ -73,14 +78,26 @@ resource "aws_s3_bucket_lifecycle_configuration" "lake" {
 
 resource "aws_s3_directory_bucket" "trees" {
   count  = var.express_zone == "" ? 0 : 1
-  bucket = "${var.bucket}-trees--${var.express_zone}--x-s3"
+  bucket = local.trees
 
   location {
     name = var.express_zone
   }
+
+  lifecycle {
+    precondition {
+      condition     = can(regex("^[a-z0-9-]{1,63}$", local.trees))
+      error_message = "The directory bucket would be called ${local.trees}, but its name allows no dots and at most 63 characters. Change bucket."
+    }
+  }
 }
 
 locals {
+  trees = "${var.bucket}-trees--${var.express_zone}--x-s3"
+
+  # Role names are unique in an account and have at most 64 characters. Clusters in two regions may share a name; buckets may not.
+  role_prefix = "${substr("${var.eks_cluster}-${var.release}", 0, 46)}-${substr(sha256(var.bucket), 0, 8)}"
+
   # Each kind of pod has a role of its own, so that the log of requests tells them apart.
   parts = toset(["metadata", "gateway", "worker"])
 }
@@ -120,8 +137,13 @@ data "aws_iam_policy_document" "pods" {
 
 resource "aws_iam_role" "part" {
   for_each           = local.parts
-  name               = "${var.release}-${each.key}"
+  name               = "${local.role_prefix}-${each.key}"
   assume_role_policy = data.aws_iam_policy_document.pods.json
+
+  # Another name would replace the role, and end the credentials of running pods.
+  lifecycle {
+    ignore_changes = [name]
+  }
 }
 
 resource "aws_iam_role_policy" "storage" {
