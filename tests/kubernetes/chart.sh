@@ -129,6 +129,7 @@ Set auth.oidc.serviceAccountToken=true|--set auth.oidc.issuers={https://idp.exam
 CASES
 
 check "TLS, monitoring port and sign-in" "$cache/venv/bin/python" tests/kubernetes/rendered.py
+check "the documented steps" "$cache/venv/bin/python" tests/kubernetes/documented.py
 
 check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.yaml deploy/kustomize/base/braid.yaml
 for file in deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml; do

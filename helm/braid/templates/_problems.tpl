@@ -8,7 +8,7 @@
 {{- end }}
 {{- if eq .Values.mode "cluster" }}
 {{- if not .Values.masterKey.secretName }}
-{{- $problems = append $problems "masterKey.secretName is not set. Make a secret, keep a copy of the key, and name the secret here:\n    kubectl create secret generic braid-master-key --from-literal=master.key=\"$(openssl rand -hex 32)\"" }}
+{{- $problems = append $problems (printf "masterKey.secretName is not set. Make a secret, keep a copy of the key, and name the secret here:\n    kubectl -n %s create secret generic braid-master-key --from-literal=master.key=\"$(openssl rand -hex 32)\"" .Release.Namespace) }}
 {{- end }}
 {{- if not .Values.kv.pd }}
 {{- $problems = append $problems "kv.pd is not set. Name the members of TiKV's PD, such as [basic-pd.tikv:2379]; or try Braid without TiKV: mode=single" }}

@@ -1,0 +1,98 @@
+"""The steps of docs/kubernetes.md for a cluster fit the files in deploy/. Run by chart.sh; needs Helm and PyYAML."""
+
+import pathlib
+import re
+import subprocess
+import textwrap
+import unittest
+
+import yaml
+
+STEPS = pathlib.Path("docs/kubernetes.md").read_text().split("\n## A cluster\n")[1].split("\n## ")[0]
+COMMANDS = re.findall(r"^ +((?:kubectl|helm) .*)", STEPS, re.MULTILINE)
+VALUES = textwrap.dedent(re.search(r"```yaml\n(.*?) *```", STEPS, re.DOTALL)[1])
+NAMESPACE = re.search(r"kubectl create namespace (\S+)", STEPS)[1]
+RELEASE = re.search(r"helm .*install (\S+)", STEPS)[1]
+TERRAFORM = pathlib.Path("deploy/aws/main.tf").read_text()
+
+
+def objects(text):
+    return [each for each in yaml.safe_load_all(text) if each]
+
+
+def applied_by(command):
+    return [each for file in re.findall(r" -f (\S+)", command) for each in objects(pathlib.Path(file).read_text())]
+
+
+def found(key, tree):
+    """Yields the values of a key at any depth."""
+    if isinstance(tree, dict):
+        if key in tree:
+            yield tree[key]
+        tree = list(tree.values())
+    if isinstance(tree, list):
+        for each in tree:
+            yield from found(key, each)
+
+
+class Documented(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        command = ["helm", "template", RELEASE, "helm/braid", "-n", NAMESPACE, "-f", "-", "--set", "storage.uri=s3://b"]
+        cls.chart = objects(subprocess.run(command, input=VALUES, check=True, stdout=subprocess.PIPE, text=True).stdout)
+        cls.all = cls.chart + [each for command in COMMANDS for each in applied_by(command)]
+
+    def of(self, kind):
+        named = {each["metadata"]["name"]: each for each in self.all if each["kind"] == kind}
+        self.assertTrue(named, f"no step makes a {kind}")
+        return named
+
+    def certificates(self):
+        return {each["spec"]["secretName"]: each["spec"] for each in self.of("Certificate").values()}
+
+    def test_commands_name_the_namespace(self):
+        for command in COMMANDS:
+            kinds = {each["kind"] for each in applied_by(command)}
+            if "create namespace" not in command and kinds != {"StorageClass"}:
+                self.assertIn(f" -n {NAMESPACE} ", command)
+
+    def test_roles_are_for_the_service_accounts_of_the_release(self):
+        for variable, value in ("namespace", NAMESPACE), ("release", RELEASE):
+            self.assertEqual(re.search(rf'variable "{variable}" {{[^}}]*default += "(.*)"', TERRAFORM)[1], value)
+        self.assertIn('service_account = "${var.release}-${each.key}"', TERRAFORM)
+        parts = yaml.safe_load(re.search(r"parts += toset\((.*)\)", TERRAFORM)[1])
+        accounts = set(found("serviceAccountName", self.chart)) - {f"{RELEASE}-coordinator"}
+        self.assertEqual({f"{RELEASE}-{part}" for part in parts}, accounts)
+
+    def test_every_secret_and_issuer_is_made(self):
+        made = {*self.certificates(), *re.findall(r"create secret generic (\S+)", STEPS)}
+        self.assertLessEqual({*found("secretName", self.all), *re.findall(r"get secret (\S+)", STEPS)}, made)
+        self.assertLessEqual({issuer["name"] for issuer in found("issuerRef", self.all)}, set(self.of("Issuer")))
+
+    def test_every_volume_has_a_storage_class_that_is_made(self):
+        claims = [claim["spec"] for claims in found("volumeClaimTemplates", self.chart) for claim in claims]
+        for kind in "PDGroup", "TiKVGroup":
+            claims += next(found("volumes", self.of(kind)))
+        self.assertEqual({claim.get("storageClassName") for claim in claims}, set(self.of("StorageClass")))
+
+    def test_the_operator_and_braid_have_client_certificates_for_tikv(self):
+        (cluster,), (pd,), (tikv,) = self.of("Cluster"), self.of("PDGroup"), self.of("TiKVGroup")
+        kv, certificates = yaml.safe_load(VALUES)["kv"], self.certificates()
+        self.assertEqual(kv["pd"], [f"{pd}-pd:2379"])
+        groups = [f"{pd}-pd", f"{tikv}-tikv"]
+        for group in groups:
+            self.assertIn(f"*.{group}-peer.{NAMESPACE}", certificates[f"{group}-cluster-secret"]["dnsNames"])
+        secrets = [f"{cluster}-cluster-client-secret", kv["tls"]["secretName"]]
+        secrets += [f"{group}-cluster-secret" for group in groups]
+        for secret in secrets:
+            self.assertIn("client auth", certificates[secret]["usages"])
+        self.assertEqual(len({certificates[secret]["issuerRef"]["name"] for secret in secrets}), 1)
+
+    def test_tikv_is_ready_before_braid_is_installed(self):
+        waits = re.findall(r"wait --for=condition=Ready (.*)", STEPS.split(f" install {RELEASE} ")[0])
+        for kind in "PDGroup", "TiKVGroup":
+            for name in self.of(kind):
+                self.assertIn(f"{kind.lower()}/{name}", " ".join(waits).split())
+
+
+unittest.main()
