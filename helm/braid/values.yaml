@@ -246,7 +246,7 @@ single:
 networkPolicy:
   # -- Limit who reaches the pods, and whom they reach
   enabled: true
-  # -- Who may call nodes and gateways, as `from` of a NetworkPolicy: by default, pods of the same namespace. Add the namespace of your ingress controller
+  # -- Who may call nodes and gateways, as `from` of a NetworkPolicy: by default, pods of the same namespace. Add the namespace of your ingress controller. An empty list admits no client
   clients: [{podSelector: {}}]
   # -- Who may read metrics
   monitoring: []

@@ -128,7 +128,7 @@ Set auth.oidc.serviceAccountToken=true|--set auth.oidc.issuers={https://idp.exam
 '/settings/BRAID_S3_CONCURRENCY'|--set settings.BRAID_S3_CONCURRENCY=12
 CASES
 
-check "TLS, monitoring port and sign-in" "$cache/venv/bin/python" tests/kubernetes/rendered.py
+check "what is rendered" "$cache/venv/bin/python" tests/kubernetes/rendered.py
 check "the documented steps" "$cache/venv/bin/python" tests/kubernetes/documented.py
 
 check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.yaml deploy/kustomize/base/braid.yaml

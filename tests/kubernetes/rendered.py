@@ -1,4 +1,4 @@
-"""What the chart renders for TLS, the monitoring port and sign-in. Run by chart.sh; needs Helm and PyYAML."""
+"""What the chart renders for TLS, the network, monitoring and sign-in. Run by chart.sh; needs Helm and PyYAML."""
 
 import subprocess
 import unittest
@@ -9,7 +9,7 @@ SINGLE = "mode=single,single.publicUrl=https://lake.example"
 
 
 class Release:
-    def __init__(self, example, values=""):
+    def __init__(self, example, values="", json=""):
         command = [
             "helm",
             "template",
@@ -20,7 +20,8 @@ class Release:
             "--values",
             f"helm/braid/ci/{example}.yaml",
         ]
-        text = subprocess.run([*command, "--set", values], check=True, stdout=subprocess.PIPE, text=True).stdout
+        command += ["--set", values, "--set-json", json]
+        text = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
         self.objects = [each for each in yaml.safe_load_all(text) if each]
         self.pods = {
             role: each["spec"]["template"]["spec"] for role, each in self.of("Deployment", "StatefulSet").items()
@@ -144,6 +145,16 @@ class Rendered(unittest.TestCase):
             ["none", "9d", None],
         )
         self.assertEqual(release.ports("single", "egress"), set())
+
+    def test_an_empty_list_of_clients_admits_only_the_pods_of_the_release(self):
+        for values, role in ("", "metadata"), (SINGLE, "single"):
+            for clients in "[]", "null":
+                release = Release("tls", values, f"networkPolicy.clients={clients}")
+                for policy in release.of("NetworkPolicy").values():
+                    for rule in policy["spec"]["ingress"] or []:
+                        self.assertTrue(rule["from"])
+                        self.assertTrue(all(peer["podSelector"] for peer in rule["from"]))
+                self.assertIn(8001, release.ports(role, "ingress"), "for helm test")
 
 
 unittest.main()

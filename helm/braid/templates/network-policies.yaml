@@ -56,11 +56,18 @@ spec:
             matchLabels: {{- include "braid.selector" (dict "root" $ "role" .) | nindent 14 }}
         {{- end }}
       ports: [{port: 8003}]
-    {{- else if ne $role "job" }}
+    {{- else if and (ne $role "job") $policy.clients }}
+    {{- /* An empty `from` would admit everybody. */}}
     - from: {{- toYaml $policy.clients | nindent 8 }}
       ports: {{- range get $ports $role }}
         - port: {{ . }}
         {{- end }}
+    {{- end }}
+    {{- if and $.Values.test.accessKeySecretName (has $role (list "metadata" "single")) }}
+    - from:
+        - podSelector:
+            matchLabels: {{- include "braid.selector" (dict "root" $ "role" "job") | nindent 14 }}
+      ports: [{port: 8001}]
     {{- end }}
   {{- if or (ne $role "single") $issuerPorts }}
   egress:
