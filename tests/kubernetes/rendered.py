@@ -156,5 +156,10 @@ class Rendered(unittest.TestCase):
                         self.assertTrue(all(peer["podSelector"] for peer in rule["from"]))
                 self.assertIn(8001, release.ports(role, "ingress"), "for helm test")
 
+    def test_pod_identity_is_reached_by_both_of_its_addresses(self):
+        rules = Release("smallest").of("NetworkPolicy")["metadata"]["spec"]["egress"]
+        blocks = [peer["ipBlock"]["cidr"] for rule in rules if rule["ports"] == [{"port": 80}] for peer in rule["to"]]
+        self.assertEqual(blocks, ["169.254.170.23/32", "fd00:ec2::23/128"])
+
 
 unittest.main()

@@ -22,7 +22,7 @@ spec:
       ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
     - ports: [{port: 443}]
     # Where EKS Pod Identity has the credentials of a role.
-    - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
+    - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]
       ports: [{port: 80}]
     - ports:
         - port: 20160
@@ -82,7 +82,7 @@ spec:
       ports: [{port: 8003}]
     - ports: [{port: 443}]
     # Where EKS Pod Identity has the credentials of a role.
-    - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
+    - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]
       ports: [{port: 80}]
     - ports:
         - port: 20160
@@ -137,7 +137,7 @@ spec:
       ports: [{port: 8003}]
     - ports: [{port: 443}]
     # Where EKS Pod Identity has the credentials of a role.
-    - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
+    - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]
       ports: [{port: 80}]
     - ports:
         - port: 20160
@@ -205,7 +205,7 @@ spec:
       ports: [{port: 8003}]
     - ports: [{port: 443}]
     # Where EKS Pod Identity has the credentials of a role.
-    - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
+    - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]
       ports: [{port: 80}]
     - ports:
         - port: 20160

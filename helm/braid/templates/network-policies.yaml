@@ -97,7 +97,7 @@ spec:
       {{- end }}
     {{- if not $.Values.storage.credentialsSecretName }}
     # Where EKS Pod Identity has the credentials of a role.
-    - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
+    - to: [{ipBlock: {cidr: 169.254.170.23/32}}, {ipBlock: {cidr: "fd00:ec2::23/128"}}]
       ports: [{port: 80}]
     {{- end }}
     - ports: {{- range uniq $kvPorts }}
