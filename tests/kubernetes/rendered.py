@@ -161,5 +161,13 @@ class Rendered(unittest.TestCase):
         blocks = [peer["ipBlock"]["cidr"] for rule in rules if rule["ports"] == [{"port": 80}] for peer in rule["to"]]
         self.assertEqual(blocks, ["169.254.170.23/32", "fd00:ec2::23/128"])
 
+    def test_gateways_get_the_retention_of_the_nodes(self):
+        release = Release("external-tikv")
+        settings = release.of("ConfigMap")["settings"]
+        self.assertEqual(settings["data"]["BRAID_MVCC_RETENTION"], "off")
+        self.assertEqual(release.having("BRAID_MVCC_RETENTION"), set())
+        for role in "metadata", "gateway":
+            self.assertIn({"configMapRef": {"name": settings["metadata"]["name"]}}, release.container(role)["envFrom"])
+
 
 unittest.main()
