@@ -95,6 +95,10 @@ settings.AWS_SECRET_ACCESS_KEY is a secret|--set settings.AWS_SECRET_ACCESS_KEY=
 needs the directory bucket in storage.express.trees|--set storage.express.durability=express
 gateway.ingress.host is not set|--set gateway.ingress.enabled=true
 metadata.autoscaling.min is above metadata.autoscaling.max|--set metadata.autoscaling.min=20
+worker.cache.memory is above|--set worker.cache.memory=16Gi
+worker.cache.memory is above|--set worker.resources.limits.memory=0.5Gi
+worker.cache.memory is above|--set worker.resources.limits.memory=1G
+worker.cache.memory is above|--set worker.resources.limits.memory=1000000000
 monitoring.podMonitor cannot reach the pods|--set monitoring.podMonitor.enabled=true
 test.accessKeySecretName needs tls|--set test.accessKeySecretName=key,tls.enabled=false
 tls.allPorts needs tls.enabled=true|--set tls.allPorts=true,tls.enabled=false
@@ -119,6 +123,8 @@ Set auth.oidc.serviceAccountToken=true|--set auth.oidc.issuers={https://idp.exam
 '/mode'|--set mode=clustered
 '/kv/pd'|--set kv.pd=pd:2379
 '/kv/pd/0'|--set kv.pd={http://pd:2379}
+'/kv/prefix'|--set kv.prefix=a&b
+'/kv/keyspace'|--set kv.keyspace=a/b
 '/kv/retention'|--set kv.retention=0
 '/storage/uri'|--set storage.uri=lake
 '/storage/express/trees'|--set storage.express.trees=s3://ordinary

@@ -88,6 +88,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if gt (include "braid.cacheShare" . | float64) 1.0 }}
+{{- $problems = append $problems "worker.cache.memory is above worker.resources.limits.memory, so workers would be killed as their caches fill. Set it to half of the limit or less" }}
+{{- end }}
 {{- if and .Values.test.accessKeySecretName (not (include "braid.tlsSecret" .)) }}
 {{- $problems = append $problems "test.accessKeySecretName needs tls: access keys are sent by TLS only" }}
 {{- end }}
