@@ -144,6 +144,8 @@ gateway:
     className: ""
     # -- Host name
     host: ""
+    # -- Also route `gateway.s3Domain` and its subdomains. The certificate must name `DOMAIN` and `*.DOMAIN`
+    routeS3Domain: false
     # -- Secret with the certificate of the host
     tlsSecretName: ""
     # -- Annotations of the ingress

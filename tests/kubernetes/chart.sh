@@ -94,6 +94,7 @@ settings.BRAID_MASTER_KEY is a secret|--set settings.BRAID_MASTER_KEY=00
 settings.AWS_SECRET_ACCESS_KEY is a secret|--set settings.AWS_SECRET_ACCESS_KEY=x
 needs the directory bucket in storage.express.trees|--set storage.express.durability=express
 gateway.ingress.host is not set|--set gateway.ingress.enabled=true
+gateway.ingress.routeS3Domain needs the domain|--set gateway.ingress.routeS3Domain=true
 metadata.autoscaling.min is above metadata.autoscaling.max|--set metadata.autoscaling.min=20
 worker.cache.memory is above|--set worker.cache.memory=16Gi
 worker.cache.memory is above|--set worker.resources.limits.memory=0.5Gi

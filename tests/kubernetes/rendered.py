@@ -169,5 +169,15 @@ class Rendered(unittest.TestCase):
         for role in "metadata", "gateway":
             self.assertIn({"configMapRef": {"name": settings["metadata"]["name"]}}, release.container(role)["envFrom"])
 
+    def test_the_ingress_routes_the_s3_domain_if_asked(self):
+        for values, hosts in (
+            ("", ["lake.example", "s3.lake.example", "*.s3.lake.example"]),
+            ("gateway.s3Domain=lake.example", ["lake.example", "*.lake.example"]),
+            ("gateway.ingress.routeS3Domain=null", ["lake.example"]),
+        ):
+            ingress = Release("highly-available", values).of("Ingress")["gateway"]["spec"]
+            self.assertEqual([rule["host"] for rule in ingress["rules"]], hosts)
+            self.assertEqual(ingress["tls"][0]["hosts"], hosts)
+
 
 unittest.main()

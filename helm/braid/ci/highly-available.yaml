@@ -7,5 +7,6 @@ metadata:
   serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/braid"}}
 gateway:
   autoscaling: {enabled: true, min: 3}
-  ingress: {enabled: true, className: nginx, host: lake.example, tlsSecretName: lake-tls}
+  s3Domain: s3.lake.example
+  ingress: {enabled: true, className: nginx, host: lake.example, routeS3Domain: true, tlsSecretName: lake-tls}
 worker: {replicas: 3, cache: {disk: 200Gi, storageClass: local}}

@@ -81,6 +81,9 @@
 {{- if and .Values.gateway.ingress.enabled (not .Values.gateway.ingress.host) }}
 {{- $problems = append $problems "gateway.ingress.host is not set. Name the host, or set gateway.ingress.enabled=false" }}
 {{- end }}
+{{- if and .Values.gateway.ingress.routeS3Domain (not .Values.gateway.s3Domain) }}
+{{- $problems = append $problems "gateway.ingress.routeS3Domain needs the domain in gateway.s3Domain" }}
+{{- end }}
 {{- range $role := list "metadata" "gateway" }}
 {{- with (index $.Values $role).autoscaling }}
 {{- if gt (int .min) (int .max) }}

@@ -50,17 +50,23 @@ spec:
   {{- with .className }}
   ingressClassName: {{ . }}
   {{- end }}
+  {{- $hosts := list .host }}
+  {{- if .routeS3Domain }}
+  {{- $hosts = concat $hosts (list $part.s3Domain (printf "*.%s" $part.s3Domain)) | uniq }}
+  {{- end }}
   {{- with .tlsSecretName }}
   tls:
-    - {hosts: [{{ $part.ingress.host | quote }}], secretName: {{ . }}}
+    - {hosts: {{ toJson $hosts }}, secretName: {{ . }}}
   {{- end }}
   rules:
-    - host: {{ .host | quote }}
+    {{- range $hosts }}
+    - host: {{ quote . }}
       http:
         paths:
           - path: /
             pathType: Prefix
             backend: {service: {name: {{ include "braid.name" $ }}-gateway, port: {name: http}}}
+    {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
