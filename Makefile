@@ -199,6 +199,7 @@ optimized:
 
 chart:
 	cp deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml helm/braid/files/
+	helm/variables > helm/braid/files/variables.txt
 	helm/table
 	deploy/kustomize/render
 

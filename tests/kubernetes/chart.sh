@@ -135,6 +135,35 @@ Set auth.oidc.serviceAccountToken=true|--set auth.oidc.issuers={https://idp.exam
 '/settings/BRAID_S3_CONCURRENCY'|--set settings.BRAID_S3_CONCURRENCY=12
 CASES
 
+# Helm shows notes only when it installs, so a copy of the chart renders the warnings as comments.
+cp -r helm/braid "$work/chart"
+echo '{{ include "braid.warnings" . | replace "\n" "\n# " }}' >"$work/chart/templates/warnings.yaml"
+
+# warns TEXT OPTION… : the smallest values with these options give a warning with the text, or none if the text is empty.
+warns() {
+  local text=$1 said; shift
+  said=$(helm template braid "$work/chart" --values helm/braid/ci/smallest.yaml "$@") || return 1
+  if [ -n "$text" ]; then grep -F -- "WARNING: $text" <<<"$said"; else ! grep WARNING: <<<"$said"; fi
+}
+
+while IFS='|' read -r text options; do
+  # shellcheck disable=SC2086 # options are words
+  check "warning '$text': $options" warns "$text" $options
+done <<'CASES'
+settings.BRAID_S3_CONCURENCY is not a variable|--set-string settings.BRAID_S3_CONCURENCY=9
+|--set-string settings.BRAID_S3_CONCURRENCY=9,settings.AWS_PROFILE=a,settings.BRAID_DEFAULT_ROLE=none
+worker.cache.memory is above half|--set worker.cache.memory=2Gi
+|--set worker.cache.memory=1536Mi
+|--set worker.cache.memory=16Gi,worker.resources=null
+|--set worker.cache.memory=16Gi,worker.replicas=0
+gateway.autoscaling needs a CPU request|--set gateway.autoscaling.enabled=true,gateway.resources=null
+|--set metadata.autoscaling.enabled=true,metadata.resources.requests=null,metadata.resources.limits.cpu=2
+gateway.ingress.tlsSecretName is not set|--set gateway.ingress.enabled=true,gateway.ingress.host=a
+the ingress publishes /metrics|--set gateway.ingress.enabled=true,gateway.ingress.host=a
+the ingress does not route|--set gateway.ingress.enabled=true,gateway.ingress.host=a,gateway.s3Domain=s3.a
+|--values helm/braid/ci/highly-available.yaml
+CASES
+
 check "what is rendered" "$cache/venv/bin/python" tests/kubernetes/rendered.py
 check "the documented steps" "$cache/venv/bin/python" tests/kubernetes/documented.py
 
@@ -142,6 +171,7 @@ check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.
 for file in deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml; do
   check "copy of $file" cmp "$file" "helm/braid/files/$(basename "$file")"
 done
+check "list of variables: make chart writes it anew" diff <(helm/variables) helm/braid/files/variables.txt
 check "table of values" helm/table --check
 check "base for Kustomize" deploy/kustomize/render --check
 if command -v kubectl >/dev/null; then

@@ -9,4 +9,5 @@ gateway:
   autoscaling: {enabled: true, min: 3}
   s3Domain: s3.lake.example
   ingress: {enabled: true, className: nginx, host: lake.example, routeS3Domain: true, tlsSecretName: lake-tls}
+monitoring: {port: 9090}
 worker: {replicas: 3, cache: {disk: 200Gi, storageClass: local}}

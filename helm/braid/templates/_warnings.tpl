@@ -1,0 +1,35 @@
+{{/* Values that are probably mistakes, one a line. They are not refused, since each works in some clusters. */}}
+{{- define "braid.warnings" -}}
+{{- $known := .Files.Get "files/variables.txt" | splitList "\n" }}
+{{- range $variable, $_ := .Values.settings }}
+{{- if and (hasPrefix "BRAID_" $variable) (not (has $variable $known)) }}
+WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersion }}. Check its spelling in docs/configuration.md.
+{{- end }}
+{{- end }}
+{{- if gt (include "braid.cacheShare" . | float64) 0.5 }}
+WARNING: worker.cache.memory is above half of worker.resources.limits.memory. Workers may run out of memory.
+{{- end }}
+{{- if eq .Values.mode "cluster" }}
+{{- range $role := list "metadata" "gateway" }}
+{{- with index $.Values $role }}
+{{- $hasCpu := or ((.resources).requests).cpu ((.resources).limits).cpu }}
+{{- if and (include "braid.runs" (dict "root" $ "role" $role)) (.autoscaling).enabled (not $hasCpu) }}
+WARNING: {{ $role }}.autoscaling needs a CPU request. Set {{ $role }}.resources.requests.cpu, unless a LimitRange gives one.
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with .Values.gateway }}
+{{- if and .enabled .ingress.enabled }}
+{{- if not .ingress.tlsSecretName }}
+WARNING: gateway.ingress.tlsSecretName is not set. Unless the ingress controller has a certificate, access keys cross the network in clear.
+{{- end }}
+{{- if not $.Values.monitoring.port }}
+WARNING: the ingress publishes /metrics and /readyz, which need no key. Set monitoring.port, such as 9090.
+{{- end }}
+{{- if and .s3Domain (not .ingress.routeS3Domain) }}
+WARNING: the ingress does not route the buckets of gateway.s3Domain. Set gateway.ingress.routeS3Domain=true, unless something else routes them.
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
