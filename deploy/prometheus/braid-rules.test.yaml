@@ -19,3 +19,23 @@ tests:
       - alertname: BraidProcessDown
         eval_time: 5h10m
         exp_alerts: []
+
+  - name: requests that time out or are given up fail; streams that readers end and calls to workers do not
+    interval: 1m
+    input_series:
+      - {series: 'braid_requests_total{api="grpc", operation="ListObjects", code="deadline_exceeded"}', values: 0+60x20}
+      - {series: 'braid_requests_total{api="grpc", operation="ListObjects", code="cancelled"}', values: 0+60x20}
+      - {series: 'braid_requests_total{api="grpc", operation="Watch", code="cancelled"}', values: 0+60x20}
+      - {series: 'braid_requests_total{api="grpc", operation="Log", code="cancelled"}', values: 0+60x20}
+      - {series: 'braid_requests_total{api="rest", operation="listObjects", code="504"}', values: 0+60x20}
+      - {series: 'braid_requests_total{api="s3", operation="GetObject", code="cancelled"}', values: 0+4x20}
+      - {series: 'braid_requests_total{api="s3", operation="GetObject", code="200"}', values: 0+96x20}
+      - {series: 'braid_requests_total{api="worker", operation="ReadFile", code="cancelled"}', values: 0+60x20}
+    alert_rule_test:
+      - alertname: BraidRequestsFail
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, api: grpc}
+            exp_annotations: {summary: 50% of the requests to grpc fail, runbook_url: "docs/alerts.md#braidrequestsfail"}
+          - exp_labels: {severity: critical, api: rest}
+            exp_annotations: {summary: 100% of the requests to rest fail, runbook_url: "docs/alerts.md#braidrequestsfail"}

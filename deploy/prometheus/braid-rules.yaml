@@ -14,8 +14,12 @@ groups:
           runbook_url: docs/alerts.md#braidprocessdown
 
       - alert: BraidRequestsFail
+        # A caller that gives up counts too. But readers end streams early on purpose, and so do processes that call each other.
         expr: |
-          sum by (api) (rate(braid_requests_total{code=~"unknown|internal|unavailable|resource_exhausted|data_loss|50[0237]"}[5m]))
+          sum by (api) (
+            rate(braid_requests_total{code=~"unknown|internal|unavailable|resource_exhausted|data_loss|deadline_exceeded|50[02347]"}[5m])
+              or rate(braid_requests_total{code="cancelled", api=~"grpc|rest|s3",
+                operation!~"Watch|watchEvents|Stream.*|Log|Diff|DiffBranch|Blame|List.*Conflicts|ListCommitsContaining|ReadDeadLetters"}[5m]))
             / sum by (api) (rate(braid_requests_total[5m])) > 0.05
         for: 5m
         labels: {severity: critical}

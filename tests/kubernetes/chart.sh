@@ -177,6 +177,11 @@ check "base for Kustomize" deploy/kustomize/render --check
 if command -v kubectl >/dev/null; then
   check "Kustomize: render" kubectl kustomize deploy/kustomize/example
 fi
+if command -v promtool >/dev/null; then
+  check "alerts" promtool test rules deploy/prometheus/braid-rules.test.yaml
+else
+  echo "there is no promtool: the alerts are not tested"
+fi
 
 echo "$passed passed, $failed failed"
 [ $failed = 0 ]
