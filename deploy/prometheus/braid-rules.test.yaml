@@ -39,3 +39,16 @@ tests:
             exp_annotations: {summary: 50% of the requests to grpc fail, runbook_url: "docs/alerts.md#braidrequestsfail"}
           - exp_labels: {severity: critical, api: rest}
             exp_annotations: {summary: 100% of the requests to rest fail, runbook_url: "docs/alerts.md#braidrequestsfail"}
+
+  - name: a node without a worker alerts; one that has a worker again does not
+    interval: 1m
+    input_series:
+      - {series: 'braid_workers{instance="a", state="used"}', values: 2x2 0x20}
+      - {series: 'braid_workers{instance="b", state="used"}', values: 2x2 0x2 1x20}
+      - {series: 'braid_workers{instance="b", state="resting"}', values: 0x22}
+    alert_rule_test:
+      - alertname: BraidWorkersLost
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, state: used}
+            exp_annotations: {summary: a has no worker left, runbook_url: "docs/alerts.md#braidworkerslost"}

@@ -101,6 +101,15 @@ groups:
           summary: "{{ $value }} workers do not answer {{ $labels.instance }}"
           runbook_url: docs/alerts.md#braidworkerresting
 
+      # Only processes that are given workers or coordinators have this series.
+      - alert: BraidWorkersLost
+        expr: braid_workers{state="used"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no worker left"
+          runbook_url: docs/alerts.md#braidworkerslost
+
       - alert: BraidCoordinatorsLost
         expr: braid_coordinators_heard == 0 or braid_coordinator_in_touch == 0
         for: 5m
