@@ -52,3 +52,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, state: used}
             exp_annotations: {summary: a has no worker left, runbook_url: "docs/alerts.md#braidworkerslost"}
+
+  - name: a short burst of refusals alerts for some minutes, in a new series too; a few refusals do not
+    interval: 1m
+    input_series:
+      - {series: 'braid_requests_total{api="grpc", code="ok"}', values: 0+1000x30}
+      - {series: 'braid_requests_shed_total{api="grpc", reason="queue_full"}', values: _x10 500x20}
+      - {series: 'braid_requests_shed_total{api="grpc", reason="timeout"}', values: 0x9 500x20}
+      - {series: 'braid_requests_shed_total{api="grpc", reason="rate"}', values: 0+1x30}
+    alert_rule_test:
+      - {alertname: BraidOverloaded, eval_time: 9m, exp_alerts: []}
+      - alertname: BraidOverloaded
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, api: grpc, reason: queue_full}
+            exp_annotations: {summary: "More than 1% of the requests to grpc are refused: queue_full", runbook_url: "docs/alerts.md#braidoverloaded"}
+          - exp_labels: {severity: warning, api: grpc, reason: timeout}
+            exp_annotations: {summary: "More than 1% of the requests to grpc are refused: timeout", runbook_url: "docs/alerts.md#braidoverloaded"}
+      - {alertname: BraidOverloaded, eval_time: 17m, exp_alerts: []}

@@ -27,6 +27,19 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.api }} fail"
           runbook_url: docs/alerts.md#braidrequestsfail
 
+      # A burst of half a minute counts, also if all of it is in the first sample of a new series.
+      - alert: BraidOverloaded
+        expr: |
+          sum by (api, reason) (
+            (braid_requests_shed_total unless last_over_time(braid_requests_shed_total[1h] offset 5m))
+              or increase(braid_requests_shed_total[5m]))
+            / on (api) group_left sum by (api) (increase(braid_requests_total[5m])) > 0.01
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 1% of the requests to {{ $labels.api }} are refused: {{ $labels.reason }}"
+          runbook_url: docs/alerts.md#braidoverloaded
+
       - alert: BraidReadsSlow
         expr: |
           histogram_quantile(0.95, sum by (le) (
