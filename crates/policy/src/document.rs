@@ -8,6 +8,7 @@ use ipnet::IpNet;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
+use crate::action::Action;
 use crate::action::Actions;
 use crate::condition::{Condition, Field};
 use crate::glob::{Coverage, Glob, literal, pattern};
@@ -132,7 +133,17 @@ impl Statement {
                 conditions.push(condition(operator, field, values, user)?);
             }
         }
-        let resources = self.arns()?.iter().map(|arn| resource(arn, user)).collect::<Result<_, _>>()?;
+        let arns = self.arns()?;
+        let resources = arns.iter().map(|arn| resource(arn, user)).collect::<Result<_, _>>()?;
+        let is_of_objects = |action: &Action| {
+            matches!(action, Action::ReadObject | Action::WriteObject | Action::DeleteObject)
+        };
+        if self.effect == Effect::Deny
+            && Action::ALL.iter().all(|action| is_of_objects(action) || !actions.contains(*action))
+            && !arns.iter().any(|arn| may_name_objects(arn))
+        {
+            return Err("it denies nothing: its actions need repository/NAME/object/PATH; for a branch, add a condition on braid:Ref".to_owned());
+        }
         Ok(Rule { is_deny: self.effect == Effect::Deny, conditions, ..Rule::allow(actions, resources) })
     }
 
@@ -146,6 +157,24 @@ impl Statement {
         let is_hidden = arns.iter().any(|arn| arn.contains("${")) && !self.resource.contains("${");
         if is_hidden { Err(format!("write {USER_VARIABLE} without escapes")) } else { Ok(arns) }
     }
+}
+
+/// Returns `false` if an ARN certainly matches no object.
+fn may_name_objects(arn: &str) -> bool {
+    let shape = Glob::parse(&arn.trim_start_matches("arn:lakefs:").replace(USER_VARIABLE, "*"));
+    match repository_of(arn) {
+        Some(name) => shape.coverage(&[REPOSITORY, name, OBJECT].concat()) != Coverage::None,
+        None => shape.coverage(REPOSITORY) != Coverage::None,
+    }
+}
+
+/// Returns the name of the repository in an ARN, if it has no wildcard or variable.
+fn repository_of(arn: &str) -> Option<&str> {
+    arn.strip_prefix("arn:lakefs:")?
+        .strip_prefix(REPOSITORY)?
+        .split('/')
+        .next()
+        .filter(|name| !name.contains(['*', '?', '$']))
 }
 
 fn within_limit(text: &str) -> Result<&str, String> {
@@ -184,6 +213,9 @@ fn resource(arn: &str, user: &str) -> Result<Glob, String> {
         return Err(wrong(
             "repository/NAME, namespace/URI, user/NAME, group/NAME or policy/NAME after ':::'",
         ));
+    }
+    if repository_of(arn).is_some_and(|name| name.contains(|c| !matches!(c, 'a'..='z' | '0'..='9' | '-'))) {
+        return Err(wrong("a repository's name of lowercase letters, digits and '-'"));
     }
     if let Some((name, _)) = shape.head().strip_prefix(REPOSITORY).and_then(|rest| rest.split_once('/')) {
         let is_possible = |kind: &&str| {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use braid_types::upload_branch;
+
 use crate::action::Action;
 
 /// The ref in a resource that stands for all refs.
@@ -182,6 +184,10 @@ pub(crate) struct Query<'a> {
 
 impl<'a> Query<'a> {
     pub(crate) fn new(&Permission { action, resource }: &Permission<'a>) -> Self {
+        // A working copy's branch has the rights of the branch that it is for. Who may create it may delete it.
+        let target = resource.reference().and_then(upload_branch::target);
+        let action =
+            if target.is_some() && action == Action::DeleteBranch { Action::CreateBranch } else { action };
         let of_ref = |repository, name: &'a str| match action.ref_kind() {
             Some(kind) => ([REPOSITORY, repository, kind, name], name == EVERY_REF),
             None => ([REPOSITORY, repository, "", ""], false),
@@ -196,13 +202,13 @@ impl<'a> Query<'a> {
             Resource::SomeRepository => ([REPOSITORY, "", "", ""], true),
             Resource::Repository(name) => ([REPOSITORY, name, "", ""], false),
             Resource::SomeRef(repository) => of_ref(repository, EVERY_REF),
-            Resource::Ref(repository, name) => of_ref(repository, name),
+            Resource::Ref(repository, name) => of_ref(repository, target.unwrap_or(name)),
             Resource::Object(repository, _, path) => ([REPOSITORY, repository, OBJECT, path], false),
             Resource::Prefix(repository, _, prefix) | Resource::Within(repository, _, prefix) => {
                 ([REPOSITORY, repository, OBJECT, prefix], true)
             }
         };
-        let (repository, reference) = (resource.repository(), resource.reference());
+        let (repository, reference) = (resource.repository(), target.or(resource.reference()));
         Self { action, arn: parts.concat(), is_prefix, repository, reference }
     }
 

@@ -66,6 +66,12 @@ impl Rights {
         Self { layers, is_full: false, address: self.address }
     }
 
+    /// Returns the rights without the scopes of tokens.
+    #[must_use]
+    pub fn unscoped(&self) -> Self {
+        Self { layers: self.layers.iter().take(1).cloned().collect(), ..self.clone() }
+    }
+
     /// Returns the rights of a request from this address.
     #[must_use]
     pub fn from_address(self, address: Option<IpAddr>) -> Self {

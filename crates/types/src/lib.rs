@@ -30,6 +30,7 @@ mod size;
 mod subscription;
 mod switch;
 mod time;
+pub mod upload_branch;
 mod url;
 pub mod xid;
 

@@ -26,7 +26,13 @@ pub(crate) fn authorize(principal: &Principal, needed: &[Permission<'_>]) -> Res
 
 pub(crate) fn refusal(principal: &Principal, missing: &Permission<'_>) -> Error {
     let denied = principal.rights.explain(missing).into_iter().find(|found| found.is_deny);
-    let cause = denied.map(|found| format!(": {} denies it", found.source)).unwrap_or_default();
+    let cause = match denied {
+        Some(found) => format!(": {} denies it", found.source),
+        None if principal.rights.unscoped().allows(missing) && !principal.rights.allows(missing) => {
+            ": the token's scope does not include it".to_owned()
+        }
+        None => String::new(),
+    };
     let message = format!("user '{}' lacks the permission {missing}{cause}", principal.user);
     Error::new(Code::PermissionDenied, missing.action.name(), message).with_reason(Reason::MissingPermission)
 }

@@ -157,6 +157,21 @@ def test_totals_diffs_searches_and_the_feed_have_only_visible_paths(server, admi
         reader.run("can-i ReadObject lake/main/salaries/all")
 
 
+@pytest.mark.parametrize("limits", ["--ref dev-* --path images/", "--ref dev-1", "--path images/"])
+def test_a_limited_writer_commits_a_working_copy_to_its_branch_only(server, admin, tmp_path, limits):
+    writer = server.create_user("writer", f"writer --repo lake {limits}")
+    admin.run("branch create braid://lake/dev-1")
+    for ref in ["dev-1", "main"]:
+        writer.run(f"clone braid://lake/{ref} {tmp_path / ref}")
+        (tmp_path / ref / "images/b").write_text("new")
+    writer.run(f"commit {tmp_path / 'dev-1'} -m change")
+    assert CommandLine(admin).paths("dev-1@") == ["images/a", "images/b", "salaries/all"]
+    assert admin.json("audit --refused --user writer") == []
+    if "--ref" in limits:
+        with lacks("DeleteObject"):
+            writer.run(f"commit {tmp_path / 'main'} -m change")
+
+
 def test_a_batch_deletes_only_what_it_may(server, admin):
     writer, paths = server.create_user("writer", "writer --repo lake --path images/"), ["images/a", "salaries/all"]
     errors = (
@@ -185,7 +200,7 @@ def test_credentials_for_a_job(server, admin):
     s3.put_object(Bucket="lake", Key="main/out/a", Body="1")
     url = s3.generate_presigned_url("get_object", {"Bucket": "lake", "Key": "main/out/a"})
     assert requests.get(url).text == CommandLine(job).get("main", "out/a") == "1"
-    with lacks("ReadObject"):
+    with pytest.raises(ClientError, match="token's scope"):
         s3.get_object(Bucket="lake", Key="main/images/a")
     with lacks("CreateCredentials"):
         job.run("user key create maker")

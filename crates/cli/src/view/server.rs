@@ -22,6 +22,9 @@ impl From<Identity> for IdentityView {
 
 impl fmt::Display for IdentityView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.access_key_id.is_empty() {
+            return write!(f, "{}", Plain(&self.user));
+        }
         write!(f, "{} (access key {})", Plain(&self.user), Plain(&self.access_key_id))
     }
 }

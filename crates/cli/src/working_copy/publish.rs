@@ -10,7 +10,7 @@ use braid_client::{
     CommitBranch, CommitInfo, CommitSet, CreateBranch, DiffBranch, DiffItem, Entries, Merge, MergeStrategy,
     ResetScope, SetMember, UploadOptions,
 };
-use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, limits};
+use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, limits, upload_branch};
 use futures::TryStreamExt;
 use tokio::sync::Semaphore;
 
@@ -73,7 +73,7 @@ impl WorkingCopy {
         parallel: usize,
         (tally, console): (&mut Tally, &mut Console),
     ) -> Result<CommitInfo, Failure> {
-        let upload = self.upload_branch().await?;
+        let upload = self.upload_branch(branch).await?;
         let staged = self.staged(&upload, changes, attributes, console).await?;
         let is_missing = |(path, _): &(&String, &Change)| !staged.contains(*path);
         let missing: Vec<(&String, &Change)> = changes.iter().filter(is_missing).collect();
@@ -111,12 +111,16 @@ impl WorkingCopy {
     }
 
     /// Fails in the cases where the merge would fail after the upload. Changes nothing.
-    pub(crate) async fn check_branch(&self, branch: &BranchName) -> Result<(), Failure> {
+    pub(crate) async fn check_branch(&self, branch: &BranchName, changes: &Changes) -> Result<(), Failure> {
         let client = &self.client;
         let Source { repository, prefix, .. } = &self.link.source;
         // A protected branch accepts merges but not commits. This call deletes nothing, but is rejected as a
         // commit would be.
-        let nothing = ObjectPath::new(format!("{prefix}{LINK_FILE}"))?;
+        // It is beside a change, where a writer with limited paths has rights.
+        let directory =
+            changes.keys().next().and_then(|path| Some(&path[..=path.rfind('/')?])).unwrap_or_default();
+        let nothing = ObjectPath::new(format!("{prefix}{directory}{LINK_FILE}"))
+            .or_else(|_| ObjectPath::new(format!("{prefix}{LINK_FILE}")))?;
         match client.delete_object_if_generation(repository, branch, &nothing, 0).await {
             Err(error) if error.code() != Code::PreconditionFailed => return Err(error.into()),
             _ => {}
@@ -134,7 +138,7 @@ impl WorkingCopy {
 
     /// Returns the hidden branch to upload changes to. Reuses that of an interrupted commit if it starts at
     /// the recorded commit.
-    async fn upload_branch(&mut self) -> Result<BranchName, Failure> {
+    async fn upload_branch(&mut self, target: &BranchName) -> Result<BranchName, Failure> {
         let repository = self.link.source.repository.clone();
         if let Some(name) = self.index.upload.clone() {
             let name = BranchName::new(name)?;
@@ -143,7 +147,7 @@ impl WorkingCopy {
                 _ => self.drop_upload().await,
             }
         }
-        let name = BranchName::new(format!("working-copy-{}", hex::encode(self.random.bytes::<8>())))?;
+        let name = upload_branch::name(self.random.bytes(), target)?;
         // Recorded first: a branch that no index knows is never deleted.
         self.index.upload = Some(name.as_str().to_owned());
         self.save_index();

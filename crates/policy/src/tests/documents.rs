@@ -126,3 +126,28 @@ fn rights_include_earlier_ones_unless_an_allow_went_or_a_deny_came() {
     assert!(both.include(&one) && one.include(&denied) && Rights::full().include(&both));
     assert!(!one.include(&both) && !denied.include(&one) && !both.include(&Rights::full()));
 }
+
+#[test]
+fn a_deny_that_can_match_no_object_is_refused() {
+    let deny = |arn: &str| {
+        let statement =
+            format!(r#"{{"effect": "deny", "action": ["fs:ReadObject"], "resource": "arn:lakefs:{arn}"}}"#);
+        Document::parse(&format!(r#"{{"statement": [{statement}]}}"#))
+    };
+    for arn in [
+        "fs:::repository/lake/branch/main",
+        "fs:::repository/lake",
+        "auth:::user/ada",
+        "fs:::repository/Lake_X/object/*",
+    ] {
+        assert!(deny(arn).is_err(), "{arn}");
+    }
+    for arn in [
+        "fs:::repository/lake/*",
+        "fs:::repository/l?ke/object/a",
+        "fs:::repository/${user}/object/a",
+        "fs:::*",
+    ] {
+        deny(arn).unwrap();
+    }
+}

@@ -70,7 +70,11 @@ fn statements() -> impl Strategy<Value = Vec<Naive>> {
         prop::option::weighted(0.3, ("[xy*?]{1,2}", any::<bool>())),
     );
     vec(
-        one.prop_map(|(is_deny, action, resource, reference)| Naive { is_deny, action, resource, reference }),
+        one.prop_map(|(is_deny, action, resource, reference)| {
+            // A deny of reads that names no object is refused.
+            let is_deny = is_deny && (action, &*resource) != ("fs:ReadObject", "repository/lake");
+            Naive { is_deny, action, resource, reference }
+        }),
         1..6,
     )
 }

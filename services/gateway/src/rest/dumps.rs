@@ -115,7 +115,7 @@ async fn dump(
     let repository = RepositoryName::new(repository)?;
     service.call(Service::get_repository, GetRepository { repository: repository.clone() }).await?;
     let ended = dumped(&service, &repository).await;
-    Ok(submitted(&app, ended.map(Some)))
+    submitted(&app, ended.map(Some))
 }
 
 async fn dumped(service: &BoundService, repository: &RepositoryName) -> Result<Refs, ApiError> {
@@ -156,7 +156,7 @@ async fn restore(
     let (repository, manifest) = (RepositoryName::new(repository)?, refs.manifest()?);
     service.call(Service::get_repository, GetRepository { repository: repository.clone() }).await?;
     let ended = restored(&service, repository, manifest).await;
-    Ok(submitted(&app, ended.map(|()| None)))
+    submitted(&app, ended.map(|()| None))
 }
 
 async fn restored(
@@ -180,13 +180,14 @@ async fn restored(
     Err(ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, "the restore ended without a result"))
 }
 
-fn submitted(app: &App, ended: Result<Option<Refs>, ApiError>) -> (StatusCode, Json<Task>) {
+fn submitted(app: &App, ended: Result<Option<Refs>, ApiError>) -> Result<(StatusCode, Json<Task>), ApiError> {
     let at = app.parts.clock.now().seconds;
     let done = match ended {
         Ok(refs) => Done { at, refs, error: None },
+        Err(error) if error.status() == StatusCode::UNAUTHORIZED => return Err(error),
         Err(error) => Done { at, refs: None, error: Some(error.message().to_owned()) },
     };
-    (StatusCode::ACCEPTED, Json(Task { id: done.id() }))
+    Ok((StatusCode::ACCEPTED, Json(Task { id: done.id() })))
 }
 
 /// Get the result of a dump or a restore.

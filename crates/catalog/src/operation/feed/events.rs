@@ -7,7 +7,6 @@ use braid_types::{Code, Entry, Error, Event, EventKind, Result, Time};
 use bytes::Bytes;
 
 use super::queues::QueuedChange;
-use super::working_copies::is_upload_branch;
 use crate::context::Context;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::pending_changes::PendingChanges;
@@ -98,7 +97,8 @@ impl EventMaker<'_> {
                 [first, _, ..] if Some(first) == what.old => made.kind = EventKind::BranchMerged,
                 _ => {}
             }
-            made.source = what.squashed.filter(|source| is_upload_branch(source)).unwrap_or_default();
+            made.source =
+                what.squashed.filter(|source| braid_types::upload_branch::is_one(source)).unwrap_or_default();
         }
         if matches!(made.kind, EventKind::RepositoryCreated | EventKind::RepositoryChanged) {
             made.reference.clear();

@@ -3,21 +3,11 @@
 //! A working copy uploads to a hidden branch of its own, and squashes that into its branch. All of this is
 //! stored. Readers get what the user did: one commit, with one event for each object.
 
-use braid_types::{Event, EventFilter, EventKind};
-
-const BRANCH_PREFIX: &str = "working-copy-";
-/// Number of hexadecimal digits after the prefix.
-const BRANCH_DIGITS: usize = 16;
-
-/// Returns whether a branch has the name that working copies give to theirs.
-pub(super) fn is_upload_branch(name: &str) -> bool {
-    name.strip_prefix(BRANCH_PREFIX)
-        .is_some_and(|id| id.len() == BRANCH_DIGITS && id.bytes().all(|digit| digit.is_ascii_hexdigit()))
-}
+use braid_types::{Event, EventFilter, EventKind, upload_branch};
 
 /// Returns whether a reader is not told about a branch, because it belongs to a working copy and the reader has not named it.
 pub(super) fn is_left_out(branch: &str, filter: &EventFilter) -> bool {
-    filter.refs.is_empty() && is_upload_branch(branch)
+    filter.refs.is_empty() && upload_branch::is_one(branch)
 }
 
 /// Returns whether a reader gets a stored event.
@@ -28,7 +18,7 @@ pub(super) fn is_wanted(event: &Event, filter: &EventFilter) -> bool {
 
 /// Turns the merge of a working copy's branch into a commit. It is stored as a merge, whose changes follow.
 pub(super) fn as_commit(event: &mut Event) {
-    if event.kind == EventKind::BranchMerged && is_upload_branch(&event.source) {
+    if event.kind == EventKind::BranchMerged && upload_branch::is_one(&event.source) {
         (event.kind, event.source) = (EventKind::BranchCommitted, String::new());
     }
 }

@@ -56,7 +56,7 @@ impl Commit {
             let inner = inner.display();
             console.note(format_args!("this commits the whole working copy; `-- {inner}` is for one folder"));
         }
-        copy.check_branch(&branch).await?;
+        copy.check_branch(&branch, &changes).await?;
         if self.dry_run {
             return show_changes(&changes, console).await;
         }
