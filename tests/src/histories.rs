@@ -6,6 +6,7 @@ mod asks;
 mod calls;
 mod clients;
 mod flawed;
+mod hot_branch;
 mod importing;
 mod paging;
 mod round_trips;
@@ -264,7 +265,9 @@ fn is_caught(flaw: Flaw, mix: Mix) -> bool {
         let (history, _) = run_alone(seed, mix, Some(flaw));
         matches!(linearize(&at_first(), &history, 2 * STEPS), Verdict::Impossible(_))
     };
-    let found = (2000..2100).find(|&seed| gives_away(seed));
+    // The checker takes minutes for the earlier seeds of this flaw.
+    let first = if flaw == Flaw::ExclusiveFence { 2009 } else { 2000 };
+    let found = (first..2100).find(|&seed| gives_away(seed));
     println!("{flaw:?} was given away by seed {found:?}");
     found.is_some()
 }

@@ -3,6 +3,7 @@
 
 mod administration;
 mod attributes;
+mod backups;
 mod binary;
 mod cluster;
 mod command_line;
@@ -21,6 +22,7 @@ mod kills;
 mod lifecycle;
 mod load;
 mod metrics;
+mod overload;
 mod refusals;
 mod releases;
 mod roles;

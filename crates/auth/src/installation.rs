@@ -4,7 +4,9 @@
 //! The first process to open a store writes the record; all others check it. Its key is `v`; its value is
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
+use braid_kv::{KeyRange, ScanOptions};
 use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
+use braid_types::{Code, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
 const KEY: &[u8] = b"v";
@@ -96,6 +98,67 @@ pub async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), Installati
     match snapshot.get(KEY).await? {
         None => Err(InstallationError::Absent { home: home.to_owned() }),
         Some(value) => Installation::decode(&value, home)?.compare(home),
+    }
+}
+
+/// Makes an empty store that of an unfinished restore, which no server opens. Returns `false` if it has other records.
+pub async fn begin_restore(kv: &dyn Kv, backup: &str) -> Result<bool, Error> {
+    let record =
+        Installation { data_format: DATA_FORMAT, home: format!("an unfinished restore of backup {backup}") }
+            .encode();
+    let mut txn = kv.begin(Mode::Optimistic).await?;
+    if !txn.scan(&KeyRange::all(), ScanOptions::first(1)).await?.is_empty() {
+        return Ok(txn.get(KEY).await? == Some(record));
+    }
+    txn.insert(Bytes::from_static(KEY), record);
+    written(txn).await.map(|()| true)
+}
+
+/// Writes rows of a backup, except the record of its installation.
+///
+/// # Errors
+/// [`Code::UnsupportedFormat`] if that record is of a newer version.
+pub async fn restore_rows(kv: &dyn Kv, rows: Vec<(Bytes, Bytes)>) -> Result<(), Error> {
+    let mut txn = kv.begin(Mode::Optimistic).await?;
+    for (key, value) in rows {
+        if key != KEY {
+            txn.put(key, value);
+        } else if !Installation::decode(&value, "").is_ok_and(|record| record.data_format <= DATA_FORMAT) {
+            return Err(Error::new(
+                Code::UnsupportedFormat,
+                "backup",
+                "a newer version of Braid wrote the backup",
+            ));
+        }
+    }
+    written(txn).await
+}
+
+/// Ends a restore, so that servers open the store.
+pub async fn finish_restore(kv: &dyn Kv, home: &str) -> Result<(), Error> {
+    let mut txn = kv.begin(Mode::Optimistic).await?;
+    txn.put(
+        Bytes::from_static(KEY),
+        Installation { data_format: DATA_FORMAT, home: home.to_owned() }.encode(),
+    );
+    written(txn).await
+}
+
+async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
+    match txn.commit().await {
+        Outcome::Committed(_) => Ok(()),
+        Outcome::Conflict(conflict) => Err(conflict.into()),
+        Outcome::Refused(error) => Err(error.into()),
+        Outcome::Unknown(reason) => Err(Error::new(Code::OutcomeUnknown, "installation", reason)),
+    }
+}
+
+impl crate::Keys {
+    /// Keeps older versions from serving, before something is stored that they would ignore.
+    pub async fn require_this_version(&self) -> Result<(), Error> {
+        let mut txn = self.kv.begin(Mode::Optimistic).await?;
+        shut_out_older_versions(&mut *txn).await?;
+        written(txn).await
     }
 }
 

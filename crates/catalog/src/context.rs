@@ -79,6 +79,8 @@ pub struct Settings {
     pub part_entries: u64,
     /// Minimum bytes of records to compare in each part of a merge that a worker computes.
     pub part_bytes: u64,
+    /// Whether a branch that several processes update gets an owner.
+    pub has_owners: bool,
     /// Number of cached commits.
     pub cached_commits: u64,
     /// Number of ref changes after which a repository is packed in the background.
@@ -124,6 +126,7 @@ impl Default for Settings {
             // At each boundary between parts, about 10,000 entries are built into ranges twice.
             part_entries: 100_000,
             part_bytes: 32 << 20,
+            has_owners: true,
             cached_commits: 100_000,
             pack_after: 256,
             pack_batch: 10_000,

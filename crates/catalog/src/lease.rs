@@ -17,6 +17,9 @@ use crate::attempt::finish;
 use crate::context::Context;
 use crate::record::lease::{self, Holder, LeaseRecord};
 
+/// Lifetime of the lease of copies: acknowledged commits are at risk until another process takes it.
+const COPIES_LIFETIME: Duration = Duration::from_secs(5);
+
 /// A background task that one node runs at a time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Task {
@@ -30,10 +33,13 @@ pub(crate) enum Task {
     Packs,
     /// Sealing change feeds.
     Events,
+    /// Starting collections by their schedule.
+    Collections,
 }
 
 impl Task {
-    const ALL: [Self; 5] = [Self::CleanUp, Self::OldVersions, Self::Copies, Self::Packs, Self::Events];
+    const ALL: [Self; 6] =
+        [Self::CleanUp, Self::OldVersions, Self::Copies, Self::Packs, Self::Events, Self::Collections];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -42,6 +48,7 @@ impl Task {
             Self::Copies => "copies",
             Self::Packs => "packs",
             Self::Events => "events",
+            Self::Collections => "collections",
         }
     }
 }
@@ -57,7 +64,8 @@ pub(crate) struct Lease {
 impl Context {
     /// Takes the lease of a task; `None` while another node has it.
     pub(crate) async fn take_lease(&self, task: Task) -> Result<Option<Lease>> {
-        let (key, lifetime) = (lease::key(task.name()), self.settings.lease_lifetime);
+        let lifetime = if task == Task::Copies { COPIES_LIFETIME } else { self.settings.lease_lifetime };
+        let key = lease::key(task.name());
         let mut txn = self.begin().await?;
         let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
         let stands_by = self.part_workers().is_some_and(|workers| workers.have_task(task.name()));

@@ -5,6 +5,7 @@
 //! of catalogs may share one store: all their in-memory state is safe to lose.
 
 mod attempt;
+mod backup_guards;
 mod branch_address;
 mod branch_state;
 mod catalog;
@@ -42,6 +43,7 @@ mod tails;
 #[cfg(test)]
 mod tests;
 mod view;
+mod visits;
 
 pub use braid_files::FileStore;
 pub use braid_packs::{Fingerprint, Sizes as PackSizes};
@@ -72,7 +74,7 @@ pub use operation::heads::tags::TagInfo;
 pub use operation::history::blame::Blamed;
 pub use operation::history::log::{History, LogRequest};
 pub use operation::maintenance::clean_up::CleanUpReport;
-pub use operation::maintenance::copies::CopyReport;
+pub use operation::maintenance::copies::{CopyBacklog, CopyReport};
 pub use operation::maintenance::data::{DataProgress, DataStore, StoredObject};
 pub use operation::maintenance::fsck::{FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest};
 pub use operation::read::diff::DiffRequest;
@@ -92,8 +94,8 @@ pub use part_workers::PartWorkers;
 pub use protection::{DirectChange, Protection};
 pub use record::setting::RetentionRules;
 pub use record::{
-    BranchRecord, CompletedUpload, ImportRecord, ImportSource, ImportState, Layer, OpenLayer, PullRecord,
-    PullState, RepositoryRecord, RepositoryState, SealedLayer, UploadPlace, UploadRecord,
+    BackupRecord, BranchRecord, CompletedUpload, ImportRecord, ImportSource, ImportState, Layer, OpenLayer,
+    PullRecord, PullState, RepositoryRecord, RepositoryState, SealedLayer, UploadPlace, UploadRecord,
 };
 pub use refs_dump::RefsManifest;
 pub use request_context::RequestContext;

@@ -5,6 +5,7 @@ use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result}
 use bytes::Bytes;
 
 use crate::record::feed::{FeedHead, FeedKey};
+use crate::record::pending_copy::{self, PendingCopy, QueueFloor};
 use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::view::{Reads, scan_all};
 
@@ -106,6 +107,24 @@ pub(crate) async fn load_first<R: Row>(reads: &dyn Reads, range: &KeyRange) -> R
 
 pub(crate) async fn load_feed_head(reads: &dyn Reads, repository: &RepositoryId) -> Result<FeedHead> {
     Ok(load_row(reads, &FeedKey::Head.key(repository, "", 0)).await?.unwrap_or_default())
+}
+
+/// Returns the key range of the queued copies, without the rows that were deleted long ago.
+pub(crate) async fn copy_queue(reads: &dyn Reads) -> Result<KeyRange> {
+    let floor: QueueFloor = load_row(reads, &pending_copy::floor_key()).await?.unwrap_or_default();
+    Ok(pending_copy::queue(floor.stamp.into()))
+}
+
+/// Loads what is not durable of a repository, with the keys of its rows.
+pub(crate) async fn load_pending_copies(
+    reads: &dyn Reads,
+    id: &RepositoryId,
+) -> Result<Vec<(Bytes, PendingCopy)>> {
+    let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), PendingCopy::decode(row)?));
+    let mut all = scan_all(reads, copy_queue(reads).await?, decode).await?;
+    all.retain(|(_, pending)| pending.repository == Some(*id));
+    all.extend(scan_all(reads, pending_copy::range(Some(id)), decode).await?);
+    Ok(all)
 }
 
 /// Loads all branches of a repository, ordered by name.

@@ -5,6 +5,10 @@
 //!
 //! | tag | record | file |
 //! |---|---|---|
+//! | `B` | backup | [`backup`] |
+//! | `O` | what tells a restored installation from its original | [`backup`] |
+//! | `E` | repositories that background tasks are to visit | [`visit`] |
+//! | `T` | the owner of a busy branch, and the requests to it | [`turn`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
 //! | `c` | commit | [`commit`] |
@@ -33,6 +37,7 @@
 //! | `z` | attributes of a branch or a commit | [`attributes`] |
 
 pub(crate) mod attributes;
+pub(crate) mod backup;
 pub(crate) mod branch;
 pub(crate) mod commit;
 pub(crate) mod feed;
@@ -58,11 +63,14 @@ pub(crate) mod staged;
 pub(crate) mod tag;
 #[cfg(test)]
 mod tests;
+pub(crate) mod turn;
 pub(crate) mod upload;
 mod value;
+pub(crate) mod visit;
 pub(crate) mod webhook;
 mod who;
 
+pub use backup::BackupRecord;
 pub use branch::{BranchRecord, OpenLayer};
 pub use import::{ImportRecord, ImportSource, ImportState};
 pub use layer::{Layer, SealedLayer};

@@ -46,4 +46,5 @@ mod structure_layers;
 mod structure_races;
 mod tables;
 mod uploads;
+mod visits;
 mod world;

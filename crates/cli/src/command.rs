@@ -3,6 +3,7 @@
 use clap::{Parser, Subcommand};
 
 use crate::commands::attr::{self};
+use crate::commands::backup::BackupAction;
 use crate::commands::consumer::{self};
 use crate::commands::find::{self};
 use crate::commands::watch::{self};
@@ -139,6 +140,9 @@ pub enum Command {
     CanI(can_i::CanI),
     /// Show who changed what, and who was refused
     Audit(audit::Audit),
+    /// Work with backups. The binary parses this command itself, and adds `restore`
+    #[command(skip)]
+    Backup(BackupAction),
     /// Show and change the processes of a cluster
     Admin(admin::Admin),
     /// Print a shell completion script
@@ -205,6 +209,7 @@ impl Command {
             Self::Grants(command) => Box::pin(command.run(session)).await,
             Self::CanI(command) => Box::pin(command.run(session)).await,
             Self::Audit(command) => Box::pin(command.run(session)).await,
+            Self::Backup(action) => Box::pin(action.run(session)).await,
             Self::Admin(command) => command.run(session).await,
             Self::Completion(_) => {
                 unreachable!("completion asks nothing of a server and runs without a session")

@@ -29,6 +29,7 @@ mod working_copy;
 mod tests;
 
 pub use command::{Cli, Command};
+pub use commands::backup::BackupAction;
 pub use exit::Exit;
 pub use io::{Environment, Io, Terminals};
 pub use options::{GlobalOptions, OutputFormat};

@@ -229,6 +229,10 @@ impl Kv for Embedded {
         Ok(())
     }
 
+    fn skip_past(&self, timestamp: Timestamp) {
+        self.0.shared.skip_past(timestamp);
+    }
+
     fn is_remote(&self) -> bool {
         false
     }

@@ -115,6 +115,25 @@ pub trait Kv: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Returns the newest state, for a reader that may need it for longer than [`max_snapshot_age`](Kv::max_snapshot_age). A
+    /// cluster keeps it as long as it is scanned. On other stores it is an ordinary snapshot.
+    async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.snapshot().await
+    }
+
+    /// Makes later commits have greater timestamps than this one, if the store assigns them itself.
+    fn skip_past(&self, timestamp: Timestamp) {
+        let _ = timestamp;
+    }
+
+    /// Returns a bound for the state at `timestamp`: every transaction that read before the bound is in that state, or never
+    /// commits. So a queue in the order of read timestamps gets no more rows before it, and scans can skip its deleted ones.
+    /// Zero for a store whose scans do not pass deleted rows.
+    fn settled(&self, timestamp: Timestamp) -> Timestamp {
+        let _ = timestamp;
+        Timestamp::default()
+    }
+
     /// Returns whether a read costs a round trip, so that prefetching pays off.
     fn is_remote(&self) -> bool {
         true

@@ -6,6 +6,7 @@
 
 mod age;
 mod convert;
+mod held;
 mod keys;
 mod settings;
 mod shared;
@@ -137,6 +138,15 @@ impl Kv for Tikv {
         self.shared.not_closed()?;
         let collected = self.shared.client.collect_garbage().await;
         collected.map(|_| ()).map_err(|error| self.shared.failed(error))
+    }
+
+    async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        let (timestamp, _) = self.shared.now().await?;
+        Ok(Arc::new(held::HeldSnapshot::new(Arc::clone(&self.shared), timestamp)))
+    }
+
+    fn settled(&self, timestamp: Timestamp) -> Timestamp {
+        u64::from(braid_tikv::Timestamp::from(u64::from(timestamp)).before(shared::LIVING)).into()
     }
 
     fn lanes(&self) -> u16 {

@@ -188,6 +188,10 @@ actions! {
     ReadCluster in braid: Read,
     /// Drain workers, and change the group of coordinators.
     ManageCluster in braid: Administration,
+    /// List backups.
+    ListBackups in braid: Read,
+    /// Make and delete backups, and take over after a restore.
+    ManageBackups in braid: Administration,
 }
 
 /// Actions of lakeFS for features that Braid lacks. A policy may name them.

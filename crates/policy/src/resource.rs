@@ -81,8 +81,10 @@ impl Action {
         let when = |is_valid: bool, resource, expected| if is_valid { Ok(resource) } else { Err(expected) };
         let named = |resource, expected| when(!text.is_empty(), resource, expected);
         match self {
-            ListUsers | ListGroups | ListPolicies | ReadConfig | ReadCluster | ManageCluster | ReadAudit
-            | CreateToken => when(text.is_empty(), Resource::Installation, "no resource"),
+            ListUsers | ListGroups | ListPolicies | ReadConfig | ListBackups | ManageBackups
+            | ReadCluster | ManageCluster | ReadAudit | CreateToken => {
+                when(text.is_empty(), Resource::Installation, "no resource")
+            }
             CreateGroup | ReadGroup | DeleteGroup | AddGroupMember | RemoveGroupMember => {
                 named(Resource::Group(text), "the name of a group")
             }

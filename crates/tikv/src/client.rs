@@ -173,6 +173,19 @@ impl Client {
         garbage::collect(&self.core).await
     }
 
+    /// Keeps the state at `timestamp` from all garbage collectors for an hour. Returns `false` if one has passed it.
+    ///
+    /// # Errors
+    /// [`Error::Deadline`] if PD did not answer in time.
+    pub async fn hold(&self, timestamp: Timestamp) -> Result<bool, Error> {
+        let mut budget = self.core.cleanup_budget("hold");
+        if self.core.own_safe_points.is_some() {
+            // Stores without support for keyspace safe points use the cluster's.
+            self.core.pd.hold(None, timestamp, &mut budget).await?;
+        }
+        self.core.pd.hold(self.core.own_safe_points, timestamp, &mut budget).await
+    }
+
     /// Rejects new work, and waits for submitted commits and their clean-up.
     pub async fn close(&self) {
         self.core.closed.store(true, Ordering::Release);

@@ -151,6 +151,11 @@ pub struct Identity {
 }
 
 impl Settings {
+    /// Returns the longest time from the start timestamp of a transaction to its commit timestamp.
+    pub(crate) fn commit_window(&self) -> Duration {
+        self.transaction_age + self.commit_deadline
+    }
+
     /// Validates the settings.
     pub(crate) fn check(&self) -> Result<(), Error> {
         let counts = [

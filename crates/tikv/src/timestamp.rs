@@ -42,6 +42,12 @@ impl Timestamp {
         Self(self.physical().saturating_sub(age) << LOGICAL_BITS)
     }
 
+    /// Returns the timestamp that is `time` later.
+    pub(crate) fn after(self, time: Duration) -> Self {
+        let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        Self(self.0.saturating_add(millis.saturating_mul(1 << LOGICAL_BITS)))
+    }
+
     /// Returns the time since `earlier`, in whole milliseconds; zero if `earlier` is later.
     pub(crate) fn since(self, earlier: Self) -> Duration {
         Duration::from_millis(self.physical().saturating_sub(earlier.physical()))

@@ -52,6 +52,10 @@ reasons! {
     WebhookExists = "webhook_exists";
     /// A garbage collection is running.
     CollectionRunning = "collection_running";
+    /// The server has more work than it can do.
+    Overloaded = "overloaded";
+    /// The user or the repository is above its rate of requests.
+    RateLimited = "rate_limited";
     /// Too many requests are waiting for the branch.
     QueueFull = "queue_full";
     /// The branch has too many uncommitted layers.

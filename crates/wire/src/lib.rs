@@ -6,6 +6,7 @@ mod apply;
 mod attributes;
 mod audit;
 mod auth;
+mod backup;
 mod cloud_event;
 mod cluster;
 mod commit;
@@ -71,6 +72,7 @@ pub use auth::{
     AccessKey, AccessKeys, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
     ListAccessKeys, ListUsers, NewAccessKey, User, Users,
 };
+pub use backup::{Backup, Backups, DeleteBackup};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use cloud_event::{cloud_event, event_id};
 pub use cluster::{

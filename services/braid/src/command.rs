@@ -2,11 +2,13 @@
 
 use std::process::ExitCode;
 
+use braid_cli::BackupAction;
 use braid_cli::{Exit, GlobalOptions, Io, escaped};
 use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use tracing::Instrument;
 
+use crate::backup;
 use crate::{
     config_command, config_file, coordinator, demo, dev_s3, gateway, health, help, key, kv_check, logging,
     metadata, storage_check, store, traces, up, values, worker,
@@ -55,6 +57,8 @@ pub enum Command {
     Health(health::Health),
     /// Create an access key without a server: a cluster's first, or a new one after a loss
     Key(key::Key),
+    /// Back up the whole installation, or restore it
+    Backup(backup::Backup),
     /// Show the main features on real files, on a temporary server
     Demo(demo::Demo),
     /// Start a local S3 for tests and benchmarks, with directory buckets, latency and faults
@@ -148,6 +152,14 @@ async fn run_command(braid: Braid) -> ExitCode {
             Ok(exit) => return exit,
             Err(error) => Err(error),
         },
+        Command::Backup(backup) => {
+            match backup.action.unwrap_or(backup::Action::Client(BackupAction::Create)) {
+                backup::Action::Restore(restore) => Box::pin(restore.run()).await,
+                backup::Action::Client(action) => {
+                    return run_client(braid_cli::Command::Backup(action), braid.options).await;
+                }
+            }
+        }
         Command::Up(up) => up.run().await,
         Command::Metadata(node) => node.run().await,
         Command::Gateway(node) => node.run().await,

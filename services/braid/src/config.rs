@@ -7,7 +7,7 @@ use std::time::Duration;
 use braid_auth::MasterKey;
 use braid_cache::FileCacheOptions;
 use braid_kv::TikvUri;
-use braid_metadata::{AuditSettings, Settings};
+use braid_metadata::{AuditSettings, LoadSettings, Schedule, Settings};
 use braid_oidc::IssuerConfig;
 use braid_peers::PeerTls;
 use braid_tls::ServerTls;
@@ -44,6 +44,8 @@ pub struct ServerConfig {
     pub web: HttpConfig,
     /// Sign-in, rights and the audit log.
     pub access: AccessConfig,
+    /// Limits on requests, and schedules.
+    pub operation: OperationConfig,
     /// Base of the local store's presigned URLs; `None` uses the HTTP address.
     pub public_url: Option<String>,
     /// Storage for data and committed trees.
@@ -60,6 +62,15 @@ pub struct ServerConfig {
     pub worker_name: Option<String>,
     /// The cache of a worker that runs in this process, with a coordinator; needs the data folder.
     pub local_worker: Option<FileCacheOptions>,
+}
+
+/// Limits on requests, and schedules.
+#[derive(Debug, Clone, Default)]
+pub struct OperationConfig {
+    /// Limits on requests.
+    pub load: LoadSettings,
+    /// When backups and collections start by themselves.
+    pub schedule: Schedule,
 }
 
 /// Configuration of the HTTP ports.
@@ -121,6 +132,7 @@ impl ServerConfig {
             tls: None,
             web: HttpConfig::default(),
             access: AccessConfig::default(),
+            operation: OperationConfig::default(),
             public_url: None,
             storage: StorageConfig::Local,
             workers: Vec::new(),

@@ -5,14 +5,16 @@ use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
 use axum::body::{Body, HttpBody};
-use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE};
+use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use axum::{Json, Router};
 use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer};
+use braid_metadata::LoadSettings;
 use braid_s3_server::S3Endpoint;
 use futures::future::BoxFuture;
 use serde_json::json;
+use tokio::sync::Semaphore;
 use tower::Service;
 use tracing::{Instrument, Span};
 
@@ -71,12 +73,26 @@ pub(crate) struct Dispatch {
     gateway: Option<GatewaySlot>,
     /// Whether it serves metrics and readiness.
     monitors: bool,
+    /// A permit for each request to the gateway whose response has not begun.
+    room: Arc<Semaphore>,
 }
 
 impl Dispatch {
     /// Creates a router for these services. Requests for any other service get a 404.
     pub(crate) fn new(checks: Router, store: Option<ServedStore>, gateway: Option<GatewaySlot>) -> Self {
-        Self { checks, store: store.map(Arc::new), gateway, monitors: true }
+        Self {
+            checks,
+            store: store.map(Arc::new),
+            gateway,
+            monitors: true,
+            room: Arc::new(Semaphore::new(0)),
+        }
+        .limited(LoadSettings::default())
+    }
+
+    /// Bounds the requests to the gateway. Uploads spend most of their time outside of the service's own limit.
+    pub(crate) fn limited(self, load: LoadSettings) -> Self {
+        Self { room: Arc::new(Semaphore::new(4 * load.max_requests)), ..self }
     }
 
     /// Returns a router without metrics and readiness, and one with nothing else.
@@ -92,8 +108,10 @@ impl Dispatch {
         let destination = destination(uri, headers, key_id, self.gateway.is_some(), by_host);
         let span = if destination == Destination::Meters { Span::none() } else { http_span::begin(&request) };
         let is_head = request.method() == Method::HEAD;
+        let permit = Arc::clone(&self.room).try_acquire_owned();
         let answering = async {
             match destination {
+                Destination::Api | Destination::S3 if permit.is_err() => overloaded(destination),
                 Destination::Api => self.api(request).await,
                 Destination::S3 => self.s3(request).await,
                 Destination::Meters if self.monitors => what_is_counted().await,
@@ -107,7 +125,10 @@ impl Dispatch {
                 },
             }
         };
-        let response = answering.instrument(span.clone()).await;
+        let mut response = answering.instrument(span.clone()).await;
+        if [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&response.status()) {
+            response.headers_mut().entry(RETRY_AFTER).or_insert(1.into());
+        }
         http_span::finish(&span, response.status());
         if is_head { without_body(response) } else { response }
     }
@@ -151,6 +172,16 @@ impl Service<Request<Body>> for Dispatch {
         let dispatch = self.clone();
         Box::pin(async move { Ok(dispatch.answer(request).await) })
     }
+}
+
+fn overloaded(destination: Destination) -> Response<Body> {
+    ::metrics::counter!("braid_requests_shed_total", "api" => "http", "reason" => "queue_full").increment(1);
+    let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "the server is overloaded: try again later");
+    if destination == Destination::Api {
+        return (status, Json(json!({ "message": message }))).into_response();
+    }
+    let error = format!("<Error><Code>SlowDown</Code><Message>{message}</Message></Error>");
+    (status, [(CONTENT_TYPE, "application/xml")], error).into_response()
 }
 
 /// Drops the body of a response to HEAD, which HTTP/2 would send.

@@ -8,7 +8,10 @@ use clap::Args;
 
 use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
-use crate::options::{GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WorkerOptions, listed};
+use crate::operation_options::OperationOptions;
+use crate::options::{
+    ClusterOptions, GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WorkerOptions, listed,
+};
 use crate::tls_options::HttpOptions;
 use crate::{logging, serve};
 
@@ -38,6 +41,9 @@ pub struct GatewayNode {
     http: SocketAddr,
 
     #[command(flatten)]
+    cluster: ClusterOptions,
+
+    #[command(flatten)]
     workers: WorkerOptions,
 
     #[command(flatten)]
@@ -51,6 +57,9 @@ pub struct GatewayNode {
 
     #[command(flatten)]
     access: AccessOptions,
+
+    #[command(flatten)]
+    operation: OperationOptions,
 
     #[command(flatten)]
     metrics: MetricOptions,
@@ -79,9 +88,11 @@ impl GatewayNode {
         Ok(ServerConfig {
             web,
             access,
+            operation: self.operation.given(),
             grpc: None,
             http: self.http,
             gateway: true,
+            mvcc_retention: self.cluster.retention(),
             workers: listed(&self.workers.workers),
             cluster_tls: self.workers.cluster.tls.given()?,
             coordinators: listed(&self.workers.cluster.coordinators),

@@ -1,6 +1,7 @@
 //! The `braid` binary: servers that start in process, the demonstration, and the command line.
 
 mod access_options;
+mod backup;
 mod bootstrap;
 mod cache_options;
 mod cluster;
@@ -24,6 +25,7 @@ mod local_cluster;
 mod logging;
 mod metadata;
 mod metrics;
+mod operation_options;
 mod options;
 mod readiness;
 mod ring;
@@ -41,7 +43,7 @@ mod worker;
 mod worker_jobs;
 
 pub use command::{Braid, Command, run};
-pub use config::{AccessConfig, HttpConfig, KvConfig, ServerConfig};
+pub use config::{AccessConfig, HttpConfig, KvConfig, OperationConfig, ServerConfig};
 pub use data_folder::{DataFolder, DataFolderError};
 pub use metrics::{Kind, METRICS, Metric, Unit};
 pub use server::Server;

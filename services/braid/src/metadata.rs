@@ -6,6 +6,7 @@ use clap::Args;
 
 use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
+use crate::operation_options::OperationOptions;
 use crate::options::{
     ClusterOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions, WorkerOptions, listed,
 };
@@ -57,6 +58,9 @@ pub struct MetadataNode {
     access: AccessOptions,
 
     #[command(flatten)]
+    operation: OperationOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -84,6 +88,7 @@ impl MetadataNode {
         Ok(ServerConfig {
             web,
             access,
+            operation: self.operation.given(),
             mvcc_retention: self.cluster.retention(),
             webhook_hosts: listed(&self.webhooks.webhook_hosts),
             grpc: Some(self.listen.grpc),

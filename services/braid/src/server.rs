@@ -84,7 +84,7 @@ impl Server {
         let storage = stores.open(&config.storage.default_prefix())?;
         let readiness = Arc::new(Readiness::new(storage, stop.clone()));
         let gateway = config.gateway.then(GatewaySlot::default);
-        let dispatch = dispatch(&readiness, local, gateway.clone());
+        let dispatch = dispatch(&readiness, local, gateway.clone()).limited(config.operation.load);
         tokio::spawn(metrics::keep_up(http_stop.clone()));
         let http = spawn_http(http, dispatch, http_stop.clone(), stop.clone());
 
@@ -256,6 +256,8 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         trusted_proxies,
         audit,
         default_storage_prefix: config.storage.default_prefix().to_string(),
+        load: config.operation.load,
+        schedule: config.operation.schedule.clone(),
         storage_kind: config.storage.kind().to_owned(),
         tls: config.tls.clone(),
         webhook_hosts: config.webhook_hosts.clone(),

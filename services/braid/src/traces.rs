@@ -143,6 +143,9 @@ fn resource(service: &'static str, variable: impl Fn(&str) -> Option<String>) ->
     let resource =
         Resource::builder().with_attribute(KeyValue::new("service.version", env!("CARGO_PKG_VERSION")));
     let attributes = variable("OTEL_RESOURCE_ATTRIBUTES").unwrap_or_default();
+    // In Kubernetes, the name of the pod.
+    let instance = variable("HOSTNAME").filter(|_| !attributes.contains("service.instance.id="));
+    let resource = resource.with_attributes(instance.map(|host| KeyValue::new("service.instance.id", host)));
     let is_named = variable("OTEL_SERVICE_NAME").is_some()
         || attributes.split(',').any(|attribute| attribute.trim().starts_with("service.name="));
     if is_named { resource.build() } else { resource.with_service_name(service).build() }

@@ -9,6 +9,7 @@ use clap::Args;
 use crate::access_options::AccessOptions;
 use crate::cache_options::CacheOptions;
 use crate::config::{KvConfig, ServerConfig};
+use crate::operation_options::OperationOptions;
 use crate::options::{
     ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions,
     listed,
@@ -80,6 +81,9 @@ pub struct Up {
     access: AccessOptions,
 
     #[command(flatten)]
+    operation: OperationOptions,
+
+    #[command(flatten)]
     metrics: MetricOptions,
 }
 
@@ -118,6 +122,7 @@ impl Up {
         Ok(ServerConfig {
             web,
             access,
+            operation: self.operation.given(),
             local_worker: self.all_roles.then_some(cache),
             mvcc_retention: self.cluster.retention(),
             webhook_hosts: listed(&self.webhooks.webhook_hosts),

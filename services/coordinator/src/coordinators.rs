@@ -162,7 +162,7 @@ fn may_pass(code: Code) -> bool {
 pub(crate) fn refer_to(leader: Option<&str>) -> Status {
     let mut status = Status::unavailable(match leader {
         Some(leader) => format!("coordinator '{leader}' is the leader"),
-        None => "the coordinators have no leader: a majority must be running and connected".to_owned(),
+        None => "the coordinators have no leader: a majority must be running and connected; if a majority has lost its folder, empty all folders and start them again".to_owned(),
     });
     if let Some(leader) = leader.and_then(|leader| leader.parse().ok()) {
         status.metadata_mut().insert(LEADER, leader);

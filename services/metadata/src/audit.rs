@@ -172,6 +172,11 @@ impl Entry {
         self.add(error);
     }
 
+    /// Records nothing of a request that did not begin.
+    pub(crate) fn discard(mut self) {
+        self.record = None;
+    }
+
     fn add(&mut self, error: Option<&Error>) {
         if let Some(record) = self.record.take() {
             self.log.add(ended(record, error), if self.is_change { Priority::High } else { Priority::Low });

@@ -20,7 +20,6 @@ enum Task {
     CleanUp,
     OldVersions,
     Imports,
-    Copies,
     Packs,
     Events,
     Webhooks,
@@ -32,7 +31,6 @@ impl Task {
             Self::CleanUp => service.settings.clean_up_interval,
             Self::OldVersions => service.settings.garbage_interval,
             Self::Imports => service.settings.import_interval,
-            Self::Copies => service.settings.copy_interval,
             Self::Packs => service.settings.pack_interval,
             Self::Events => service.settings.event_interval,
             Self::Webhooks => service.settings.webhook_interval,
@@ -44,7 +42,6 @@ impl Task {
             Self::CleanUp => clean_up(service).await,
             Self::OldVersions => collect_garbage(service).await,
             Self::Imports => imports::take_over(service).await,
-            Self::Copies => copy_committed(service).await,
             Self::Packs => pack_history(service).await,
             Self::Events => seal_feeds(service).await,
             Self::Webhooks => {
@@ -58,16 +55,9 @@ impl Task {
 
 /// Runs due tasks periodically until `stop`, then leaves them to the other nodes.
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
-    let each = [
-        Task::CleanUp,
-        Task::OldVersions,
-        Task::Imports,
-        Task::Copies,
-        Task::Packs,
-        Task::Events,
-        Task::Webhooks,
-    ];
-    futures::future::join_all(each.map(|task| every(&service, task, &stop))).await;
+    let each = [Task::CleanUp, Task::OldVersions, Task::Imports, Task::Packs, Task::Events, Task::Webhooks];
+    let copies = stop.run_until_cancelled(Box::pin(crate::durable_copies::run(&service)));
+    tokio::join!(futures::future::join_all(each.map(|task| every(&service, task, &stop))), copies);
     service.webhooks.deliveries.close();
     let release =
         async { tokio::join!(service.catalog.release_leases(), service.webhooks.deliveries.wait()).0 };
@@ -83,6 +73,9 @@ async fn every(service: &Service, task: Task, stop: &CancellationToken) {
         let pause = jittered(task.interval(service), u16::from_be_bytes(service.random.bytes()));
         let tick = async {
             tokio::time::sleep(pause).await;
+            if !matches!(task, Task::Imports | Task::Webhooks) {
+                service.admission.yield_to_requests().await;
+            }
             may_block(Box::pin(task.run(service))).await;
         };
         tokio::select! {
@@ -93,11 +86,17 @@ async fn every(service: &Service, task: Task, stop: &CancellationToken) {
 }
 
 async fn clean_up(service: &Service) {
+    Box::pin(service.follow_schedule()).await;
     service.resume_collections().await;
     let cleaned = service.catalog.clean_up().await;
     count("clean_up", cleaned.as_ref().map(Option::is_some));
     match cleaned {
-        Ok(Some(report)) => tracing::debug!(?report, "cleaned up"),
+        Ok(Some(report)) => {
+            tracing::debug!(?report, "cleaned up");
+            if let Err(error) = service.catalog.copy_leftovers().await {
+                tracing::warn!(%error, "committed data is not durable yet; the next run tries again");
+            }
+        }
         Ok(None) => tracing::trace!("another node is running the clean-up"),
         Err(error) => tracing::warn!(%error, "the clean-up failed; the next run resumes it"),
     }
@@ -112,24 +111,6 @@ async fn clean_up(service: &Service) {
     match ended {
         Ok(uploads) => tracing::debug!(uploads, "aborted old multipart uploads"),
         Err(error) => tracing::warn!(%error, "cannot abort old multipart uploads; the next run tries again"),
-    }
-}
-
-/// Makes committed data durable if it exists only in a fast copy.
-async fn copy_committed(service: &Service) {
-    let copied = service.catalog.copy_committed().await;
-    count("copies", copied.as_ref().map(Option::is_some));
-    match copied {
-        Ok(Some(report)) => {
-            let lag = report.oldest.map_or(Duration::ZERO, |oldest| service.clock.now().since(oldest));
-            metrics::gauge!("express_files_pending").set(report.pending as f64);
-            metrics::gauge!("express_copy_lag_seconds").set(lag.as_secs_f64());
-            if let Some(error) = report.failure {
-                tracing::warn!(files = report.pending, %error, "committed data is not durable yet; trying again");
-            }
-        }
-        Ok(None) => tracing::trace!("another node is making committed data durable"),
-        Err(error) => tracing::warn!(%error, "committed data is not durable yet; the next run tries again"),
     }
 }
 

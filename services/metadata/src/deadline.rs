@@ -28,6 +28,10 @@ impl Deadline {
         Self(timeout.and_then(|timeout| Instant::now().checked_add(timeout)))
     }
 
+    pub(crate) fn has_passed(self) -> bool {
+        self.0.is_some_and(|deadline| deadline <= Instant::now())
+    }
+
     /// Waits for the deadline; forever if there is none.
     pub(crate) async fn passed(self) {
         match self.0 {

@@ -1,9 +1,11 @@
 //! The metadata service: one typed [`Service`] over the catalog, and gRPC over that.
 
 mod address;
+mod admission;
 mod apply;
 mod audit;
 mod background;
+mod backups;
 mod blocking;
 mod caller;
 mod change_metrics;
@@ -14,6 +16,7 @@ mod copies;
 mod data;
 mod deadline;
 mod downloads;
+mod durable_copies;
 mod events;
 mod flattening;
 mod folder_files;
@@ -44,7 +47,9 @@ mod weight;
 #[cfg(test)]
 mod tests;
 
+pub use admission::LoadSettings;
 pub use audit::AuditSettings;
+pub use backups::Schedule;
 pub use braid_catalog::Settings as CatalogSettings;
 pub use caller::{Caller, Warnings};
 pub use cluster::Cluster;

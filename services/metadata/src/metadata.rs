@@ -16,7 +16,9 @@ use braid_wire::RequestIds;
 use ipnet::IpNet;
 
 use crate::address::Addresses;
+use crate::admission::{Admission, LoadSettings};
 use crate::audit::AuditSettings;
+use crate::backups::Schedule;
 use crate::change_metrics::ChangeMetrics;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
@@ -98,6 +100,10 @@ pub struct Settings {
     pub session_lifetime: Duration,
     /// Proxies whose `X-Forwarded-For` is believed.
     pub trusted_proxies: Vec<IpNet>,
+    /// Limits on requests.
+    pub load: LoadSettings,
+    /// When backups and collections start by themselves.
+    pub schedule: Schedule,
     /// Settings of the audit log.
     pub audit: AuditSettings,
     /// Settings of the catalog.
@@ -128,6 +134,8 @@ impl Default for Settings {
             issuers: Vec::new(),
             session_lifetime: Duration::from_secs(12 * 3600),
             trusted_proxies: Vec::new(),
+            load: LoadSettings::default(),
+            schedule: Schedule::default(),
             audit: AuditSettings::default(),
             catalog: braid_catalog::Settings::default(),
         }
@@ -175,6 +183,7 @@ impl Metadata {
         let catalog = catalog.with_hooks(vec![Arc::new(ChangeMetrics)]);
         let service = Service {
             keys: parts.keys,
+            admission: Arc::new(Admission::new(settings.load)),
             audit: Arc::new(audit),
             issuers: Issuers::new(&settings.issuers, &parts.clock)?,
             imports: Imports::new(catalog.clone(), namespaces.clone()),

@@ -8,6 +8,7 @@ mod attributes;
 mod audit;
 mod auth;
 mod authentication;
+mod backups;
 pub(crate) mod call;
 mod cluster;
 mod commits;
@@ -44,6 +45,7 @@ use self::call::Shutdown;
 pub use self::data::ListedDownload;
 pub use self::login::{BrowserLogin, BrowserRedirect};
 use crate::address::Addresses;
+use crate::admission::Admission;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
 use crate::inline_copies::InlineCopies;
@@ -62,6 +64,7 @@ pub struct Service {
     pub(crate) catalog: Catalog,
     pub(crate) keys: Arc<Keys>,
     pub(crate) audit: Arc<AuditLog>,
+    pub(crate) admission: Arc<Admission>,
     pub(crate) issuers: Issuers,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) imports: Imports,

@@ -20,6 +20,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
+use crate::admission::{Admission, Tenant};
 use crate::audit::Entry;
 use crate::caller::MessageSize;
 use crate::deadline::Deadline;
@@ -97,15 +98,21 @@ pub(crate) struct Limits {
     pub(crate) entry: Arc<Mutex<Option<Entry>>>,
     /// Is asked before each message.
     pub(crate) recheck: Option<Recheck>,
+    /// Set if each message needs a slot for scans.
+    pub(crate) scan: Option<(Arc<Admission>, Tenant)>,
 }
 
 /// Ends a stream at its limits, and records its result.
 pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limits) -> Messages<I> {
-    let Limits { effect, deadline, draining, span, entry, recheck } = limits;
+    let Limits { effect, deadline, draining, span, entry, recheck, scan } = limits;
     let entry = entry.lock().take();
     Box::pin(async_stream::stream! {
         let failure = loop {
-            let batch = match next_batch(&mut batches, effect, deadline, &draining).instrument(span.clone()).await {
+            let next = async {
+                let _slot = OptionFuture::from(scan.as_ref().map(|(admission, tenant)| admission.continue_scan(*tenant))).await;
+                batches.next().await
+            };
+            let batch = match next_batch(next, effect, deadline, &draining).instrument(span.clone()).await {
                 Some(Ok(batch)) => batch,
                 end => break end.and_then(Result::err),
             };
@@ -129,7 +136,7 @@ pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limit
 }
 
 async fn next_batch<I>(
-    batches: &mut (impl Stream<Item = Result<I, Error>> + Unpin),
+    next: impl Future<Output = Option<Result<I, Error>>>,
     kind: Call,
     deadline: Deadline,
     draining: &CancellationToken,
@@ -138,7 +145,7 @@ async fn next_batch<I>(
         biased;
         () = draining.cancelled() => Some(Err(interrupted(kind, stopping()))),
         () = deadline.passed() => Some(Err(interrupted(kind, too_late()))),
-        next = batches.next() => next,
+        next = next => next,
     }
 }
 
@@ -243,6 +250,7 @@ mod tests {
             span: Span::none(),
             entry: Arc::default(),
             recheck: None,
+            scan: None,
         }
     }
 

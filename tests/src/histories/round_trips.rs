@@ -16,7 +16,7 @@ use super::world::World;
 /// Latency of every call; all other time is negligible.
 const CALL: Duration = Duration::from_millis(10);
 
-fn put(branch: &str, path: &str) -> Ask {
+pub(super) fn put(branch: &str, path: &str) -> Ask {
     let write =
         Write { branch: branch.into(), path: path.into(), value: Some(path.into()), if_absent: false };
     Ask::Apply { writes: vec![write], absent: Vec::new() }
@@ -48,7 +48,7 @@ async fn operations_wait_for_few_calls_in_sequence() {
         ("put, with look-ups of regions", put("a", "d/1"), 9),
         ("put again", put("a", "d/2"), 5),
         ("read", Ask::Get { branch: "a".into(), of: Of::Working, path: "d/1".into() }, 2),
-        ("commit", Ask::Commit { branch: "a".into() }, 15),
+        ("commit, with a look-up of a region", Ask::Commit { branch: "a".into() }, 16),
         ("merge", Ask::Merge { source: "a".into(), destination: main() }, 12),
         ("rename a directory", Ask::Move { branch: main(), from: "d/".into(), to: "e/".into() }, 11),
         ("commit it", Ask::Commit { branch: main() }, 15),

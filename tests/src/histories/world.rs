@@ -109,13 +109,14 @@ impl World {
         if let Some(alive) = node.as_ref().filter(|node| !node.dead.is_cancelled()) {
             return Some(Arc::clone(alive));
         }
-        *node = self.start().await.map(Arc::new);
+        *node = self.start(3, true).await.map(Arc::new);
         node.clone()
     }
 
-    async fn start(&self) -> Option<Node> {
+    /// Starts one more node.
+    pub(super) async fn start(&self, lanes: u16, has_owners: bool) -> Option<Node> {
         let seed = self.seeds.fetch_add(1, Ordering::Relaxed);
-        let settings = TikvSettings { lanes: 3, max_snapshot_age: SNAPSHOT_AGE, ..TikvSettings::default() };
+        let settings = TikvSettings { lanes, max_snapshot_age: SNAPSHOT_AGE, ..TikvSettings::default() };
         let opened = self.place.open_mortal(settings, |client| hasty(client, seed), self.clock.clone(), seed);
         let (kv, lifeline) = opened.await.ok()?;
         let kv: Arc<dyn Kv> = Arc::new(kv);
@@ -132,6 +133,7 @@ impl World {
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
         let settings = Settings {
             tree_format: Some(format),
+            has_owners,
             compute_threads: 0,
             lock_wait: Duration::from_secs(1),
             small_directory: 1 + usize::from(seed.is_multiple_of(2)),

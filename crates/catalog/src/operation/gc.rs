@@ -16,6 +16,7 @@ mod packing;
 mod plan;
 mod roots;
 mod run;
+mod schedule;
 mod sweep;
 
 use crate::operation::exchange::import::ImportStore;

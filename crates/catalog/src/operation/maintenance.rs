@@ -1,5 +1,6 @@
 //! Deletion of unreferenced data, and integrity checks.
 
+mod backups;
 pub(crate) mod clean_up;
 pub(crate) mod copies;
 pub(crate) mod data;

@@ -53,10 +53,7 @@ impl Context {
         snapshot: &Arc<dyn Snapshot>,
     ) -> Result<Option<Folded>> {
         let Some(workers) = self.able_workers() else { return Ok(None) };
-        let cuts = self.fold_cuts(branch, snapshot, workers.parts()).await?;
-        if cuts.is_empty() {
-            return Ok(None);
-        }
+        let Some(cuts) = self.fold_cuts(branch, snapshot, workers.parts()).await? else { return Ok(None) };
         // Workers read at this snapshot too.
         snapshot.pin();
         let work = TreeWork::Fold { branch: branch.encode(), timestamp: snapshot.timestamp() };

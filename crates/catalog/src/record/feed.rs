@@ -62,6 +62,9 @@ pub(crate) struct FeedHead {
     /// Number of ref changes in the feed.
     #[prost(uint64, tag = "2")]
     pub(crate) ref_changes: u64,
+    /// No change with an earlier stamp is queued, or ever will be.
+    #[prost(uint64, tag = "3")]
+    pub(crate) floor: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]

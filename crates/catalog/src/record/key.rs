@@ -6,7 +6,11 @@ use bytes::{BufMut, Bytes, BytesMut};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(super) enum Table {
+    Backup = b'B',
+    Visit = b'E',
     UploadNote = b'M',
+    Ownership = b'O',
+    Turn = b'T',
     Branch = b'b',
     Commit = b'c',
     PendingCopy = b'd',

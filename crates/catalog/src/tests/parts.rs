@@ -55,8 +55,12 @@ impl PartWorkers for Helpers {
 impl Lake {
     /// A lake that builds trees in parts whenever possible. Workers fail one part in `one_fails_in`.
     pub(super) async fn with_part_workers(one_fails_in: u64) -> (Self, Arc<Helpers>) {
+        Self::with_parts_of(1, one_fails_in).await
+    }
+
+    async fn with_parts_of(entries: u64, one_fails_in: u64) -> (Self, Arc<Helpers>) {
         let mut world = World::new().await;
-        (world.small_directory, world.part_entries, world.part_bytes) = (1, 1, 1);
+        (world.small_directory, world.part_entries, world.part_bytes) = (1, entries, 1);
         let lake = Self::over(world).await;
         let helpers = Helpers {
             catalog: lake.world.catalog(),
@@ -133,9 +137,11 @@ async fn diffs_and_merges_by_choices_are_the_same_whoever_makes_them() {
 }
 
 #[tokio::test]
-async fn little_is_not_made_in_parts() {
-    let (lake, helpers) = Lake::with_part_workers(u64::MAX).await;
-    lake.put("main", "a", "one").await;
-    lake.commit("main").await;
-    assert_eq!(helpers.tasks(), 0);
+async fn a_worker_gets_one_part_but_no_less() {
+    let (lake, helpers) = Lake::with_parts_of(4, u64::MAX).await;
+    for (entries, tasks) in [(3, 0), (4, 1)] {
+        lake.put_numbered("main", 0..entries, &entries.to_string()).await;
+        lake.commit("main").await;
+        assert_eq!(helpers.tasks(), tasks);
+    }
 }

@@ -232,6 +232,7 @@ impl World {
         let settings = Settings {
             tree_format: Some(format),
             attempts: 400,
+            has_owners: false,
             small_directory: self.small_directory,
             part_entries: self.part_entries,
             part_bytes: self.part_bytes,
@@ -332,6 +333,10 @@ impl Kv for TestKv {
     async fn collect_garbage(&self) -> Result<(), KvError> {
         self.world.burn()?;
         self.inner.collect_garbage().await
+    }
+
+    fn settled(&self, timestamp: Timestamp) -> Timestamp {
+        self.inner.settled(timestamp)
     }
 
     fn lanes(&self) -> u16 {

@@ -5,6 +5,7 @@ pub(crate) mod apply;
 mod apply_lines;
 pub(crate) mod attr;
 pub(crate) mod audit;
+pub(crate) mod backup;
 pub(crate) mod blame;
 pub(crate) mod branch;
 pub(crate) mod can_i;

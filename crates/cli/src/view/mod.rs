@@ -2,6 +2,7 @@
 
 mod access;
 mod audit;
+mod backup;
 mod change;
 mod cluster;
 mod commit;
@@ -26,6 +27,7 @@ pub(crate) use access::{
     AccessView, AttachedView, DecisionView, GrantLine, GroupLine, MemberView, PolicyLine, PolicyView,
 };
 pub(crate) use audit::AuditLine;
+pub(crate) use backup::BackupLine;
 pub(crate) use change::{ChangeView, SummaryView};
 pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLine};
 pub(crate) use commit::{CommitLine, CommitView};

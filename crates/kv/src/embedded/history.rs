@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 /// visible. A key is retained until its commit is applied and no open transaction reads an older state.
 #[derive(Debug)]
 pub(super) struct History {
+    /// No timestamp up to this one is assigned.
+    pub(super) skipped: Timestamp,
     given: Timestamp,
     applied: Timestamp,
     keys: HashMap<Bytes, Timestamp>,
@@ -24,6 +26,7 @@ impl History {
     /// Creates a history in which everything up to `last` is applied.
     pub(super) fn new(last: Timestamp) -> Self {
         Self {
+            skipped: last,
             given: last,
             applied: last,
             keys: HashMap::new(),
@@ -57,7 +60,7 @@ impl History {
 
     /// Assigns a timestamp to a commit.
     pub(super) fn give(&mut self, writes: &Writes) -> Timestamp {
-        self.given = (u64::from(self.given) + 1).into();
+        self.given = (u64::from(self.given.max(self.skipped)) + 1).into();
         for (key, _) in writes.iter() {
             self.keys.insert(key.clone(), self.given);
             self.order.push_back((self.given, key.clone()));

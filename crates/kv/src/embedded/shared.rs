@@ -160,6 +160,10 @@ impl Shared {
         Ok(state.history.give(writes))
     }
 
+    pub(super) fn skip_past(&self, timestamp: Timestamp) {
+        self.state.lock().history.skipped = timestamp;
+    }
+
     /// Returns the greatest timestamp assigned to a commit.
     pub(super) fn given(&self) -> Timestamp {
         self.state.lock().history.given()

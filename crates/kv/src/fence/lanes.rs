@@ -60,7 +60,11 @@ impl LaneGuard {
 
 impl Drop for LaneGuard {
     fn drop(&mut self) {
-        self.free.lock().push_back(self.lane);
+        // A process alternates between two lanes. The last one may still have the lock of its commit, and any other may be
+        // another process's.
+        let mut free = self.free.lock();
+        let place = free.len().min(1);
+        free.insert(place, self.lane);
     }
 }
 

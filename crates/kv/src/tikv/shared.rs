@@ -20,7 +20,7 @@ use tokio::{
 };
 
 /// Lock resolution skips transactions younger than this. The client lets none live longer.
-const LIVING: Duration = Duration::from_secs(120);
+pub(super) const LIVING: Duration = Duration::from_secs(120);
 
 /// Period for which one lock resolution is reused, since many ranges are destroyed in a row.
 const CLEARED: Duration = Duration::from_secs(60);

@@ -25,6 +25,17 @@ const PROTECTED_SECONDS: i64 = 3600;
 pub(crate) type Scope = Option<u32>;
 
 impl Pd {
+    /// Protects one state under a service name of its own. Returns whether that was in time.
+    pub(crate) async fn hold(
+        &self,
+        scope: Scope,
+        state: Timestamp,
+        budget: &mut RetryBudget,
+    ) -> Result<bool, Error> {
+        let service = format!("{READERS}-{}", u64::from(state));
+        Ok(self.update_service(scope, &service, PROTECTED_SECONDS, state, budget).await? <= state)
+    }
+
     /// Protects the states since `from` against any collector for an hour. Returns how far collection may
     /// already have advanced.
     pub(crate) async fn protect(
@@ -56,12 +67,12 @@ impl Pd {
     async fn update_service(
         &self,
         scope: Scope,
-        service: &'static str,
+        service: &str,
         ttl: i64,
         safe_point: Timestamp,
         budget: &mut RetryBudget,
     ) -> Result<Timestamp, Error> {
-        let (service_id, safe_point) = (service.into(), safe_point.into());
+        let (service_id, safe_point) = (service.as_bytes().to_vec().into(), safe_point.into());
         if let Some(keyspace_id) = scope {
             let request =
                 UpdateServiceSafePointV2Request { header: None, keyspace_id, service_id, safe_point, ttl };

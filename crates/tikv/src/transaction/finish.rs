@@ -59,6 +59,10 @@ impl Finish<'_> {
     async fn decide(&self, budget: &mut RetryBudget, unsure: &mut bool) -> Result<Outcome, Stopped> {
         let mut commit = self.core.pd.timestamp(budget).await?;
         loop {
+            let (age, limit) = (commit.since(self.start), self.core.settings.commit_window());
+            if age > limit {
+                return Err(Error::TooOld { start: self.start, age, limit }.into());
+            }
             let region = self.core.sender.directory().region(self.primary, budget).await?;
             let with = self.keys.iter().filter(|key| region.contains(key)).take(WITH_PRIMARY);
             let with: Vec<Bytes> = with.cloned().collect();

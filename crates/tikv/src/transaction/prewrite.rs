@@ -161,6 +161,12 @@ impl Prewrite<'_> {
             for_update_ts: self.for_update.unwrap_or_default().into(),
             min_commit_ts: min_commit.into(),
             try_one_pc: one_phase,
+            // Beyond it, the store only locks the keys, and the second phase refuses.
+            max_commit_ts: if one_phase {
+                self.start.after(self.core.settings.commit_window()).into()
+            } else {
+                0
+            },
             ..PrewriteRequest::default()
         }
     }

@@ -109,6 +109,8 @@ pub const METRICS: &[Metric] = &[
         "Time to the first byte of a response"),
     Metric::new("braid_requests_under_way", Gauge, Count, &["api"],
         "Requests in flight whose responses have not begun"),
+    Metric::new("braid_requests_shed_total", Counter, Count, &["api", "reason"],
+        "Requests by `grpc` or `http` that were refused unbegun: `queue_full`, `timeout` or `rate`"),
     Metric::new("braid_audit_records_dropped_total", Counter, Count, &[],
         "Audit records that were dropped because they came faster than they were written"),
 
@@ -187,6 +189,8 @@ pub const METRICS: &[Metric] = &[
         "Files copied to S3 Express, by outcome: written, failed").with_alias(),
     Metric::new("braid_express_files_pending", Gauge, Count, &[],
         "Committed files that are in S3 Express only, with --durability express").with_alias(),
+    Metric::new("braid_express_losses_total", Counter, Count, &[],
+        "Commits, or batches of them, that were lost with S3 Express before they were durable"),
     Metric::new("braid_express_copy_lag_seconds", Gauge, Seconds, &[],
         "Age of the oldest committed file that is in S3 Express only").with_alias(),
 

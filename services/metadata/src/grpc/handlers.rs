@@ -275,6 +275,10 @@ fn access_service() -> Vec<Method> {
         unary(GET_ACCESS, parse, Service::get_access, message),
         unary(CHECK_ACCESS, parse, Service::check_access, message),
         streaming(rpc::audit_service::READ_AUDIT, parse, Service::read_audit, batches),
+        unary(rpc::backup_service::START_BACKUP, parse, Service::start_backup, message),
+        unary(rpc::backup_service::LIST_BACKUPS, parse, Service::list_backups, message),
+        unary(rpc::backup_service::DELETE_BACKUP, parse, Service::delete_backup, empty),
+        unary(rpc::backup_service::TAKE_OVER, parse, Service::take_over, empty),
     ]
 }
 

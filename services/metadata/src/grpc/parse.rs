@@ -10,6 +10,7 @@ use tonic::Request;
 use crate::caller::{Caller, MessageSize, Remote};
 use crate::deadline::Deadline;
 use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListGrants, ListWorkers, WhoAmI};
+use crate::service::requests::{ListBackups, StartBackup, TakeOver};
 
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
 const ACCEPT_LARGE: &str = "braid-accept-large";
@@ -83,5 +84,8 @@ without_fields!(
     WhoAmI = WhoAmIRequest,
     ListGrants = ListGrantsRequest,
     ListWorkers = ListWorkersRequest,
-    ListCoordinators = ListCoordinatorsRequest
+    ListCoordinators = ListCoordinatorsRequest,
+    StartBackup = StartBackupRequest,
+    ListBackups = ListBackupsRequest,
+    TakeOver = TakeOverRequest
 );

@@ -75,6 +75,10 @@ fixed! {
     wire::AddCoordinator => [ManageCluster: Installation];
     wire::RemoveCoordinator => [ManageCluster: Installation];
     wire::TransferLeadership => [ManageCluster: Installation];
+    local::ListBackups => [ListBackups: Installation];
+    local::StartBackup => [ManageBackups: Installation];
+    local::TakeOver => [ManageBackups: Installation];
+    wire::DeleteBackup => [ManageBackups: Installation];
 
     wire::ListRepositories => [ListRepositories: SomeRepository];
     wire::GetRepository => [ReadRepository: Repository(repository)];

@@ -41,7 +41,7 @@ impl Service {
             let rows = records.map_ok(|record| stream::iter(rows(record)).map(Ok)).try_flatten();
             Ok(rows.take(limit.map_or(usize::MAX, |limit| limit as usize)))
         };
-        self.stream(caller, call!("grpc.audit.read_audit"), request, open)
+        self.stream(caller, call!("grpc.audit.read_audit").scan(), request, open)
     }
 }
 

@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
 use super::Service;
+use crate::admission::{Slot, Tenant};
 use crate::audit::Entry;
 use crate::caller::Caller;
 use crate::deadline::Deadline;
@@ -77,6 +78,7 @@ pub(super) struct Call {
     timeout: Duration,
     effect: Effect,
     is_idempotent: bool,
+    is_scan: bool,
     /// For the audit log.
     request_id: Option<RequestId>,
     detail: String,
@@ -85,7 +87,7 @@ pub(super) struct Call {
 }
 
 /// Whether a request may run, and its entry in the audit log.
-type Admission = Result<Option<Entry>, Error>;
+type Clearance = Result<Option<Entry>, Error>;
 
 impl Call {
     pub(super) fn new(name: &'static str, span: Span) -> Self {
@@ -96,6 +98,7 @@ impl Call {
             timeout: TIMEOUT,
             effect: Effect::Read,
             is_idempotent: true,
+            is_scan: false,
             request_id,
             detail,
             stream_entry,
@@ -105,6 +108,11 @@ impl Call {
     /// Adds to the audit log what the request's permissions do not say.
     pub(super) fn about(self, detail: String) -> Self {
         Self { detail, ..self }
+    }
+
+    /// Marks a read of many entries.
+    pub(super) fn scan(self) -> Self {
+        Self { is_scan: true, ..self }
     }
 
     /// Forbids retries.
@@ -123,6 +131,10 @@ impl Call {
     }
 }
 
+fn tenant(principal: &Principal, needed: &[Permission<'_>]) -> Tenant {
+    Tenant::new(&principal.user, needed.iter().find_map(|needed| needed.resource.repository()))
+}
+
 impl Service {
     /// Handles a request that can be repeated without harm.
     pub(super) fn read<'a, R, T, F>(
@@ -137,13 +149,13 @@ impl Service {
         T: Send + 'a,
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
-        let admission = self.admit(&caller.principal, &call, &request.permissions());
+        let (clearance, tenant) = self.clear(&caller.principal, &call, &request.permissions());
         let mut request = Some(request);
         let attempt = move |may_repeat: bool| {
             let request = if may_repeat { request.clone() } else { request.take() };
             handle(request.expect("no attempt follows the last")).boxed()
         };
-        self.run(caller, call, admission, Box::new(attempt))
+        self.run(caller, call, clearance, tenant, Box::new(attempt))
     }
 
     /// Handles a write, under the caller's request id or a new one.
@@ -244,6 +256,9 @@ impl Service {
         F: Future<Output = Result<S, Error>> + Send + 'a,
     {
         let (call, mut limits) = self.stream_limits(caller, call, Effect::Read);
+        limits.scan = call
+            .is_scan
+            .then(|| (Arc::clone(&self.admission), tenant(&caller.principal, &request.permissions())));
         let asked = request.clone();
         limits.recheck =
             Some(self.recheck(caller, Box::new(move |principal| authorize(principal, &asked.permissions()))));
@@ -278,12 +293,14 @@ impl Service {
     }
 
     /// Refuses a caller that lacks one of the permissions. No request is handled without this check.
-    fn admit(&self, principal: &Principal, call: &Call, needed: &[Permission<'_>]) -> Admission {
-        self.require(principal, call.name, needed)?;
-        Ok(self.audit_entry(principal, (call.name, call.effect), needed, |record| {
-            record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
-            record.detail.clone_from(&call.detail);
-        }))
+    fn clear(&self, principal: &Principal, call: &Call, needed: &[Permission<'_>]) -> (Clearance, Tenant) {
+        let entry = |()| {
+            self.audit_entry(principal, (call.name, call.effect), needed, |record| {
+                record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
+                record.detail.clone_from(&call.detail);
+            })
+        };
+        (self.require(principal, call.name, needed).map(entry), tenant(principal, needed))
     }
 
     /// Refuses a caller that lacks one of the permissions, and records that.
@@ -305,7 +322,8 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         call: Call,
-        admission: Admission,
+        clearance: Clearance,
+        tenant: Tenant,
         attempt: Attempt<'a, T>,
     ) -> Reply<'a, T> {
         let span = call.span.clone();
@@ -313,7 +331,15 @@ impl Service {
             braid_trace_context::extract(&span, &remote.headers);
         }
         let work = async move {
-            let entry = admission.inspect_err(|error| report(&call.span, error))?;
+            let entry = clearance.inspect_err(|error| report(&call.span, error))?;
+            let _slot = match self.admit(caller, &call, tenant).await {
+                Ok(slot) => slot,
+                Err(error) => {
+                    entry.into_iter().for_each(Entry::discard);
+                    report(&call.span, &error);
+                    return Err(error);
+                }
+            };
             let mut attempt = attempt;
             if entry.as_ref().is_some_and(Entry::start) {
                 attempt = self.after_flush(attempt);
@@ -331,6 +357,18 @@ impl Service {
             result
         };
         work.instrument(span).boxed()
+    }
+
+    /// Waits until a request may begin.
+    async fn admit(&self, caller: &Caller, call: &Call, tenant: Tenant) -> Result<Slot, Error> {
+        let (deadline, api) =
+            caller.remote.as_ref().map_or((Deadline::NONE, "http"), |remote| (remote.deadline, "grpc"));
+        let slot = tokio::select! {
+            biased;
+            slot = self.admission.admit(tenant, call.is_scan) => slot.map_err(|shed| shed.report(api))?,
+            () = deadline.passed() => return Err(too_late()),
+        };
+        if deadline.has_passed() { Err(too_late()) } else { Ok(slot) }
     }
 
     /// Makes each attempt wait until the audit log is written.
@@ -384,6 +422,7 @@ impl Service {
             span: call.span.clone(),
             entry: Arc::default(),
             recheck: None,
+            scan: None,
         };
         (Call { stream_entry: Some(Arc::clone(&limits.entry)), ..call.long() }, limits)
     }
@@ -465,6 +504,14 @@ mod tests {
             let late = service.write(&caller, call(), request(), |_, _| never()).await.unwrap_err();
             assert_eq!((late.code(), late.may_have_happened()), (Code::DeadlineExceeded, true));
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_change_whose_deadline_has_passed_is_not_begun() {
+        let (service, caller) = (service().await, remote("1S"));
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let late = service.write(&caller, call(), request(), |_, _| ready(Ok(()))).await.unwrap_err();
+        assert_eq!((late.code(), late.may_have_happened()), (Code::DeadlineExceeded, false));
     }
 
     #[tokio::test]

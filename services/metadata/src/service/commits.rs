@@ -96,7 +96,7 @@ impl Service {
 
     /// Streams a history, the newest commit first.
     pub fn log<'a>(&'a self, caller: &'a Caller, request: wire::Log) -> Reply<'a, Batches<wire::CommitInfo>> {
-        let call = call!("grpc.commit.log", request.repository);
+        let call = call!("grpc.commit.log", request.repository).scan();
         let open = move |mut request: wire::Log| async move {
             self.keep_visible_paths(caller, &mut request)?;
             let limit = request.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
@@ -120,7 +120,7 @@ impl Service {
 
     /// Streams the differences between two refs.
     pub fn diff<'a>(&'a self, caller: &'a Caller, request: wire::Diff) -> Reply<'a, Batches<wire::DiffItem>> {
-        let call = call!("grpc.commit.diff", request.repository);
+        let call = call!("grpc.commit.diff", request.repository).scan();
         let options = ListOptions::of(caller);
         let open = move |request: wire::Diff| async move {
             let sight = Sight::new(
@@ -148,7 +148,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ListDiff,
     ) -> Reply<'a, wire::Page<wire::DiffItem>> {
-        let call = call!("grpc.commit.list_diff", request.repository).long();
+        let call = call!("grpc.commit.list_diff", request.repository).scan().long();
         let options = ListOptions::of(caller);
         self.read(caller, call, request, move |request: wire::ListDiff| {
             let sight = sight_of_diff(caller, &request);
@@ -162,7 +162,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ListDiff,
     ) -> Reply<'a, wire::Page<wire::DiffSummary>> {
-        let call = call!("grpc.commit.list_diff", request.repository).long();
+        let call = call!("grpc.commit.list_diff", request.repository).scan().long();
         let handle = move |request| async move {
             let catalog = self.catalog.showing(sight_of_diff(caller, &request).visible);
             let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
@@ -178,7 +178,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::DiffBranch,
     ) -> Reply<'a, Batches<wire::DiffItem>> {
-        let call = call!("grpc.commit.diff_branch", request.repository);
+        let call = call!("grpc.commit.diff_branch", request.repository).scan();
         let options = ListOptions::of(caller);
         let open = move |request: wire::DiffBranch| async move {
             let (repository, branch) = (&request.repository, &request.branch);
@@ -218,7 +218,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ListMergeConflicts,
     ) -> Reply<'a, Batches<wire::MergeConflict>> {
-        let call = call!("grpc.commit.list_merge_conflicts", request.repository);
+        let call = call!("grpc.commit.list_merge_conflicts", request.repository).scan();
         let open = move |request: wire::ListMergeConflicts| async move {
             let sight = sight_of_conflicts(caller, &request)?;
             let destination = RefExpression::parse(request.destination.as_str())?;

@@ -49,7 +49,7 @@ impl Service {
         caller: &'a Caller,
         request: ListDownloads,
     ) -> Reply<'a, wire::Page<ListedDownload>> {
-        let call = call!("grpc.object.list_objects", request.0.repository);
+        let call = call!("grpc.object.list_objects", request.0.repository).scan();
         let handle = move |ListDownloads(request)| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let downloads =

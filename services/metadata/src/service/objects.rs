@@ -47,7 +47,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::StatObjects,
     ) -> Reply<'a, Vec<wire::ObjectSummary>> {
-        let call = call!("grpc.object.stat_objects", request.repository);
+        let call = call!("grpc.object.stat_objects", request.repository).scan();
         let handle = move |request: wire::StatObjects| async move {
             check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
             let found =
@@ -63,7 +63,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ListObjects,
     ) -> Reply<'a, wire::Page<wire::EncodedListItem>> {
-        let call = call!("grpc.object.list_objects", request.repository);
+        let call = call!("grpc.object.list_objects", request.repository).scan();
         let options = ListOptions::of(caller);
         self.read(caller, call, request, move |request: wire::ListObjects| {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
@@ -77,7 +77,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::ListObjects,
     ) -> Reply<'a, wire::ListPage> {
-        let call = call!("grpc.object.list_objects", request.repository);
+        let call = call!("grpc.object.list_objects", request.repository).scan();
         let options = ListOptions::of(caller);
         let handle = move |request: wire::ListObjects| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
@@ -105,7 +105,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::StreamObjects,
     ) -> Reply<'a, Messages<wire::ListBatch>> {
-        let call = call!("grpc.object.stream_objects", request.repository);
+        let call = call!("grpc.object.stream_objects", request.repository).scan();
         let options = ListOptions::of(caller);
         let open = move |request: wire::StreamObjects| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
@@ -127,7 +127,7 @@ impl Service {
 
     /// Returns the storage usage under a prefix.
     pub fn get_usage<'a>(&'a self, caller: &'a Caller, request: wire::GetUsage) -> Reply<'a, wire::Usage> {
-        let call = call!("grpc.object.get_usage", request.repository).long();
+        let call = call!("grpc.object.get_usage", request.repository).scan().long();
         let handle = move |request: wire::GetUsage| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let usage = self
@@ -156,7 +156,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::StreamUsage,
     ) -> Reply<'a, Batches<wire::PrefixUsage>> {
-        let call = call!("grpc.object.stream_usage", request.repository);
+        let call = call!("grpc.object.stream_usage", request.repository).scan();
         let open = move |request: wire::StreamUsage| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let delimiter = request.delimiter.unwrap_or_default();
@@ -301,7 +301,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::StreamDownloads,
     ) -> Reply<'a, Batches<wire::Download>> {
-        let call = call!("grpc.object.stream_downloads", request.repository);
+        let call = call!("grpc.object.stream_downloads", request.repository).scan();
         self.stream(caller, call, request, move |request: wire::StreamDownloads| {
             self.stream_of_downloads(request, caller)
         })

@@ -49,6 +49,18 @@ pub struct FinishBrowserLogin {
     pub code: Secret,
 }
 
+/// Begins a backup.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct StartBackup;
+
+/// Asks for the backups.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ListBackups;
+
+/// Makes this installation the only one that deletes in its storage.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct TakeOver;
+
 /// Asks for the workers.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ListWorkers;

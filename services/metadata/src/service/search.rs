@@ -18,7 +18,7 @@ use crate::stream::size_limited_page;
 impl Service {
     /// Returns a page of the objects that match a query.
     pub fn search<'a>(&'a self, caller: &'a Caller, request: wire::Search) -> Reply<'a, wire::SearchResults> {
-        let call = call!("grpc.search.search", request.repository).long();
+        let call = call!("grpc.search.search", request.repository).scan().long();
         let handle = move |request: wire::Search| async move { self.search_page(request, caller).await };
         self.read(caller, call, request, handle)
     }

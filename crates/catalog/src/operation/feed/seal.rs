@@ -15,9 +15,9 @@ use super::read::BATCHES;
 use crate::attempt::finish;
 use crate::context::Context;
 use crate::lease::{Lease, Task};
-use crate::load::{load_first, load_repositories, reload_repository};
+use crate::load::{load_first, reload_repository};
 use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
-use crate::record::{RepositoryRecord, RepositoryState, Row, segment_intent};
+use crate::record::{RepositoryRecord, Row, segment_intent};
 use crate::storage::Folder;
 use crate::view::scan_all;
 
@@ -28,17 +28,19 @@ const TRANSACTIONS_PER_SEAL: u64 = 32;
 const DAY_SECONDS: u64 = 24 * 3600;
 
 impl Context {
-    /// Sequences, seals and expires the events of all repositories. Returns `false` if another process has this task.
+    /// Sequences, seals and expires the events of the repositories that need it. Returns `false` if another process has this task.
     ///
     /// # Errors
     /// The last failure. The other repositories are still processed.
     pub async fn seal_feeds(&self) -> Result<bool> {
+        self.mark_changed().await?;
         let Some(mut lease) = self.take_lease(Task::Events).await? else { return Ok(false) };
-        let (repositories, mut result) = (load_repositories(&self.snapshot().await?).await?, Ok(true));
-        for repository in repositories.iter().filter(|repository| repository.state == RepositoryState::Active)
-        {
+        let mut result = Ok(true);
+        for visit in self.visits(Task::Events).await? {
             lease.keep(self).await?;
-            result = Sealer { context: self, repository, lease: &mut lease }.run().await.and(result);
+            let sealer = Sealer { context: self, repository: &visit.repository, lease: &mut lease };
+            result =
+                async { self.visited(Task::Events, &visit, sealer.run().await?).await }.await.and(result);
         }
         result
     }
@@ -67,10 +69,14 @@ impl Due {
 }
 
 impl Sealer<'_> {
-    async fn run(&mut self) -> Result<()> {
+    /// Returns when the events that are left are due to be sealed.
+    async fn run(mut self) -> Result<Option<Time>> {
+        let (context, batches) = (self.context, FeedKey::Batch.range(&self.repository.id));
         self.catch_up().await?;
-        self.seal_all(self.context.settings.segment_age).await?;
-        self.expire().await
+        self.seal_all(context.settings.segment_age).await?;
+        self.expire().await?;
+        let first = load_first::<Batch>(&context.snapshot().await?, &batches).await?;
+        Ok(first.map(|first| first.time().plus(context.settings.segment_age)))
     }
 
     /// Sequences all changes acknowledged before the call. A backlog may take longer than the lease lasts, and its batches
@@ -90,6 +96,10 @@ impl Sealer<'_> {
         sealed
     }
 
+    async fn is_owner(&self) -> Result<bool> {
+        Ok(self.context.foreign_owner(&self.repository.storage_namespace).await?.is_none())
+    }
+
     async fn seal_all(&mut self, age: Duration) -> Result<()> {
         while self.seal(age).await? {}
         Ok(())
@@ -98,6 +108,10 @@ impl Sealer<'_> {
     /// Seals one segment if one is full, or its first batch has this age.
     async fn seal(&mut self, age: Duration) -> Result<bool> {
         let Some(Due { format, first, rows, mut keys }) = self.due(age).await? else { return Ok(false) };
+        // Another installation would write other events under the same name.
+        if !self.is_owner().await? {
+            return Ok(false);
+        }
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
         let offset = first.first;
         let name = format!("{id}/{offset:020}.parquet");
@@ -156,6 +170,7 @@ impl Sealer<'_> {
             && let Some(segment) =
                 load_first::<SegmentRecord>(&context.snapshot().await?, &FeedKey::Segment.range(id)).await?
             && context.now().since(Time::from_seconds(segment.time)) > retention
+            && self.is_owner().await?
         {
             context.files(self.repository, Folder::Events)?.delete(&segment.footer.name).await?;
             self.write(None, &[FeedKey::Segment.key(id, "", segment.end)]).await?;

@@ -68,23 +68,26 @@ impl Context {
     }
 
     async fn try_sequence(&self, repository: &RepositoryRecord) -> Result<Attempt<Sequenced>> {
-        let (id, now) = (&repository.id, self.now());
-        let (floor, snapshot) = (self.tails.floor(id, now), self.snapshot().await?);
+        let (id, snapshot) = (&repository.id, self.snapshot().await?);
+        let floor = match self.tails.floors.get(id) {
+            Some(floor) => floor,
+            None => load_feed_head(&snapshot, id).await?.floor.into(),
+        };
         let (_, head, (queued, is_all)) = try_join!(
             reload_repository(&snapshot, repository),
             load_feed_head(&snapshot, id),
             read_queues(&snapshot, id, floor, self.settings.feed_batch)
         )?;
         let taken = self.take(repository, &snapshot, queued).await?;
+        let stopped_at = (!is_all || taken.bytes >= BATCH_BYTES).then_some(taken.stamp);
+        let settled = self.parts.kv.settled(snapshot.timestamp());
+        let floor = floor.max(stopped_at.map_or(settled, |stamp| stamp.min(settled)));
         if !taken.keys.is_empty()
-            && let Attempt::LostRace(lost) = self.append(repository, head, &taken).await?
+            && let Attempt::LostRace(lost) = self.append(repository, head, &taken, floor).await?
         {
             return Ok(Attempt::LostRace(lost));
         }
-        let stopped_at = (!is_all || taken.bytes >= BATCH_BYTES).then_some(taken.stamp);
-        if stopped_at.is_none() && self.parts.kv.is_remote() {
-            self.tails.drained(id, floor, snapshot.timestamp(), now);
-        }
+        self.tails.floors.insert(*id, floor);
         let newest = Newest { end: head.end + taken.events.len() as u64, events: taken.events };
         Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }))
     }
@@ -129,6 +132,7 @@ impl Context {
         repository: &RepositoryRecord,
         head: FeedHead,
         taken: &Taken,
+        floor: Timestamp,
     ) -> Result<Attempt<()>> {
         let (id, mut txn) = (&repository.id, self.begin().await?);
         if try_join!(reload_repository(&txn, repository), load_feed_head(&txn, id))?.1 != head {
@@ -147,6 +151,7 @@ impl Context {
         let head = FeedHead {
             end: head.end + taken.events.len() as u64,
             ref_changes: head.ref_changes + taken.ref_changes,
+            floor: head.floor.max(floor.into()),
         };
         txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
         finish(txn, repository.name.as_str()).await

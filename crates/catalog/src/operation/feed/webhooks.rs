@@ -170,6 +170,10 @@ impl Context {
             scan_all(&self.snapshot().await?, webhook::range(None), |_, row| WebhookRecord::from_row(row))
                 .await?;
         all.retain(|record| record.leased_until <= self.now().seconds);
+        // The original may still deliver them.
+        if !all.is_empty() && self.is_standby().await? {
+            return Ok(Vec::new());
+        }
         all.into_iter()
             .map(|record| Ok((RepositoryName::new(record.repository)?, record.name.parse()?)))
             .collect()

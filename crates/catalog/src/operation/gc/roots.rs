@@ -12,9 +12,9 @@ use futures::TryStreamExt;
 use super::latest_dump::LatestDump;
 use crate::context::Context;
 use crate::gc_guards::is_gone;
+use crate::load::load_pending_copies;
 use crate::load::{load_all_branches, no_repository};
 use crate::record::gc::{self, Expiry, GcKey};
-use crate::record::pending_copy::PendingCopy;
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::upload::UploadRecord;
 use crate::record::{self, BranchRecord, ImportRecord, ImportState, RepositoryRecord, Row, staged};
@@ -43,10 +43,7 @@ pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result
 
 /// Loads the files that are not durable yet. If they were deleted, copying them would fail forever.
 pub(super) async fn load_pending(reads: &dyn Reads, id: &RepositoryId) -> Result<HashSet<FileId>> {
-    let files =
-        scan_all(reads, record::pending_copy::range(Some(id)), |_, row| Ok(PendingCopy::decode(row)?.files))
-            .await?;
-    Ok(files.into_iter().flatten().collect())
+    Ok(load_pending_copies(reads, id).await?.into_iter().flat_map(|(_, pending)| pending.files).collect())
 }
 
 pub(super) async fn load_expired(reads: &dyn Reads, id: &RepositoryId) -> Result<HashMap<CommitId, Expiry>> {

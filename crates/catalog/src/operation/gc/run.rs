@@ -54,12 +54,14 @@ impl Context {
 
 async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     job.run.lock().set_phase(Phase::Marking);
+    job.context.check_owner(&job.repository.storage_namespace).await?;
     job.end_deletion_of_files().await?;
     let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
     marker.check_clock().await?;
     let GcRun { quarantine_seconds, full, .. } = *job.run.lock();
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
+    collection.spare_backups().await?;
     let roots = collection.expire().await?;
     collection.mark(&roots, full).await?;
     let has_due_commits = !roots.quarantined(cutoff).is_empty();
@@ -72,6 +74,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
         Err(error) if is_damage(&error) => tracing::warn!(%error, "packs are left at their size"),
         shrunk => shrunk?,
     }
+    job.context.check_owner(&job.repository.storage_namespace).await?;
     collection.ledger.delete_unused(collection.marker.now).await
 }
 
@@ -86,6 +89,17 @@ struct Collection<'a> {
 impl Collection<'_> {
     fn expiry_row(&self, id: &CommitId, expiry: Option<Expiry>) -> (Bytes, Option<Bytes>) {
         (GcKey::Expiry.key(&self.job.repository.id, id.as_bytes()), expiry.as_ref().map(Row::to_row))
+    }
+
+    /// Keeps what became garbage after the oldest backup began.
+    async fn spare_backups(&mut self) -> Result<()> {
+        let oldest = self.job.context.kept_backups().await?.into_iter().min_by_key(|backup| backup.pin);
+        if let Some(backup) = oldest.filter(|backup| backup.pin < self.cutoff) {
+            self.cutoff = backup.pin;
+            self.job.run.lock().note =
+                Some(format!("what became garbage since backup '{}' stays while that is kept", backup.name));
+        }
+        Ok(())
     }
 
     /// Reads the roots and the retained commits, and takes those out of quarantine.
@@ -158,6 +172,8 @@ impl Collection<'_> {
                 Some(format!("nothing was deleted, because an import is running in repository '{importer}'"));
             return Ok(());
         }
+        // A backup that begins later has nothing that this mark found to be garbage.
+        self.spare_backups().await?;
         // Queued changes refer to trees for their old entries.
         job.context.catch_up(&job.repository).await?;
         self.end_quarantine(roots, packed).await?;

@@ -137,6 +137,7 @@ impl Sweep<'_> {
     /// Deletes within the first half of the lease. The other half allows for late requests and clock skew.
     async fn delete<T>(&self, keys: Vec<String>, garbage: &[Condemned<T>]) -> Result<()> {
         let Job { context, repository, run } = self.job;
+        context.check_owner(&repository.storage_namespace).await?;
         let GcRun { leased_until, deletes_per_second, .. } = *run.lock();
         let left = Time::from_seconds(leased_until)
             .since(context.now())

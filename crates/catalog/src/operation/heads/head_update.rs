@@ -6,6 +6,7 @@ use std::fmt;
 use async_trait::async_trait;
 use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, RepositoryName, Result};
 
+use super::merge::MergeRequest;
 use super::plan::{Plan, StepContext};
 use crate::commit_text::CommitText;
 use crate::hooks::HookedChange;
@@ -40,6 +41,11 @@ pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
 
     /// Returns the ref that it reads besides its branch.
     fn source(&self) -> Option<&RefExpression> {
+        None
+    }
+
+    /// Returns itself if it is a merge and nothing more, which another process can make.
+    fn as_merge(&self) -> Option<&MergeRequest> {
         None
     }
 

@@ -345,12 +345,19 @@ impl<'a> Plan<'a> {
     }
 
     /// Returns the files to make durable after publishing, with the commits that need them.
-    pub(crate) fn pending_copies(&self) -> Vec<(RepositoryId, PendingCopy)> {
+    pub(crate) fn pending_copies(&self) -> Vec<PendingCopy> {
         let pending = self.uploads.pending().into_iter().map(|(repository, namespace, files)| {
             let commit = |(key, _): &(Bytes, Bytes)| record::commit::parse_key(&repository, key).ok();
             let commits = self.commits.iter().filter_map(commit).collect();
             let published = self.context.now();
-            (repository, PendingCopy { namespace: namespace.to_string(), published, commits, files })
+            PendingCopy {
+                namespace: namespace.to_string(),
+                published,
+                commits,
+                files,
+                repository: Some(repository),
+                is_lost: false,
+            }
         });
         pending.collect()
     }

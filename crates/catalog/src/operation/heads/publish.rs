@@ -160,8 +160,11 @@ impl Plan<'_> {
             txn.put(key.clone(), record.encode());
             drop_layers(txn, key, folded, now);
         }
-        for (repository, pending) in self.pending_copies() {
-            txn.put(pending.key(&repository, self.context.random().bytes()), pending.encode());
+        for pending in self.pending_copies() {
+            txn.put(
+                record::pending_copy::queue_key(txn.timestamp(), self.context.random().bytes()),
+                pending.encode(),
+            );
         }
         for tag in &self.tags {
             txn.insert(record::tag::key(&tag.repository.id, &tag.name), record::tag::encode(&tag.commit));

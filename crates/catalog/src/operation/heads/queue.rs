@@ -12,13 +12,15 @@
 //! that cannot be planned fails alone and leaves the batch. A set is a batch of its own and is published
 //! atomically. A cancelled request leaves the queue, unless its batch is already being published.
 //!
-//! The queue only keeps the requests of one process from invalidating each other's work. Correctness, also
-//! across processes, comes from the comparison at publish time.
+//! The queue only keeps the requests of one process from invalidating each other's work, and an [`owner`] those of several.
+//! Correctness comes from the comparison at publish time.
 
 mod batch;
 mod branch_queue;
+mod owner;
 mod request;
 mod sealing;
+mod ticket;
 mod under_way;
 
 use std::sync::Arc;

@@ -62,7 +62,7 @@ impl Plan<'_> {
         let (context, is_new) = (self.context, tree != folded_from.base);
         if is_new {
             self.finish_uploads().await?;
-            for (_, pending) in self.pending_copies() {
+            for pending in self.pending_copies() {
                 context.parts.storage.make_durable(&pending.namespace, &pending.files).await?;
             }
         }

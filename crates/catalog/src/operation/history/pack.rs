@@ -19,11 +19,11 @@ use super::changes::{CommitChanges, unpacked_commits};
 use crate::attempt::{Attempt, repeatable, retry};
 use crate::context::Context;
 use crate::lease::Task;
-use crate::load::{load_feed_head, load_repositories, load_writable};
+use crate::load::{load_feed_head, load_writable};
 use crate::packed::load_packs;
 use crate::progress::with_ticks;
 use crate::record::packs::PacksRecord;
-use crate::record::{self, RepositoryRecord, RepositoryState};
+use crate::record::{self, RepositoryRecord};
 use crate::storage::Folder;
 
 /// Number of commits whose trees are read concurrently.
@@ -54,17 +54,22 @@ impl Context {
     /// # Errors
     /// The last failure. The other repositories are still packed.
     pub async fn pack_due(&self) -> Result<bool> {
+        self.mark_changed().await?;
         let Some(mut lease) = self.take_lease(Task::Packs).await? else { return Ok(false) };
-        let (repositories, mut result) = (load_repositories(&self.snapshot().await?).await?, Ok(true));
-        for repository in repositories {
-            if repository.state != RepositoryState::Active || !self.is_due(&repository).await? {
-                continue;
+        let mut result = Ok(true);
+        for visit in self.visits(Task::Packs).await? {
+            let mut packed = Ok(());
+            if self.is_due(&visit.repository).await? {
+                let mut packing = pin!(self.pack(visit.repository.name.clone(), false));
+                while let Some(progress) = packing.next().await {
+                    lease.keep(self).await?;
+                    packed = progress.and(packed);
+                }
             }
-            let mut packing = pin!(self.pack(repository.name, false));
-            while let Some(progress) = packing.next().await {
-                lease.keep(self).await?;
-                result = progress.and(result);
+            if packed.is_ok() {
+                self.visited(Task::Packs, &visit, None).await?;
             }
+            result = packed.and(result);
         }
         result
     }
@@ -87,6 +92,9 @@ impl Context {
     }
 
     async fn delete_unused_packs(&self, repository: &RepositoryRecord, store: &dyn FileStore) -> Result<()> {
+        if self.foreign_owner(&repository.storage_namespace).await?.is_some() {
+            return Ok(());
+        }
         let listed = store.list().await?;
         for name in load_packs(&self.snapshot().await?, repository).await?.manifest.unused(listed) {
             store.delete(&name).await?;
@@ -98,10 +106,13 @@ impl Context {
         let (snapshot, id, enough) = (self.snapshot().await?, &repository.id, self.settings.pack_after);
         let packs = load_packs(&snapshot, repository).await?;
         let (in_feed, others) = match packs.complete_at {
-            Some(stamp) => (
-                load_feed_head(&snapshot, id).await?.ref_changes.saturating_sub(packs.ref_changes),
-                record::ref_change::since(id, stamp.into()),
-            ),
+            Some(stamp) => {
+                let head = load_feed_head(&snapshot, id).await?;
+                (
+                    head.ref_changes.saturating_sub(packs.ref_changes),
+                    record::ref_change::since(id, stamp.max(head.floor).into()),
+                )
+            }
             None => (0, record::commit::range(id)),
         };
         Ok(in_feed as usize + snapshot.scan(&others, ScanOptions::first(enough).keys_only()).await?.len()

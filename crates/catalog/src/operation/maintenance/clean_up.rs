@@ -108,8 +108,11 @@ impl Run<'_> {
             PendingDeletion::Token(token) if now >= at.plus(settings.destroy_delay) => {
                 // No snapshot is as old as the token's last writer, so all rows are visible.
                 report.changes += self.move_changes(token, DroppedToken::decode(value)?).await?;
-                self.destroy_content(token).await?;
-                report.tokens += 1;
+                // That of a backup may be. A backup that begins after this check has the moved rows.
+                if !self.context.kept_backups().await?.iter().any(|backup| backup.is_running(now)) {
+                    self.destroy_content(token).await?;
+                    report.tokens += 1;
+                }
             }
             PendingDeletion::Fence(token) if now >= at.plus(settings.fence_delay) => {
                 self.destroy_fence(token).await?;
@@ -158,6 +161,11 @@ impl Run<'_> {
             Ok(())
         })
         .await?;
+        let mut txn = self.begin().await?;
+        for (key, _) in crate::load::load_pending_copies(&txn, id).await? {
+            txn.delete(key);
+        }
+        self.commit(txn).await?;
         // Remove these after the branches: while a branch exists, rows may be added.
         for range in [
             record::tag::range(id, ""),
@@ -169,7 +177,6 @@ impl Run<'_> {
             record::setting::range(id),
             record::import::range(Some(id)),
             record::pull::range(id, ""),
-            record::pending_copy::range(Some(id)),
             record::attributes::range(id),
             record::webhook::range(Some(id)),
             record::ref_change::range(id),

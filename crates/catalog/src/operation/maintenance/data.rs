@@ -119,6 +119,10 @@ impl Context {
             let repository = load_any_repository(&context.snapshot().await?, &name).await?;
             let namespace = &repository.storage_namespace;
             store.check_holder(namespace).await?;
+            context.check_owner(namespace).await?;
+            if repository.state != RepositoryState::Deleting {
+                context.refuse_backed_up(&repository).await?;
+            }
             let mut progress = DataProgress::default();
             context.refuse_overlap(&context.snapshot().await?, namespace).await?;
             let places = store.own_places(namespace)?;

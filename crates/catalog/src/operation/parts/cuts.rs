@@ -27,18 +27,18 @@ struct Lane {
 
 impl Context {
     /// Returns paths that split a branch's sealed, staged entries into at most `parts` parts of at least
-    /// `Settings::part_entries` entries each. Returns none if there are too few entries for two parts.
+    /// `Settings::part_entries` entries each. Returns `None` if there are too few entries for one.
     pub(super) async fn fold_cuts(
         &self,
         branch: &BranchRecord,
         snapshot: &Arc<dyn Snapshot>,
         parts: usize,
-    ) -> Result<Vec<Bytes>> {
+    ) -> Result<Option<Vec<Bytes>>> {
         let lanes = lanes(branch, snapshot).await?;
         let rows: u64 = lanes.iter().map(|lane| lane.rows).sum();
         let parts = (parts as u64).min(rows / self.settings.part_entries.max(1));
         if parts < 2 {
-            return Ok(Vec::new());
+            return Ok((parts == 1).then(Vec::new));
         }
         let chosen = spread(&lanes, parts * SAMPLES);
         let keys: Vec<Bytes> =
@@ -51,7 +51,7 @@ impl Context {
                 paths.extend(seen_as(&intervals, lane.token, &path_change::path(&row)?));
             }
         }
-        Ok(quantiles(paths, parts))
+        Ok(Some(quantiles(paths, parts)))
     }
 }
 

@@ -136,6 +136,7 @@ async fn a_sealer_that_has_lost_its_lease_changes_nothing() {
     let lake = merged().await;
     lake.events().await;
     lake.world.clock.advance(DAY);
+    lake.catalog.mark_changed().await.unwrap();
     let other = lake.restarted();
     lake.world.interrupt(move || async move {
         other.world.clone().interrupt_begin(move || async move {

@@ -40,9 +40,11 @@ async fn a_tree_that_is_not_durable_yet_stays_whole() {
         published: catalog.now(),
         commits: Vec::new(),
         files: vec![tree.into()],
+        repository: Some(catalog.repository(&repo()).await.unwrap().id),
+        is_lost: false,
     };
     let mut txn = catalog.begin().await.unwrap();
-    txn.put(pending.key(&catalog.repository(&repo()).await.unwrap().id, [0; 8]), pending.encode());
+    txn.put(crate::record::pending_copy::queue_key(txn.timestamp(), [0; 8]), pending.encode());
     assert!(finish(txn, "test").await.unwrap().is_done());
     assert_eq!(
         (bucket.collect(Duration::ZERO).await.deleted.objects, bucket.lake.world.ranges.ids().len()),

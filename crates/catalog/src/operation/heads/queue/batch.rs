@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use braid_kv::{Snapshot, prefetch_snapshot};
 use braid_types::{BranchName, Code, CommitId, Error, RefExpression, Result};
@@ -16,15 +17,19 @@ use super::BranchQueues;
 use super::branch_queue::BranchQueue;
 use super::request::{HeadRequest, Step};
 use super::sealing::Sealing;
+use super::ticket::Waited;
 use crate::attempt::Attempts;
+use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::hooks::Hooks;
+use crate::load::load_row;
 use crate::load::load_writable;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::heads::tree_files::Uploads;
 use crate::record;
 use crate::record::request::Answer;
+use crate::record::turn::{self, OwnerRecord};
 use crate::request::Request;
 use crate::resolve::resolve;
 
@@ -33,8 +38,13 @@ const AHEAD: usize = 16;
 
 /// Requests that are published together.
 struct Batch<'a> {
+    queues: &'a BranchQueues,
     context: &'a Context,
     hooks: &'a Hooks,
+    /// The branch, if it can have an owner.
+    shared: Option<BranchAddress>,
+    /// The end of the wait for that owner. A batch waits once.
+    waited: Option<Waited>,
     /// The branch's queue; `None` for a set.
     queue: Option<&'a BranchQueue>,
     /// The requests without a result yet, in order.
@@ -48,14 +58,30 @@ impl BranchQueues {
     /// Completes all of these requests, which belong to one branch or one set.
     pub(super) async fn run_batch(&self, queue: Option<&BranchQueue>, requests: Vec<HeadRequest>) {
         let Self { context, hooks, .. } = self;
-        let mut batch =
-            Batch { context, hooks, queue, requests, sealing: Sealing::default(), in_doubt: false };
+        let is_shared = queue.is_some() && context.settings.has_owners && context.parts.kv.is_remote();
+        let shared = requests[0].steps.first().and_then(Step::address).filter(|_| is_shared);
+        let mut batch = Batch {
+            queues: self,
+            context,
+            hooks,
+            shared,
+            waited: None,
+            queue,
+            requests,
+            sealing: Sealing::default(),
+            in_doubt: false,
+        };
         let (uploads, mut attempts) = (Uploads::default(), Attempts::new(context));
         while !batch.requests.is_empty() {
             if let Err(error) = Box::pin(batch.go_on(&uploads, &mut attempts)).await {
                 let error = batch.doubted(error);
                 batch.requests.drain(..).for_each(|request| request.answer(Err(error.clone())));
             }
+        }
+        if let (Some(at), Some(Waited { is_served: false, .. })) = (&batch.shared, batch.waited)
+            && let Err(error) = self.end_turn(at).await
+        {
+            tracing::debug!(branch = %at.branch, %error, "leaving a turn to expire");
         }
     }
 }
@@ -66,6 +92,9 @@ impl Batch<'_> {
         let context = self.context;
         let snapshot = self.read().await?;
         self.answer_done(&snapshot).await?;
+        if self.wait_for_owner(&snapshot).await? {
+            return Ok(());
+        }
         self.ask_hooks().await;
         if self.requests.is_empty() {
             return Ok(());
@@ -88,9 +117,27 @@ impl Batch<'_> {
         Ok(())
     }
 
+    /// Waits for the branch's owner, if that is another process. Returns whether it did.
+    async fn wait_for_owner(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<bool> {
+        let (Some(at), Some(queue), None, false) =
+            (&self.shared, self.queue, self.waited, self.requests.is_empty())
+        else {
+            return Ok(false);
+        };
+        let owner = load_row::<OwnerRecord>(snapshot, &turn::owner_key(at)).await?;
+        let Some(owner) = owner.filter(|owner| owner.term != queue.term.load(Ordering::Relaxed)) else {
+            return Ok(false);
+        };
+        // An error can leave the ticket behind.
+        self.waited = Some(Waited { is_served: false, is_in_doubt: true });
+        self.waited = Some(Box::pin(self.queues.ask_owner(at, owner, &self.requests)).await?);
+        Ok(true)
+    }
+
     /// Returns a snapshot, with the keys that the batch is expected to need prefetched.
     async fn read(&self) -> Result<Arc<dyn Snapshot>> {
         let mut keys: BTreeSet<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
+        keys.extend(self.shared.as_ref().map(turn::owner_key));
         for step in self.steps() {
             keys.insert(record::repository::key(&step.repository));
             if let Some(repository) = self.context.known_repository(&step.repository) {
@@ -186,6 +233,9 @@ impl Batch<'_> {
                 Ok(PublishOutcome::Published) => return Ok(true),
                 Ok(PublishOutcome::Dirty(at)) => return Err(self.requests[0].dirty(&at)),
                 Ok(PublishOutcome::Outdated(lost)) => {
+                    if let Some(at) = &self.shared {
+                        self.queues.claim(at, None).await?;
+                    }
                     attempts.again(self.context, lost).await?;
                     return Ok(false);
                 }
@@ -229,6 +279,10 @@ impl Batch<'_> {
     }
 
     fn doubted(&self, error: Error) -> Error {
-        if self.in_doubt { error.that_may_have_happened() } else { error }
+        if self.in_doubt || self.waited.is_some_and(|waited| waited.is_in_doubt) {
+            error.that_may_have_happened()
+        } else {
+            error
+        }
     }
 }

@@ -2,12 +2,14 @@
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_types::{Code, Error, Reason, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, oneshot};
+use tokio::time::Instant;
 use tracing::Instrument;
 
 use super::BranchQueues;
@@ -25,6 +27,9 @@ const BATCH_BYTES: usize = 1 << 20;
 /// Maximum wait, after a batch of several requests, for as many new ones. Callers take about this long to
 /// send their next request, and one batch is cheaper than two.
 const LINGER: Duration = Duration::from_millis(2);
+/// The same for an owner, whose callers come through other processes. It waits at most half as long as the batch took.
+const OWNER_LINGER: Duration = Duration::from_millis(30);
+
 /// Maximum number of cached ancestors of a head; a larger set is discarded.
 const REMEMBERED: usize = 200_000;
 
@@ -36,6 +41,8 @@ pub(crate) struct BranchQueue {
     came: Notify,
     /// The known ancestors of the last batch's head.
     reached: Mutex<Option<KnownAncestors>>,
+    /// The term in which this process [owns](super::owner) the branch; otherwise 0.
+    pub(super) term: AtomicU64,
 }
 
 #[derive(Debug, Default)]
@@ -117,8 +124,14 @@ impl BranchQueue {
         self.reached.lock().take()
     }
 
-    /// After a batch of several requests, waits briefly for as many new ones.
-    async fn linger(&self, requests: usize) {
+    /// After a batch of several requests, waits briefly for as many new ones. An owner waits for them on top of those that are queued.
+    async fn linger(&self, requests: usize, took: Duration) {
+        let (requests, limit) = match self.term.load(Ordering::Relaxed) {
+            0 => (requests, LINGER),
+            _ => {
+                ((requests + self.waiting.lock().queue.len()).min(BATCH_REQUESTS), OWNER_LINGER.min(took / 2))
+            }
+        };
         let come_back = async {
             while self.waiting.lock().queue.len() < requests {
                 self.came.notified().await;
@@ -126,7 +139,7 @@ impl BranchQueue {
         };
         if requests > 1 {
             // On timeout, continue with fewer.
-            let _ = tokio::time::timeout(LINGER, come_back).await;
+            let _ = tokio::time::timeout(limit, come_back).await;
         }
     }
 
@@ -201,10 +214,12 @@ async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
     while let Some(next) = ending.0.next() {
         match next {
             Next::Batch(requests) => {
-                let count = requests.len();
+                let (count, is_alone, begun) = (requests.len(), requests[0].commits_layers(), Instant::now());
                 let span = requests[0].span.clone();
                 queues.run_batch(Some(&ending.0), requests).instrument(span).await;
-                ending.0.linger(count).await;
+                if !is_alone {
+                    ending.0.linger(count, begun.elapsed()).await;
+                }
             }
             Next::Slot(begin) => {
                 let (ended, end) = oneshot::channel();

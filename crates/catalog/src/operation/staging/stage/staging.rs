@@ -159,6 +159,9 @@ impl Staging {
             self.pass(index).await?;
         }
         let ended = finish(self.txn, subject).await;
+        if matches!(ended, Ok(Attempt::LostRace(_))) {
+            self.branches.iter_mut().for_each(|branch| branch.lane.move_on());
+        }
         self.branches.iter().for_each(|branch| self.tails.wake(&branch.repository.id));
         ended
     }

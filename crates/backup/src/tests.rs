@@ -1,0 +1,71 @@
+use std::sync::Arc;
+
+use braid_kv::{Kv, Memory, MemorySettings, Mode, Outcome};
+use braid_objects::{MemoryStore, ObjectStore, PutOptions};
+use braid_types::{Code, ManualClock, Result, Time};
+use bytes::Bytes;
+
+use super::*;
+
+type Rows = Vec<(Bytes, Bytes)>;
+
+async fn put(kv: &Memory, rows: &Rows) {
+    let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+    rows.iter().cloned().for_each(|(key, value)| txn.put(key, value));
+    assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+}
+
+/// Returns a backup of three parts, during which all its rows were overwritten.
+async fn backup() -> (Arc<MemoryStore>, Rows) {
+    let clock = Arc::new(ManualClock::at(Time::from_seconds(1)));
+    let (kv, store) =
+        (Memory::new(MemorySettings::default(), clock.clone()), Arc::new(MemoryStore::new(clock)));
+    let rows = |value: u8| {
+        (0..1024_u32)
+            .map(|key| (key.to_be_bytes().to_vec().into(), vec![value; 10_000].into()))
+            .collect::<Rows>()
+    };
+    put(&kv, &rows(1)).await;
+    let mut writer = Writer::new(kv.held_snapshot().await.unwrap(), store.clone(), "name");
+    while writer.write_part().await.unwrap().is_some() {
+        put(&kv, &rows(2)).await;
+        assert_eq!(read(&store).await.unwrap_err().code(), Code::DataNotFound, "it is not finished");
+    }
+    writer.finish().await.unwrap();
+    (store, rows(1))
+}
+
+async fn read(store: &Arc<MemoryStore>) -> Result<Rows> {
+    let (mut reader, mut rows) = (Reader::open(store.clone()).await?, Vec::new());
+    while let Some(part) = reader.read_part().await? {
+        rows.extend(part);
+    }
+    Ok(rows)
+}
+
+#[tokio::test]
+async fn a_backup_has_one_state_row_by_row_and_can_be_deleted() {
+    let (store, rows) = backup().await;
+    assert!(read(&store).await.unwrap() == rows);
+    assert_eq!(store.list_all("").await.unwrap().len(), 4);
+    delete(&*store).await.unwrap();
+    assert_eq!(store.list_all("").await.unwrap(), []);
+}
+
+#[tokio::test]
+async fn damage_and_a_newer_format_are_named() {
+    let (store, _) = backup().await;
+    let mut shortened = Manifest::read(&*store).await.unwrap();
+    shortened.parts.pop();
+    for (key, content, code) in [
+        (part::key(1), store.get(&part::key(0), None).await.unwrap(), Code::Corrupt),
+        (manifest::KEY.to_owned(), serde_json::to_vec(&shortened).unwrap().into(), Code::Corrupt),
+        (manifest::KEY.to_owned(), "{".into(), Code::Corrupt),
+        (manifest::KEY.to_owned(), r#"{"format": 2}"#.into(), Code::UnsupportedFormat),
+    ] {
+        let sound = store.get(&key, None).await.unwrap();
+        store.put(&key, content, PutOptions::default()).await.unwrap();
+        assert_eq!(read(&store).await.unwrap_err().code(), code, "{key}");
+        store.put(&key, sound, PutOptions::default()).await.unwrap();
+    }
+}

@@ -1,0 +1,90 @@
+//! Writing and deleting backups.
+
+use std::sync::Arc;
+
+use braid_kv::{KeyRange, ScanOptions, Snapshot};
+use braid_objects::{ObjectStore, PutOptions};
+use braid_types::Result;
+use bytes::Bytes;
+
+use crate::manifest::{self, Manifest, failed};
+use crate::part;
+
+/// Size of keys and values, and number of rows, at which a part ends. A restore writes each in one transaction.
+const PART_BYTES: usize = 4 << 20;
+const PART_ROWS: usize = 20_000;
+/// Number of rows read at once.
+const PAGE: usize = 512;
+
+/// Writes one state, part by part.
+pub struct Writer {
+    snapshot: Arc<dyn Snapshot>,
+    store: Arc<dyn ObjectStore>,
+    /// What is not read yet; `None` at the end.
+    rest: Option<KeyRange>,
+    read: std::vec::IntoIter<(Bytes, Bytes)>,
+    manifest: Manifest,
+}
+
+impl Writer {
+    /// Prepares a backup at the top of `store`.
+    pub fn new(snapshot: Arc<dyn Snapshot>, store: Arc<dyn ObjectStore>, name: &str) -> Self {
+        let (name, timestamp) = (name.to_owned(), snapshot.timestamp().into());
+        let manifest =
+            Manifest { format: manifest::FORMAT, name, timestamp, rows: 0, bytes: 0, parts: Vec::new() };
+        Self { snapshot, store, rest: Some(KeyRange::all()), read: Vec::new().into_iter(), manifest }
+    }
+
+    /// Writes the next part, and returns the totals so far; `None` if no row was left.
+    pub async fn write_part(&mut self) -> Result<Option<&Manifest>> {
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        while bytes < PART_BYTES
+            && rows.len() < PART_ROWS
+            && let Some(row) = self.next_row().await?
+        {
+            bytes += row.0.len() + row.1.len();
+            rows.push(row);
+        }
+        if rows.is_empty() {
+            return Ok(None);
+        }
+        self.manifest.rows += rows.len() as u64;
+        let (key, content) = (part::key(self.manifest.parts.len()), part::encode(rows));
+        self.manifest.bytes += content.len() as u64;
+        self.manifest.parts.push(part::checksum(&content));
+        self.put(&key, content).await.map(|()| Some(&self.manifest))
+    }
+
+    /// Writes the manifest, which makes the backup whole. All parts must be written.
+    pub async fn finish(self) -> Result<()> {
+        assert!(self.rest.is_none() && self.read.len() == 0, "rows are left");
+        self.put(manifest::KEY, serde_json::to_vec_pretty(&self.manifest).expect("a manifest is JSON").into())
+            .await
+    }
+
+    async fn next_row(&mut self) -> Result<Option<(Bytes, Bytes)>> {
+        if let Some(rest) = self.rest.as_ref().filter(|_| self.read.len() == 0) {
+            let page = self.snapshot.scan(rest, ScanOptions::first(PAGE)).await?;
+            self.rest = page.get(PAGE - 1).map(|(last, _)| rest.after(last));
+            self.read = page.into_iter();
+        }
+        Ok(self.read.next())
+    }
+
+    async fn put(&self, key: &str, content: Bytes) -> Result<()> {
+        self.store
+            .put(key, content, PutOptions::default())
+            .await
+            .map(drop)
+            .map_err(|error| failed(&error, key))
+    }
+}
+
+/// Deletes the backup at the top of `store`, whole or not. The manifest goes first.
+pub async fn delete(store: &dyn ObjectStore) -> Result<()> {
+    let parts = store.list_all(part::FOLDER).await.map_err(|error| failed(&error, part::FOLDER))?;
+    for key in [manifest::KEY].into_iter().chain(parts.iter().map(|part| part.key.as_str())) {
+        store.delete(key).await.map_err(|error| failed(&error, key))?;
+    }
+    Ok(())
+}

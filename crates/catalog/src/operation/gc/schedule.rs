@@ -1,0 +1,42 @@
+//! Collections that start by themselves.
+
+use std::time::Duration;
+
+use braid_types::{GcOptions, RequestId, Result};
+
+use super::mark::load_gc;
+use crate::context::Context;
+use crate::lease::Task;
+use crate::record::gc_run;
+use crate::record::setting::{self, Setting};
+use crate::request_context::RequestContext;
+
+impl Context {
+    /// Advances a round of all repositories. Starts a collection in each that has retention rules, and had none for `interval`.
+    pub async fn start_due_collections(&self, interval: Duration) -> Result<()> {
+        if self.is_standby().await? || self.take_lease(Task::Collections).await?.is_none() {
+            return Ok(());
+        }
+        for visit in self.visits(Task::Collections).await? {
+            let (snapshot, repository, now) = (self.snapshot().await?, &visit.repository, self.now().seconds);
+            let rows = snapshot
+                .get_many(&[setting::key(&repository.id, Setting::Retention), gc_run::key(&repository.id)])
+                .await?;
+            if rows[0].is_none() || rows[1].is_some() {
+                continue;
+            }
+            if load_gc(&snapshot, repository)
+                .await?
+                .last_run
+                .is_none_or(|run| now - run.started >= interval.as_secs().cast_signed())
+            {
+                let by = RequestContext {
+                    principal: String::new(),
+                    request: RequestId::new(format!("gc-{}-{now}", repository.id))?,
+                };
+                self.start_gc(&repository.name, &GcOptions::default(), &by).await?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,97 @@
+//! What collections leave to backups, and to another installation.
+
+use std::time::Duration;
+
+use braid_types::{Code, Garbage};
+
+use super::bucket::{Bucket, DAY};
+use crate::BackupRecord;
+use crate::tests::lake::repo;
+
+async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
+    bucket.lake.catalog.begin_backup("s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
+}
+
+async fn finish(bucket: &Bucket, backup: BackupRecord) -> String {
+    bucket.lake.catalog.save_backup(&BackupRecord { is_finished: true, ..backup.clone() }).await.unwrap();
+    backup.name
+}
+
+#[tokio::test]
+async fn what_a_backup_has_stays_until_it_is_deleted() {
+    let (bucket, _) = Bucket::with_history().await;
+    let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
+    bucket.put("main", "staged").await;
+    let needed = bucket.read("main").await.unwrap();
+    let name = finish(&bucket, begin(&bucket, None).await.unwrap()).await;
+    bucket.lake.delete("main", "staged").await;
+    for _ in 0..3 {
+        clock.advance(30 * DAY);
+        bucket.lake.clean_up().await;
+        bucket.collect(Duration::ZERO).await;
+        assert!(needed.is_subset(&bucket.stored()));
+    }
+    catalog.forget_backup(&name).await.unwrap();
+    bucket.collect(Duration::ZERO).await;
+    assert!(!needed.is_subset(&bucket.stored()));
+    bucket.read("main").await.unwrap();
+}
+
+#[tokio::test]
+async fn staged_rows_stay_while_a_backup_runs() {
+    let bucket = Bucket::new().await;
+    bucket.put("main", "a").await;
+    bucket.lake.commit("main").await;
+    bucket.lake.world.clock.advance(DAY);
+    let backup = begin(&bucket, None).await.unwrap();
+    assert_eq!(bucket.lake.clean_up().await.tokens, 0);
+    finish(&bucket, backup).await;
+    assert!(bucket.lake.clean_up().await.tokens > 0);
+}
+
+#[tokio::test]
+async fn one_backup_runs_at_a_time_and_a_paused_one_fails() {
+    let bucket = Bucket::new().await;
+    let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
+    let paused = begin(&bucket, Some(DAY)).await.unwrap();
+    assert_eq!(
+        catalog.begin_backup("s3://backups", None).await.err().unwrap().code(),
+        Code::PreconditionFailed
+    );
+    assert!(begin(&bucket, Some(DAY)).await.is_none());
+    clock.advance(DAY / 8);
+    assert_eq!(catalog.save_backup(&paused).await.unwrap_err().code(), Code::PreconditionFailed);
+    finish(&bucket, begin(&bucket, Some(DAY)).await.expect("a failed one is repeated sooner")).await;
+    clock.advance(DAY / 2);
+    assert!(begin(&bucket, Some(DAY)).await.is_none());
+    clock.advance(DAY / 2);
+    assert!(begin(&bucket, Some(DAY)).await.is_some());
+}
+
+#[tokio::test]
+async fn a_restored_installation_deletes_nothing_until_it_takes_over() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let (catalog, stored) = (&bucket.lake.catalog, bucket.stored());
+    catalog.adopt_backup("name", 0, 0).await.unwrap();
+    bucket.start(Duration::ZERO).await;
+    let refused = bucket.run().await;
+    assert!(format!("{refused:?}").contains("braid backup take-over"), "{refused:?}");
+    assert_eq!(bucket.stored(), stored);
+    catalog.take_over().await.unwrap();
+    assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
+}
+
+#[tokio::test]
+async fn the_schedule_starts_a_collection_in_each_interval() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let (catalog, mut started) = (&bucket.lake.catalog, Vec::new());
+    for _ in 0..3 {
+        catalog.start_due_collections(2 * DAY).await.unwrap();
+        started.push(catalog.collections_to_run().await.unwrap() == [repo()]);
+        if started.last() == Some(&true) {
+            bucket.run().await.unwrap();
+        }
+        bucket.lake.world.clock.advance(DAY);
+    }
+    assert_eq!(started, [true, false, true]);
+}

@@ -1,0 +1,117 @@
+//! Which repositories a background task visits, so that idle ones cost nothing.
+//!
+//! Each process marks the repositories that it has changed. A task visits those, and a few others in a round of all. The round
+//! finds what only time changes, and what a crashed process did not mark.
+
+use std::collections::HashMap;
+
+use braid_kv::ScanOptions;
+use braid_types::{Result, Time};
+use bytes::Bytes;
+
+use crate::attempt::{finish, repeatable, retry};
+use crate::context::Context;
+use crate::lease::Task;
+use crate::load::{load_repositories, load_row};
+use crate::record::visit::{self, VisitRecord};
+use crate::record::{self, RepositoryRecord, RepositoryState, Row};
+use crate::view::scan_all;
+
+/// Number of repositories by which a run advances the round.
+const ROUND: usize = 16;
+/// Number of repositories that are marked in one transaction.
+const MARKED: usize = 1000;
+
+/// A repository to visit.
+pub(crate) struct Visit {
+    pub(crate) repository: RepositoryRecord,
+    mark: Option<Bytes>,
+}
+
+impl Context {
+    /// Marks the repositories that this process has changed.
+    pub(crate) async fn mark_changed(&self) -> Result<()> {
+        let mut changed: Vec<_> = self.tails.changed.lock().drain().collect();
+        changed.sort_unstable();
+        for (index, some) in changed.chunks(MARKED).enumerate() {
+            let write = || async {
+                let (mut txn, mark) = (self.begin().await?, self.mark(self.now()));
+                for task in [Task::Events, Task::Packs] {
+                    some.iter().for_each(|id| txn.put(visit::key(task.name(), id), mark.clone()));
+                }
+                repeatable(finish(txn, "visits").await)
+            };
+            retry(self, write)
+                .await
+                .inspect_err(|_| self.tails.changed.lock().extend(&changed[index * MARKED..]))?;
+        }
+        Ok(())
+    }
+
+    /// Returns the active repositories that a run of `task` is to visit, and advances its round.
+    pub(crate) async fn visits(&self, task: Task) -> Result<Vec<Visit>> {
+        let (mut txn, now, task) = (self.begin().await?, self.now().seconds, task.name());
+        let marks = scan_all(&txn, visit::range(task), |key, row| {
+            Ok((key.clone(), row.clone(), VisitRecord::from_row(row)?.due))
+        })
+        .await?;
+        let mut due: HashMap<_, _> =
+            marks.iter().filter(|(.., due)| *due <= now).map(|(key, row, _)| (key, row)).collect();
+        let marked: HashMap<_, _> = marks.iter().map(|(key, row, _)| (key, row)).collect();
+
+        let round: VisitRecord = load_row(&txn, &visit::round_key(task)).await?.unwrap_or_default();
+        let rest = record::repository::range("");
+        let rest = if round.last.is_empty() { rest } else { rest.after(&round.last) };
+        let next = txn.scan(&rest, ScanOptions::first(ROUND)).await?;
+        let last = next.get(ROUND - 1).map(|(key, _)| key.clone()).unwrap_or_default();
+        if last != round.last {
+            txn.put(visit::round_key(task), VisitRecord { last, ..round }.to_row());
+        }
+        let decode =
+            |(key, row): &(Bytes, Bytes)| RepositoryRecord::decode(record::repository::parse_key(key)?, row);
+        let mut repositories = next.iter().map(decode).collect::<Result<Vec<_>>>()?;
+        repositories.retain(|repository| {
+            repository.state == RepositoryState::Active
+                && !due.contains_key(&visit::key(task, &repository.id))
+        });
+
+        if !due.is_empty() {
+            let all = load_repositories(&txn)
+                .await?
+                .into_iter()
+                .filter(|repository| repository.state == RepositoryState::Active);
+            repositories
+                .extend(all.filter(|repository| due.remove(&visit::key(task, &repository.id)).is_some()));
+            due.into_keys().for_each(|of_no_active_repository| txn.delete(of_no_active_repository.clone()));
+        }
+        // After a lost race, the next run repeats this part of the round.
+        let _ = finish(txn, task).await?;
+        let visit = |repository: RepositoryRecord| Visit {
+            mark: marked.get(&visit::key(task, &repository.id)).map(|row| (*row).clone()),
+            repository,
+        };
+        Ok(repositories.into_iter().map(visit).collect())
+    }
+
+    /// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
+    pub(crate) async fn visited(&self, task: Task, visit: &Visit, again: Option<Time>) -> Result<()> {
+        let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
+        if due == again.map(|time| time.seconds) {
+            return Ok(());
+        }
+        let (mut txn, key) = (self.begin().await?, visit::key(task.name(), &visit.repository.id));
+        if txn.get(&key).await? == visit.mark {
+            match again {
+                Some(time) => txn.put(key, self.mark(time)),
+                None => txn.delete(key),
+            }
+        }
+        // A lost race means a new mark.
+        finish(txn, task.name()).await.map(drop)
+    }
+
+    fn mark(&self, due: Time) -> Bytes {
+        VisitRecord { due: due.seconds, nonce: u64::from_be_bytes(self.random().bytes()), last: Bytes::new() }
+            .to_row()
+    }
+}

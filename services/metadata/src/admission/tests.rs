@@ -1,0 +1,105 @@
+use futures::FutureExt;
+use futures::future::join_all;
+use tokio::time::sleep;
+
+use super::*;
+
+/// The time that a request takes.
+const WORK: Duration = Duration::from_millis(100);
+
+fn limited(max_requests: usize) -> Admission {
+    Admission::new(LoadSettings { max_requests, ..LoadSettings::default() })
+}
+
+/// Sends requests at a fixed rate for ten seconds. Returns how long each waited, and whether it ran.
+async fn load(admission: &Admission, user: &str, repository: &str, rate: u32) -> Vec<(Duration, bool)> {
+    let request = async |number: u32| {
+        sleep(Duration::from_secs(number.into()) / rate).await;
+        let begun = Instant::now();
+        let slot = admission.admit(Tenant::new(user, Some(repository)), false).await;
+        let waited = begun.elapsed();
+        sleep(WORK).await;
+        (waited, slot.is_ok())
+    };
+    join_all((0..10 * rate).map(request)).await
+}
+
+fn answered(results: &[(Duration, bool)]) -> usize {
+    results.iter().filter(|(_, has_run)| *has_run).count()
+}
+
+#[tokio::test(start_paused = true)]
+async fn at_three_times_its_capacity_it_does_its_capacity_and_a_quiet_user_does_not_wait() {
+    let admission = limited(40);
+    let (heavy, quiet) =
+        tokio::join!(load(&admission, "heavy", "lake", 1200), load(&admission, "quiet", "lake", 5));
+    assert!((3800..4200).contains(&answered(&heavy)), "{}", answered(&heavy));
+    assert!(heavy.iter().all(|(waited, _)| *waited <= 2 * WORK));
+    assert_eq!(quiet, [(Duration::ZERO, true); 50]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn users_get_equal_shares_and_so_do_the_repositories_of_one() {
+    let admission = limited(40);
+    let each = [("one", "a", 900), ("two", "a", 300), ("two", "b", 900)];
+    let done = join_all(each.map(|(user, repository, rate)| load(&admission, user, repository, rate))).await;
+    assert!(
+        done.iter().map(|results| answered(results)).zip([2, 1, 1]).all(|(count, share)| count > 800 * share),
+        "{:?}",
+        done.iter().map(|results| answered(results)).collect::<Vec<_>>()
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_long_queue_is_shed_after_a_second_and_a_short_one_waits() {
+    let (admission, tenant) = (limited(100), Tenant::new("ada", None));
+    let mut slots = join_all((0..100).map(|_| admission.admit(tenant, false))).await;
+    let waiting = join_all((0..40).map(|_| admission.admit(tenant, false).map(|slot| slot.map(drop))));
+    let release = async {
+        sleep(Duration::from_secs(2)).await;
+        slots.clear();
+    };
+    let (results, ()) = tokio::join!(waiting, release);
+    assert_eq!(results, [vec![Err(Shed::Timeout); 8], vec![Ok(()); 32]].concat());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_request_that_was_given_up_takes_no_slot_and_background_work_waits_for_the_queue() {
+    let (admission, tenant) = (limited(1), Tenant::new("ada", None));
+    let slot = admission.admit(tenant, false).await.unwrap();
+    assert!(admission.admit(tenant, false).now_or_never().is_none());
+    assert_eq!(admission.admit(tenant, false).await.err(), Some(Shed::QueueFull));
+    assert!(admission.yield_to_requests().now_or_never().is_none());
+    drop(slot);
+    assert!(admission.yield_to_requests().now_or_never().is_some());
+    assert!(admission.admit(tenant, false).now_or_never().is_some_and(|slot| slot.is_ok()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn rates_hold_for_each_user_and_each_repository() {
+    let (user_rate, repository_rate) = (NonZeroU32::new(10), NonZeroU32::new(4));
+    let admission =
+        Admission::new(LoadSettings { user_rate, repository_rate: None, ..LoadSettings::default() });
+    let (one, two) = tokio::join!(load(&admission, "one", "a", 50), load(&admission, "two", "a", 5));
+    assert_eq!((answered(&one), answered(&two)), (109, 50));
+    let admission =
+        Admission::new(LoadSettings { user_rate: None, repository_rate, ..LoadSettings::default() });
+    let (a, b) = tokio::join!(load(&admission, "one", "a", 50), load(&admission, "one", "b", 2));
+    assert_eq!((answered(&a), answered(&b)), (43, 20));
+}
+
+#[tokio::test]
+async fn the_limit_follows_the_lag() {
+    let (pool, tenant) = (Arc::new(Pool::new(2..=10, 100)), Tenant::new("ada", None));
+    let running = |lag, times| {
+        let entered: Vec<_> = (0..20).map(|_| pool.enter(tenant, true).unwrap()).collect();
+        (0..times).for_each(|_| pool.adapt(Duration::from_millis(lag)));
+        drop(entered);
+        let again: Vec<_> = (0..20).map(|_| pool.enter(tenant, true).unwrap()).collect();
+        again.iter().filter(|entered| entered.is_ok()).count()
+    };
+    assert_eq!(
+        [running(0, 0), running(50, 1), running(50, 9), running(0, 3), running(0, 9)],
+        [8, 6, 2, 5, 10]
+    );
+}

@@ -1,0 +1,124 @@
+//! One busy branch, used through several nodes. Only calls to the store take time.
+
+use std::time::Duration;
+
+use braid_catalog::RequestContext;
+use braid_history_checker::{Answer, Ask, Of};
+use braid_kv::TikvSettings;
+use braid_tikv::testing::{Effect, Filter};
+use braid_types::RequestId;
+use futures::future::join_all;
+use tokio::time::Instant;
+
+use super::asks::TRUNK;
+use super::calls::carry_out;
+use super::create_repositories;
+use super::round_trips::put;
+use super::world::{Node, World};
+
+const CLIENTS: usize = 8;
+const ROUNDS: usize = 12;
+
+async fn ask(node: &Node, ask: Ask, id: &str) -> Answer {
+    let by = RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap() };
+    Box::pin(carry_out(&node.catalog, &ask, &by)).await.unwrap()
+}
+
+fn name(client: usize, round: usize) -> String {
+    format!("b-{client}-{round}")
+}
+
+fn merge(name: &str) -> Ask {
+    Ask::Merge { source: name.into(), destination: TRUNK.into() }
+}
+
+/// Returns nodes, and a world in which each client has a branch with a commit for each round.
+async fn prepared(count: usize, has_owners: bool) -> (World, Vec<Node>) {
+    let world = World::new(1, None).await;
+    create_repositories(&world).await;
+    let nodes: Vec<_> = join_all((0..count).map(|_| world.start(TikvSettings::default().lanes, has_owners)))
+        .await
+        .into_iter()
+        .flatten()
+        .collect();
+    for (client, round) in (0..CLIENTS).flat_map(|client| (0..ROUNDS).map(move |round| (client, round))) {
+        let (node, name) = (&nodes[client % count], name(client, round));
+        ask(node, Ask::CreateBranch { name: name.clone(), source: TRUNK.into() }, &format!("branch-{name}"))
+            .await;
+        ask(node, put(&name, &name), &format!("put-{name}")).await;
+        ask(node, Ask::Commit { branch: name.clone() }, &format!("commit-{name}")).await;
+    }
+    world.cluster().inject(Filter::any(), Effect::Delay(Duration::from_millis(2)));
+    (world, nodes)
+}
+
+/// Returns the time that each client takes for its requests.
+async fn times(nodes: &[Node], kind: &str, request: impl Fn(&str) -> Ask) -> Vec<Duration> {
+    let run = async |client: usize| {
+        let begun = Instant::now();
+        for name in (0..ROUNDS).map(|round| name(client, round)) {
+            assert_eq!(
+                ask(&nodes[client % nodes.len()], request(&name), &format!("{kind}-{name}")).await,
+                Answer::Done
+            );
+        }
+        begun.elapsed()
+    };
+    join_all((0..CLIENTS).map(run)).await
+}
+
+/// Returns the seconds of the fastest and the slowest client, for merges and for puts.
+async fn seconds(count: usize, has_owners: bool) -> [[f64; 2]; 2] {
+    let (_world, nodes) = prepared(count, has_owners).await;
+    let merges = times(&nodes, "merge", merge).await;
+    let puts = times(&nodes, "again", |name| put(TRUNK, &format!("{name}-again"))).await;
+    let seconds = [merges, puts]
+        .map(|times| [times.iter().min(), times.iter().max()].map(|time| time.unwrap().as_secs_f64()));
+    println!("{count} nodes, owners {has_owners}: {seconds:?}");
+    seconds
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_owner_evens_out_the_merges_of_several_nodes() {
+    for count in [2, 4] {
+        let ([[fastest, slowest], _], [without, _]) =
+            (seconds(count, true).await, seconds(count, false).await);
+        assert!(slowest < 2.2 * fastest && without[1] > 2.2 * without[0]);
+        assert!(slowest < 1.1 * without[1]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn two_nodes_put_as_fast_as_one() {
+    let ([_, one], [_, two]) = (seconds(1, true).await, seconds(2, true).await);
+    assert!(0.9 * two[1] <= one[1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_others_go_on_when_any_node_dies() {
+    for dying in 0..2 {
+        let (_world, nodes) = prepared(2, true).await;
+        let run = async |client: usize| {
+            let node = &nodes[client % 2];
+            for name in (0..ROUNDS).map(|round| name(client, round)) {
+                let id = format!("merge-{name}");
+                let answer = match node.dead.run_until_cancelled(ask(node, merge(&name), &id)).await {
+                    Some(answer) => answer,
+                    None => ask(&nodes[1 - dying], merge(&name), &id).await,
+                };
+                assert_eq!(answer, Answer::Done, "{name}");
+            }
+        };
+        let kill = async {
+            tokio::time::sleep(Duration::from_millis(200)).await;
+            nodes[dying].kill();
+        };
+        let begun = Instant::now();
+        tokio::join!(join_all((0..CLIENTS).map(run)), kill);
+        assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
+        for path in (0..CLIENTS).flat_map(|client| (0..ROUNDS).map(move |round| name(client, round))) {
+            let read = Ask::Get { branch: TRUNK.into(), of: Of::Working, path: path.clone() };
+            assert_eq!(ask(&nodes[1 - dying], read, "read").await, Answer::Value(Some(path)));
+        }
+    }
+}
