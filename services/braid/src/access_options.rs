@@ -23,7 +23,7 @@ pub(crate) struct AccessOptions {
     #[arg(long, value_name = "ROLE", env = "BRAID_DEFAULT_ROLE", default_value = "admin")]
     default_role: DefaultRole,
 
-    /// OIDC issuers whose users may sign in, such as https://id.example?name=corp&client-id=braid&groups-claim=groups
+    /// OIDC issuers whose users may sign in, such as `https://id.example?name=corp&client-id=braid&groups-claim=groups`
     #[arg(long, value_name = "URL,…", env = "BRAID_OIDC_ISSUERS", value_delimiter = ',')]
     oidc_issuers: Vec<String>,
 
