@@ -25,7 +25,7 @@ impl Moment {
     pub(crate) fn before(self, now: Time) -> Time {
         match self {
             Self::At(time) => time,
-            Self::Away(duration) => Time::default().plus(now.since(Time::default().plus(duration))),
+            Self::Away(duration) => now.minus(duration),
         }
     }
 

@@ -6,7 +6,7 @@
 
 mod age;
 mod convert;
-mod held;
+mod hold;
 mod keys;
 mod settings;
 mod shared;
@@ -29,7 +29,7 @@ use async_trait::async_trait;
 use braid_tikv::Client;
 use braid_types::{Clock, Random};
 use shared::Shared;
-use snapshot::TikvSnapshot;
+use snapshot::{Lifetime, TikvSnapshot};
 use std::{fmt, sync::Arc, time::Duration};
 use transaction::TikvTransaction;
 
@@ -100,7 +100,11 @@ impl Kv for Tikv {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         let (timestamp, age) = self.shared.now().await?;
         let inner = self.shared.client.snapshot_at(timestamp);
-        Ok(Arc::new(TikvSnapshot { shared: Arc::clone(&self.shared), inner, age }))
+        Ok(Arc::new(TikvSnapshot {
+            shared: Arc::clone(&self.shared),
+            inner,
+            lifetime: Lifetime::Limited(age),
+        }))
     }
 
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
@@ -108,7 +112,11 @@ impl Kv for Tikv {
         let timestamp = u64::from(timestamp).into();
         let age = self.shared.age_of(timestamp).await?;
         let inner = self.shared.client.snapshot_at(timestamp);
-        Ok(Arc::new(TikvSnapshot { shared: Arc::clone(&self.shared), inner, age }))
+        Ok(Arc::new(TikvSnapshot {
+            shared: Arc::clone(&self.shared),
+            inner,
+            lifetime: Lifetime::Limited(age),
+        }))
     }
 
     async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
@@ -142,7 +150,8 @@ impl Kv for Tikv {
 
     async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         let (timestamp, _) = self.shared.now().await?;
-        Ok(Arc::new(held::HeldSnapshot::new(Arc::clone(&self.shared), timestamp)))
+        let (shared, inner) = (Arc::clone(&self.shared), self.shared.client.snapshot_at(timestamp));
+        Ok(Arc::new(TikvSnapshot { shared, inner, lifetime: Lifetime::Held(Box::default()) }))
     }
 
     fn settled(&self, timestamp: Timestamp) -> Timestamp {

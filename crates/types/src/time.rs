@@ -34,6 +34,12 @@ impl Time {
         }
     }
 
+    /// Returns the time that is `duration` earlier, but not before the epoch.
+    #[must_use]
+    pub fn minus(self, duration: Duration) -> Self {
+        Self::default().plus(self.since(Self::default().plus(duration)))
+    }
+
     /// Returns the time elapsed since `earlier`, or zero if `earlier` is not earlier.
     pub fn since(self, earlier: Self) -> Duration {
         if self <= earlier {

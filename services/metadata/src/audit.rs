@@ -10,7 +10,7 @@ use braid_audit::{AuditLog, Priority, Record, STARTED, Target};
 use braid_auth::Principal;
 use braid_policy::Action;
 use braid_policy::{Impact, Permission, Resource};
-use braid_types::{Code, Error, Time};
+use braid_types::{Code, Error};
 use braid_wire::Call as Effect;
 use tokio_util::sync::CancellationToken;
 
@@ -152,7 +152,7 @@ impl Service {
     /// Deletes the records that are older than the retention.
     pub(crate) async fn expire_audit(&self) -> Result<(), Error> {
         let Some(retention) = self.settings.audit.retention else { return Ok(()) };
-        self.audit.expire(Time::default().plus(self.clock.now().since(Time::default().plus(retention)))).await
+        self.audit.expire(self.clock.now().minus(retention)).await
     }
 }
 

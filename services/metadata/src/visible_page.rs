@@ -1,18 +1,30 @@
 //! Pages of lists of which a caller may see only some names.
 
 use braid_catalog::{Page, PageRequest};
+use braid_policy::{Coverage, Permission, Resource, Rights};
 use braid_types::{Code, Error, limits};
 
 use crate::service::Reply;
 
-/// Returns a full page of the visible items. Its token follows a visible item, since it holds that item's name, and there
-/// is one only if another visible item follows.
+/// Returns a full page of the refs or repositories on which `listing` is given. Its token follows a visible item, since it
+/// holds that item's name, and there is one only if another visible item follows.
 pub(crate) async fn visible_page<'a, T: Send>(
     request: PageRequest,
     read: &(dyn Fn(PageRequest) -> Reply<'a, Page<T>> + Sync),
     name: fn(&T) -> &str,
-    is_visible: &(dyn Fn(&T) -> bool + Sync),
+    rights: &Rights,
+    listing: Permission<'_>,
 ) -> Result<Page<T>, Error> {
+    if rights.coverage(&listing) == Coverage::All {
+        return read(request).await;
+    }
+    let is_visible = |item: &T| {
+        let resource = match listing.resource.repository() {
+            Some(repository) => Resource::Ref(repository, name(item)),
+            None => Resource::Repository(name(item)),
+        };
+        rights.allows(&listing.action.on(resource))
+    };
     let limit = if request.size == 0 { limits::PAGE_ITEMS } else { request.size.min(limits::PAGE_ITEMS) };
     let (mut items, mut scan) = (Vec::new(), PageRequest { size: limits::PAGE_ITEMS, ..request });
     let mut up_to_last = scan.clone();

@@ -1,24 +1,35 @@
 //! Snapshots of a TiKV store.
 
-use super::{age::Age, convert, shared::Shared};
+use super::{age::Age, convert, hold::Hold, shared::Shared};
 use crate::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
 use async_trait::async_trait;
 use bytes::Bytes;
 use std::sync::Arc;
 
-/// A state and its age.
+/// How long a snapshot can be read.
+pub(super) enum Lifetime {
+    /// Until it is too old.
+    Limited(Age),
+    /// As long as it is read.
+    Held(Box<Hold>),
+}
+
+/// A state and its lifetime.
 pub(super) struct TikvSnapshot {
     pub(super) shared: Arc<Shared>,
     pub(super) inner: braid_tikv::Snapshot,
-    pub(super) age: Age,
+    pub(super) lifetime: Lifetime,
 }
 
 impl TikvSnapshot {
     /// Returns the result of a read, unless the snapshot expired before the read finished. After garbage
     /// collection, TiKV returns wrong data without an error.
-    fn answer<T>(&self, read: Result<T, braid_tikv::Error>) -> Result<T, KvError> {
+    async fn answer<T>(&self, read: Result<T, braid_tikv::Error>) -> Result<T, KvError> {
         let read = read.map_err(|error| self.shared.failed(error))?;
-        self.shared.ages.check(self.inner.timestamp(), self.age)?;
+        match &self.lifetime {
+            Lifetime::Limited(age) => self.shared.ages.check(self.inner.timestamp(), *age)?,
+            Lifetime::Held(hold) => Box::pin(hold.check(&self.shared, self.inner.timestamp())).await?,
+        }
         Ok(read)
     }
 }
@@ -31,12 +42,12 @@ impl Snapshot for TikvSnapshot {
 
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
         let key = self.shared.keys.enter(key);
-        self.answer(self.inner.get(&key).await)
+        self.answer(self.inner.get(&key).await).await
     }
 
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
         let keys: Vec<_> = keys.iter().map(|key| self.shared.keys.enter(key)).collect();
-        self.answer(self.inner.batch_get(&keys).await)
+        self.answer(self.inner.batch_get(&keys).await).await
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
@@ -45,11 +56,13 @@ impl Snapshot for TikvSnapshot {
             return Ok(Vec::new());
         }
         let read = self.inner.scan(&keys.enter_range(range), convert::options(options)).await;
-        let pairs = self.answer(read)?;
+        let pairs = self.answer(read).await?;
         Ok(pairs.into_iter().map(|(key, value)| (keys.leave(&key), value)).collect())
     }
 
     fn pin(&self) {
-        self.shared.ages.pin(self.inner.timestamp(), self.age);
+        if let Lifetime::Limited(age) = self.lifetime {
+            self.shared.ages.pin(self.inner.timestamp(), age);
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! Branches, tags and the resolution of ref expressions.
 
 use braid_catalog::{Names, RequestContext};
-use braid_policy::{Action, Coverage, Resource};
+use braid_policy::{Action, Resource};
 use braid_types::Error;
 use braid_wire as wire;
 use futures::FutureExt;
@@ -54,19 +54,10 @@ impl Service {
             let repository = &request.repository;
             let read =
                 |page| async move { self.catalog.list_branches(repository, names, &page).await }.boxed();
-            let rights = &caller.principal.rights;
-            let page = match rights.coverage(&Action::ListBranches.on(Resource::SomeRef(repository.as_str())))
-            {
-                Coverage::All => read(page).await?,
-                _ => {
-                    visible_page(page, &read, |item| item.name.as_str(), &|item| {
-                        rights.allows(
-                            &Action::ListBranches.on(Resource::Ref(repository.as_str(), item.name.as_str())),
-                        )
-                    })
-                    .await?
-                }
-            };
+            let listing = Action::ListBranches.on(Resource::SomeRef(repository.as_str()));
+            let page =
+                visible_page(page, &read, |item| item.name.as_str(), &caller.principal.rights, listing)
+                    .await?;
             convert::page(page, |info| Ok(convert::branch(info)))
         };
         self.read(caller, call, request, handle)
@@ -150,18 +141,10 @@ impl Service {
             let names = convert::names(&request.prefix, request.after.as_deref());
             let repository = &request.repository;
             let read = |page| async move { self.catalog.list_tags(repository, names, &page).await }.boxed();
-            let rights = &caller.principal.rights;
-            let page = match rights.coverage(&Action::ListTags.on(Resource::SomeRef(repository.as_str()))) {
-                Coverage::All => read(page).await?,
-                _ => {
-                    visible_page(page, &read, |item| item.name.as_str(), &|item| {
-                        rights.allows(
-                            &Action::ListTags.on(Resource::Ref(repository.as_str(), item.name.as_str())),
-                        )
-                    })
-                    .await?
-                }
-            };
+            let listing = Action::ListTags.on(Resource::SomeRef(repository.as_str()));
+            let page =
+                visible_page(page, &read, |item| item.name.as_str(), &caller.principal.rights, listing)
+                    .await?;
             convert::page(page, |info| Ok(convert::tag(info)))
         };
         self.read(caller, call, request, handle)

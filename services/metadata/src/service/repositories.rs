@@ -1,7 +1,7 @@
 //! Repositories.
 
 use braid_catalog::{CreateRepository, FsckRequest, RequestContext, RestoreEvent};
-use braid_policy::{Action, Coverage, Resource};
+use braid_policy::{Action, Resource};
 use braid_types::{BranchName, Error, IdentityHasher, RepositoryName};
 use braid_wire as wire;
 use futures::FutureExt;
@@ -62,16 +62,10 @@ impl Service {
             let page = convert::page_request(request.page_size, request.page_token);
             let names = convert::names(&request.prefix, request.after.as_deref());
             let read = |page| async move { self.catalog.list_repositories(names, &page).await }.boxed();
-            let rights = &caller.principal.rights;
-            let page = match rights.coverage(&Action::ListRepositories.on(Resource::SomeRepository)) {
-                Coverage::All => read(page).await?,
-                _ => {
-                    visible_page(page, &read, |item| item.name.as_str(), &|item| {
-                        rights.allows(&Action::ListRepositories.on(Resource::Repository(item.name.as_str())))
-                    })
-                    .await?
-                }
-            };
+            let listing = Action::ListRepositories.on(Resource::SomeRepository);
+            let page =
+                visible_page(page, &read, |item| item.name.as_str(), &caller.principal.rights, listing)
+                    .await?;
             convert::page(page, |record| Ok(convert::repository(record)))
         };
         self.read(caller, call!("grpc.repository.list_repositories"), request, handle)

@@ -16,6 +16,7 @@ use crate::operation::heads::merge::{MergeRequest, strategy_name};
 use crate::record::Row;
 use crate::record::turn::{self, OwnerRecord, Ticket, TicketMerge};
 use crate::request_context::RequestContext;
+use crate::restriction::ChangeCheck;
 
 /// Shortest time between two reads of a branch's owner and tickets.
 pub(super) const POLL: Duration = Duration::from_millis(3);
@@ -36,8 +37,7 @@ pub(super) struct Waited {
 /// Returns a request as the owner can run it: a merge without choices, by a caller who may change all paths.
 fn stored_merge(request: &HeadRequest, at: &BranchAddress) -> Option<TicketMerge> {
     let merge = request.steps[0].update.as_merge().filter(|merge| merge.choices.is_empty())?;
-    let limits = request.guard.iter().map(|guard| guard.limits(&at.repository, &at.branch));
-    let is_unlimited = limits.into_iter().all(|limits| limits.writable.is_all() && limits.removable.is_all());
+    let is_unlimited = ChangeCheck::new(request.guard.as_deref(), &at.repository, &at.branch).is_none();
     let (by, text) = (request.request().by().clone(), merge.text.clone());
     is_unlimited.then(|| TicketMerge {
         principal: by.principal,
