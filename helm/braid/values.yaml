@@ -90,6 +90,26 @@ auth:
     # -- Give nodes and gateways `token` and `ca.crt` in `/etc/braid/kubernetes`, for Kubernetes' own issuer
     serviceAccountToken: false
 
+backup:
+  # -- Make a [backup](../../docs/backups.md) this often, such as `12h` or `1d`; by default only `braid backup` makes one. Not with `mode: single`
+  interval: ""
+  # -- Number of scheduled backups to keep
+  keep: 7
+  # -- Where backups are written: `s3://BUCKET/PREFIX`; by default `_backups/` under `storage.uri`. Nodes and gateways need access to it
+  storage: ""
+
+gc:
+  # -- [Collect the garbage](../../docs/garbage-collection.md) of each repository that has retention rules this often, such as `7d`; by default only `braid gc run` does
+  interval: ""
+
+overload:
+  # -- Requests that each node or gateway [works on at once](../../docs/overload.md); as many more may wait
+  maxRequests: 4096
+  # -- Requests a second of each user, to each node or gateway; 0 for no limit
+  userRate: 0
+  # -- Requests a second for each repository, to each node or gateway; 0 for no limit
+  repositoryRate: 0
+
 # -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/configuration.md lists them. `mode: single` takes only those for [rights and audit](../../docs/kubernetes.md#sign-in-rights-and-audit)
 settings: {}
 

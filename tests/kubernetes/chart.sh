@@ -117,6 +117,17 @@ auth.oidc.issuers[0] has no name|--set auth.oidc.issuers={https://idp.example?au
 auth.oidc.issuers[0] has neither audience nor client-id|--set auth.oidc.issuers={https://idp.example?name=a}
 in auth.oidc.secretName|--set auth.oidc.issuers={https://idp.example?name=a&audience=a&ca=%2Fetc%2Fbraid%2Foidc%2Fca}
 Set auth.oidc.serviceAccountToken=true|--set auth.oidc.issuers={https://idp.example?name=a&audience=a&token-file=/etc/braid/kubernetes/token}
+backup needs mode=cluster|--set mode=single,backup.interval=1d
+backup needs mode=cluster|--set mode=single,backup.storage=s3://backups
+'/backup/interval'|--set backup.interval=30s
+'/backup/keep'|--set backup.keep=0
+'/backup/storage'|--set backup.storage=/backups
+'/gc/interval'|--set gc.interval=0d
+'/gc/interval'|--set gc.interval=7
+'/overload/maxRequests'|--set overload.maxRequests=0
+'/overload/maxRequests'|--set overload.maxRequests=1000001
+'/overload/userRate'|--set overload.userRate=-1
+'/overload/repositoryRate'|--set overload.repositoryRate=0.5
 '/auth/oidc/issuers/0'|--set auth.oidc.issuers={idp.example}
 '/monitoring/port'|--set monitoring.port=80
 '/settings/BRAID_DEFAULT_ROLE'|--set settings.BRAID_DEFAULT_ROLE=reader
@@ -152,6 +163,8 @@ while IFS='|' read -r text options; do
 done <<'CASES'
 settings.BRAID_S3_CONCURENCY is not a variable|--set-string settings.BRAID_S3_CONCURENCY=9
 |--set-string settings.BRAID_S3_CONCURRENCY=9,settings.AWS_PROFILE=a,settings.BRAID_DEFAULT_ROLE=none
+settings.BRAID_GC_INTERVAL overrides the 7d|--set gc.interval=7d,settings.BRAID_GC_INTERVAL=1d
+|--set-string settings.BRAID_BACKUP_INTERVAL=1d,settings.BRAID_BACKUP_KEEP=3
 worker.cache.memory is above half|--set worker.cache.memory=2Gi
 |--set worker.cache.memory=1536Mi
 |--set worker.cache.memory=16Gi,worker.resources=null

@@ -169,6 +169,31 @@ class Rendered(unittest.TestCase):
         for role in "metadata", "gateway":
             self.assertIn({"configMapRef": {"name": settings["metadata"]["name"]}}, release.container(role)["envFrom"])
 
+    def test_the_schedule_and_the_limits_reach_the_servers(self):
+        expected = {
+            "BRAID_BACKUP_INTERVAL": "1d",
+            "BRAID_BACKUP_KEEP": "14",
+            "BRAID_BACKUP_STORAGE": "s3://lake-backups/braid",
+            "BRAID_GC_INTERVAL": "7d",
+            "BRAID_MAX_REQUESTS": "1000000",
+            "BRAID_USER_RATE": "5000",
+            "BRAID_REPOSITORY_RATE": "20000",
+        }
+
+        def of_cluster(*arguments):
+            settings = Release(*arguments).of("ConfigMap")["settings"]["data"]
+            return {name: value for name, value in settings.items() if name in expected}
+
+        self.assertEqual(of_cluster("highly-available", "", "overload.maxRequests=1000000"), expected)
+        self.assertEqual(of_cluster("smallest"), {"BRAID_MAX_REQUESTS": "4096"})
+        self.assertEqual(of_cluster("smallest", "backup=null,gc=null,overload=null"), {})
+        self.assertEqual(of_cluster("highly-available", "settings.BRAID_GC_INTERVAL=2d")["BRAID_GC_INTERVAL"], "2d")
+        single = Release("single", "gc.interval=7d,overload.userRate=5000").env("single")
+        self.assertEqual(
+            {name: value for name, value in single.items() if name in expected},
+            {"BRAID_GC_INTERVAL": "7d", "BRAID_MAX_REQUESTS": "4096", "BRAID_USER_RATE": "5000"},
+        )
+
     def test_the_ingress_routes_the_s3_domain_if_asked(self):
         for values, hosts in (
             ("", ["lake.example", "s3.lake.example", "*.s3.lake.example"]),

@@ -11,3 +11,6 @@ gateway:
   ingress: {enabled: true, className: nginx, host: lake.example, routeS3Domain: true, tlsSecretName: lake-tls}
 monitoring: {port: 9090}
 worker: {replicas: 3, cache: {disk: 200Gi, storageClass: local}}
+backup: {interval: 1d, keep: 14, storage: s3://lake-backups/braid}
+gc: {interval: 7d}
+overload: {maxRequests: 2048, userRate: 5000, repositoryRate: 20000}

@@ -73,6 +73,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if and (eq .Values.mode "single") (or (.Values.backup).interval (.Values.backup).storage) }}
+{{- $problems = append $problems "backup needs mode=cluster: the one pod keeps its data on its volume. Take snapshots of that" }}
+{{- end }}
 {{- with .Values.storage.express }}
 {{- if and (eq .durability "express") (not .trees) }}
 {{- $problems = append $problems "storage.express.durability=express needs the directory bucket in storage.express.trees" }}

@@ -32,7 +32,23 @@
 {{- end }}
 {{- $_ := set $set "BRAID_WORKERS" (join "," $workers) }}
 {{- end }}
-{{- toYaml (merge (dict) .Values.settings $set) }}
+{{- toYaml (merge (dict) .Values.settings $set (include "braid.operation" . | fromYaml)) }}
+{{- end }}
+
+{{/* Variables for the schedule and for overload, as YAML. `helm upgrade --reuse-values` may leave their values out. */}}
+{{- define "braid.operation" -}}
+{{- $backup := .Values.backup | default dict }}
+{{- $overload := .Values.overload | default dict }}
+{{- $set := dict }}
+{{- range $variable, $text := dict "BRAID_BACKUP_INTERVAL" $backup.interval "BRAID_BACKUP_STORAGE" $backup.storage "BRAID_GC_INTERVAL" (.Values.gc).interval }}
+{{- if $text }}{{ $_ := set $set $variable $text }}{{ end }}
+{{- end }}
+{{- range $variable, $number := dict "BRAID_BACKUP_KEEP" (and $backup.interval $backup.keep) "BRAID_MAX_REQUESTS" $overload.maxRequests
+  "BRAID_USER_RATE" $overload.userRate "BRAID_REPOSITORY_RATE" $overload.repositoryRate }}
+{{- /* Helm reads numbers as floats, and would write a million as 1e+06. */}}
+{{- if $number }}{{ $_ := set $set $variable (int64 $number | toString) }}{{ end }}
+{{- end }}
+{{- toYaml $set }}
 {{- end }}
 
 {{- define "braid.coordinators" -}}

@@ -6,6 +6,13 @@
 WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersion }}. Check its spelling in docs/configuration.md.
 {{- end }}
 {{- end }}
+{{- if eq .Values.mode "cluster" }}
+{{- range $variable, $value := include "braid.operation" . | fromYaml }}
+{{- if and (hasKey $.Values.settings $variable) (ne (get $.Values.settings $variable) $value) }}
+WARNING: settings.{{ $variable }} overrides the {{ $value }} of backup, gc or overload. Set it there instead.
+{{- end }}
+{{- end }}
+{{- end }}
 {{- if gt (include "braid.cacheShare" . | float64) 0.5 }}
 WARNING: worker.cache.memory is above half of worker.resources.limits.memory. Workers may run out of memory.
 {{- end }}

@@ -4,6 +4,9 @@
   "ports" (list (dict "name" "grpc" "containerPort" 8001)) }}
 {{- $_ := set $pod "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001")
   (dict "name" "BRAID_DATA" "value" "/data/lake") (dict "name" "BRAID_PUBLIC_URL" "value" $part.publicUrl)) }}
+{{- range $variable, $value := include "braid.operation" . | fromYaml }}
+{{- $_ := set $pod "env" (append $pod.env (dict "name" $variable "value" $value)) }}
+{{- end }}
 {{- $_ := set $pod "mounts" (list (dict "name" "data" "mountPath" "/data")) }}
 apiVersion: apps/v1
 kind: StatefulSet
