@@ -15,6 +15,7 @@ help:
 	@echo "make test-interop   the TiKV client and its test server against the published client crate"
 	@echo "make test-tikv-go   the TiKV client and its test server against TiKV's client for Go; nothing without Go"
 	@echo "make test-tikv PD=HOST:PORT  the same tests on a real TiKV cluster, with keys of their own, which are removed afterwards"
+	@echo "make test-upgrade BEFORE=FILE  two nodes of an older program are replaced under load, and put back; needs Python"
 	@echo "make test-clients   lakeFS's own clients, S3 clients and Spark against a started server; needs Python, apt, Java 17 and Maven"
 	@echo "make test-clients-access  rights, sign-in and TLS with published clients and an OIDC issuer; needs Python and npm"
 	@echo "make test-clients-lakefs  lakeFS's Python clients alone"
@@ -38,6 +39,9 @@ help:
 	@echo "make bench-gateway  reads of data through the S3 API, beside an HTTP handler that does nothing"
 	@echo "make bench-race     Braid beside lakeFS, by REST, gRPC and S3, over one object store; needs Go; OBJECTS=5000 ROUNDS=1 makes a short run"
 	@echo "make bench-scale    clusters of 1, 2 and 4 nodes and workers on this machine; OBJECTS=5000 ROUNDS=1 makes a short run"
+	@echo "make bench-hot-branch  merges and puts into one branch from NODES='1 2 4' with WORKERS='0 1'; BEFORE=FILE also measures an older program"
+	@echo "make bench-overload a node at three times its capacity, and a quiet user beside that; takes BEFORE"
+	@echo "make bench-cpu      the nodes' CPU time for a call, over the embedded store and over TiKV; takes BEFORE"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"
 	@echo "make bench-txn      benchmarks of transactions on both backends, on a lake of 1,000,000 entries; ENTRIES=100000 makes a short run"
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
@@ -50,6 +54,7 @@ help:
 	@echo "make bench-rights   reads under 100 statements beside those of an administrator, among 10,000 users and 1,000 policies"
 	@echo "make fuzz           fuzzes what reads stored bytes, for SECONDS=60 in all; needs Rust and a C++ compiler"
 	@echo "make soak           random faults in the middle of transfers and of work on a lake, SEEDS=1000 runs of each; FIRST_SEED=n SEEDS=1 does one again"
+	@echo "make soak-cluster   mixed load on two nodes for MINUTES=60, with memory and latency; PD=HOST:PORT uses a real TiKV"
 	@echo "make cluster        a whole cluster on this machine, to try it: coordinators, workers, nodes and a gateway"
 	@echo "make demo           the main job, end to end, on this checkout's own files"
 
@@ -230,6 +235,28 @@ bench-scale: export TIKV_TEST_SERVER = $(RELEASE_PROGRAMS)/examples/tikv-test-se
 bench-scale:
 	cargo build --release -p braid -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server
 	benches/load/scale
+
+.PHONY: bench-hot-branch bench-overload bench-cpu soak-cluster test-upgrade
+
+# These build the programs, unless BRAID names one. The others are then in TIKV_TEST_SERVER and BRAID_BENCH.
+ON_CLUSTER = $(if $(BRAID),,cargo build --release -p braid -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
+    BRAID=$(RELEASE_PROGRAMS)/braid BRAID_BENCH=$(RELEASE_PROGRAMS)/braid-bench TIKV_TEST_SERVER=$(RELEASE_PROGRAMS)/examples/tikv-test-server) benches/cluster/run
+
+bench-hot-branch:
+	$(ON_CLUSTER) benches/cluster/hot_branch.py
+
+bench-overload:
+	$(ON_CLUSTER) benches/cluster/overload.py
+
+bench-cpu:
+	$(ON_CLUSTER) benches/cluster/cpu.py
+
+soak-cluster:
+	$(ON_CLUSTER) benches/cluster/soak.py
+
+test-upgrade:
+	@test -n "$(BEFORE)" || { echo "name the older program: make test-upgrade BEFORE=FILE" >&2; exit 2; }
+	$(ON_CLUSTER) tests/upgrade/rolling.py
 
 bench-tree:
 	cargo bench -p braid-benches --no-default-features -- tree

@@ -212,11 +212,12 @@ class Server(Process):
 
     grpc: str
     http: str
+    probe: str
 
     def ready(self, seconds: float = 5) -> bool:
-        """Returns whether `/readyz` says so in time."""
+        """Returns whether the readiness probe succeeds in time."""
         try:
-            return request(self.http, "GET", "/readyz", seconds=seconds)[0] == 200
+            return request(self.http, "GET", self.probe, seconds=seconds)[0] == 200
         except (OSError, http.client.HTTPException):
             return False
 
@@ -342,9 +343,10 @@ class Cluster:
         command = [*prefix, braid or self.braid, role, *options]
         server = Server(name or f"{role}{len(self.processes)}", command, own, self.folder)
         server.grpc, server.http = grpc, http
+        server.probe = "/healthz" if role in ("worker", "coordinator") else "/readyz"
         self.processes.append(server)
         if wait:
-            server.wait_until("is ready", server.ready)
+            server.wait_until("is ready", lambda: server.ready() and (role == "gateway" or listens(server.grpc)))
         return server
 
     def node(self, *options: str, braid: str | None = None, like: Server | None = None) -> Server:
