@@ -91,6 +91,7 @@ impl CoordinatorNode {
         let observer = Arc::new(coordinator.observer());
         metrics::read_from(&observer);
 
+        let signal = shutdown::watch()?;
         println!("Braid {} coordinator is up.", env!("CARGO_PKG_VERSION"));
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     {}", web.addresses.url());
@@ -99,7 +100,7 @@ impl CoordinatorNode {
         println!("  data     {data}");
         let dispatch = Dispatch::new(http::health(), None, None);
         let web = tokio::spawn(web.serve(dispatch, stop.clone()));
-        let served = coordinator.serve(grpc, shutdown::told()).await;
+        let served = coordinator.serve(grpc, signal).await;
         stop.cancel();
         web.await.context("the HTTP server panicked")??;
         Ok(served?)

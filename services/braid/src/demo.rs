@@ -125,13 +125,16 @@ impl Demo {
 }
 
 async fn unless_interrupted(told: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    let signal = shutdown::watch()?;
     tokio::select! {
+        biased;
         told = told => told,
-        interrupted = shutdown::requested() => interrupted.and_then(|()| anyhow::bail!("interrupted")),
+        () = signal => anyhow::bail!("interrupted"),
     }
 }
 
 async fn keep_up(server: &Server, lake: &Lake) -> anyhow::Result<()> {
+    let signal = shutdown::watch()?;
     print_first_key(server);
     let repository = lake.repository();
     println!(
@@ -141,7 +144,8 @@ async fn keep_up(server: &Server, lake: &Lake) -> anyhow::Result<()> {
     println!("  braid log braid://{repository}/main");
     println!("  braid diff braid://{repository}/v1 main");
     println!("  braid get braid://{repository}/v1/ restored");
-    shutdown::requested().await
+    signal.await;
+    Ok(())
 }
 
 fn config(data: PathBuf) -> ServerConfig {

@@ -76,6 +76,7 @@ impl DevS3Command {
         logging::start("braid-dev-s3", "info,s3s=off");
         let data = self.data.as_ref().map_or("in memory".to_owned(), |data| data.display().to_string());
         let server = DevS3::start(self.options(), Arc::new(SystemClock), Arc::new(SystemRandom)).await?;
+        let signal = shutdown::watch()?;
         println!("Local S3 is up.");
         println!("  data  {data}");
         println!();
@@ -83,7 +84,7 @@ impl DevS3Command {
         println!("  export AWS_ACCESS_KEY_ID={ACCESS_KEY_ID}");
         println!("  export AWS_SECRET_ACCESS_KEY={SECRET_ACCESS_KEY}");
         println!("  export AWS_REGION=us-east-1");
-        shutdown::requested().await?;
+        signal.await;
         println!("\n{}", server.counts());
         server.stop().await;
         Ok(())

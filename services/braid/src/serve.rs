@@ -7,13 +7,14 @@ use crate::shutdown;
 /// Serves until a shutdown signal, which also interrupts startup. Calls `announce` once the server is up.
 pub(crate) async fn run(config: ServerConfig, announce: impl FnOnce(&Server)) -> anyhow::Result<()> {
     config.storage.check()?;
+    let mut signal = std::pin::pin!(shutdown::watch()?);
     let server = tokio::select! {
         started = Box::pin(Server::start(config)) => started?,
-        requested = shutdown::requested() => return requested,
+        () = &mut signal => return Ok(()),
     };
     announce(&server);
     tokio::select! {
-        requested = shutdown::requested() => requested?,
+        () = signal => {}
         () = server.failed() => {}
     }
     Box::pin(server.stop()).await

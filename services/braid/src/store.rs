@@ -92,6 +92,7 @@ impl Store {
         logging::start("braid-store", "info,s3s=off");
         let web = HttpConfig { tls: self.tls.given(&Clients::Anonymous)?, monitoring: None };
         let server = StoreServer::start_with(&self.data, self.http, &web).await?;
+        let signal = shutdown::watch()?;
         println!("Braid's object store is up.");
         println!("  HTTP    {}", server.addresses.url());
         println!("  bucket  {LOCAL_BUCKET}");
@@ -99,7 +100,7 @@ impl Store {
         println!();
         println!("  export AWS_ACCESS_KEY_ID={}", server.key().access_key_id);
         println!("  export AWS_SECRET_ACCESS_KEY={}", server.key().secret);
-        shutdown::requested().await?;
+        signal.await;
         server.stop().await
     }
 }

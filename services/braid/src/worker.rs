@@ -109,6 +109,7 @@ impl WorkerNode {
         let name = registration.as_ref().map(|(_, worker)| worker.address.clone());
 
         let scheme = if tls.is_some() { "https" } else { "http" };
+        let signal = shutdown::watch()?;
         println!("Braid {} worker is up.", env!("CARGO_PKG_VERSION"));
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     {}", web.addresses.url());
@@ -118,7 +119,7 @@ impl WorkerNode {
         let web = tokio::spawn(web.serve(dispatch, stop.clone()));
         let told = async {
             tokio::select! {
-                () = shutdown::told() => {}
+                () = signal => {}
                 () = stop.cancelled() => {}
             }
         };
