@@ -122,3 +122,27 @@ async fn the_others_go_on_when_any_node_dies() {
         }
     }
 }
+
+/// A merge that is refused after its owner fell silent must be refused for certain, and never be made later.
+#[tokio::test(start_paused = true)]
+async fn a_merge_that_was_forwarded_to_a_dead_owner_is_refused_for_certain() {
+    for dying in 0..2 {
+        let (_world, nodes) = prepared(2, true).await;
+        let merging = |client: usize| {
+            let node = &nodes[client % 2];
+            node.dead.run_until_cancelled(async move {
+                for name in (0..ROUNDS).map(|round| name(client, round)) {
+                    ask(node, merge(&name), &format!("merge-{name}")).await;
+                }
+            })
+        };
+        let again = async {
+            tokio::time::sleep(Duration::from_millis(300)).await;
+            nodes[dying].kill();
+            // `ask` fails on an unknown outcome.
+            ask(&nodes[1 - dying], merge(&name(1 - dying, 0)), "again").await
+        };
+        let (_, answer) = tokio::join!(join_all((0..CLIENTS).map(merging)), again);
+        assert_eq!(answer, Answer::Nothing);
+    }
+}

@@ -1,4 +1,6 @@
-//! A busy branch: `T | repository | 0 | branch | 0` → its owner; the same with a process's identity → that process's ticket.
+//! A busy branch: `T | repository | 0 | branch | 0` → its owner; the same with a process's identity and a slot → a ticket.
+//!
+//! A process reuses its slots, so that the owner's scans pass few deleted rows.
 
 use std::collections::BTreeMap;
 
@@ -24,21 +26,18 @@ impl Row for OwnerRecord {
     const WHAT: &str = "owner of a branch";
 }
 
-/// A request to the owner: to make these merges, or without any for a turn.
+/// A request to the owner: to make a merge, or without one for a turn.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Ticket {
     #[prost(fixed64, tag = "1")]
     pub(crate) term: u64,
     #[prost(fixed64, tag = "2")]
     pub(crate) id: u64,
-    #[prost(message, repeated, tag = "3")]
-    pub(crate) merges: Vec<TicketMerge>,
+    #[prost(message, optional, tag = "3")]
+    pub(crate) merge: Option<TicketMerge>,
     /// Set by the owner, which then waits until the ticket is deleted.
     #[prost(bool, tag = "4")]
     pub(crate) has_turn: bool,
-    /// Set with the turn if the outcome of a merge is unknown.
-    #[prost(bool, tag = "5")]
-    pub(crate) is_in_doubt: bool,
 }
 
 impl Row for Ticket {
@@ -74,6 +73,6 @@ pub(crate) fn owner_key(at: &BranchAddress) -> Bytes {
     key::key(Table::Turn, &[at.repository.as_str().as_bytes(), &[0], at.branch.as_str().as_bytes(), &[0]])
 }
 
-pub(crate) fn ticket_key(at: &BranchAddress, holder: Holder) -> Bytes {
-    [&owner_key(at)[..], &holder.0].concat().into()
+pub(crate) fn ticket_key(at: &BranchAddress, holder: Holder, slot: u8) -> Bytes {
+    [&owner_key(at)[..], &holder.0, &[slot]].concat().into()
 }

@@ -9,7 +9,7 @@ use crate::BranchAddress;
 use crate::attempt::Attempt;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
-use crate::operation::heads::publish::PublishOutcome;
+use crate::operation::heads::publish::{Completion, PublishOutcome};
 use crate::operation::heads::tree_files::Uploads;
 use crate::operation::staging::stage::{Ahead, Step};
 use crate::record::path_change::PathState;
@@ -117,7 +117,8 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let merge = lake.merge_request("side", on, braid_tree::Strategy::Refuse);
     let made = merge.plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    plan.publish(&[(by.of("merge", &[]), Answer::Commit(made))], false).await.unwrap()
+    let done = Completion { request: by.of("merge", &[]), answer: Answer::Commit(made), ticket: None };
+    plan.publish(&[done], false).await.unwrap()
 }
 
 /// Like `published_after`, for a commit of the staged changes of `on`.
@@ -133,7 +134,8 @@ pub(super) async fn committed_after(
     let context = StepContext { repository: &repository, by: &by, guard: None };
     let made = lake.commit_request(on, "late").plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    plan.publish(&[(by.of("commit", &[]), Answer::Commit(made))], false).await.unwrap()
+    let done = Completion { request: by.of("commit", &[]), answer: Answer::Commit(made), ticket: None };
+    plan.publish(&[done], false).await.unwrap()
 }
 
 /// A lake whose branch `side` has one commit more than `main` and `other`.

@@ -363,15 +363,20 @@ impl Service {
         size_limited_page(options.message_size, request, read).await
     }
 
-    /// Reads a commit that was just created, and notes its hook files.
+    /// Reads a commit that was just created, and notes its hook files. Those of a merge are its source's, as in lakeFS. This
+    /// process often has that tree in memory even if another one made the merge.
     pub(super) async fn made(
         &self,
         repository: &RepositoryName,
         id: CommitId,
     ) -> Result<wire::CommitInfo, Error> {
-        let commit =
-            self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened)?;
-        self.catalog.note_hook_files_in(repository, commit.metarange).await;
+        let read = async |id| self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened);
+        let commit = read(id).await?;
+        let tree = match commit.parents.get(1) {
+            Some(source) => read(*source).await?.metarange,
+            None => commit.metarange,
+        };
+        self.catalog.note_hook_files_in(repository, tree).await;
         Ok(convert::commit(id, &commit))
     }
 }

@@ -19,6 +19,7 @@ use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, SealedLayer};
 use crate::request::{Request, log_ref};
+use crate::view::Reads;
 
 /// Outcome of a publish that did not fail.
 #[derive(Debug)]
@@ -34,6 +35,27 @@ pub(crate) enum PublishOutcome {
     Outdated(Error),
 }
 
+/// A request that a publish completes.
+pub(crate) struct Completion<'a> {
+    pub(crate) request: Request<'a>,
+    pub(crate) answer: Answer,
+    /// The ticket by which another process forwarded the request. It must be there, and is deleted.
+    pub(crate) ticket: Option<&'a TicketRow>,
+}
+
+/// A ticket as it is stored.
+#[derive(Debug, Clone)]
+pub(crate) struct TicketRow {
+    pub(crate) key: Bytes,
+    pub(crate) row: Bytes,
+}
+
+impl TicketRow {
+    pub(crate) async fn is_in(&self, reads: &dyn Reads) -> Result<bool> {
+        Ok(reads.get(&self.key).await?.as_ref() == Some(&self.row))
+    }
+}
+
 /// Lanes of the repositories in which tags are created; held until the transaction ends.
 type Lanes = BTreeMap<RepositoryId, LaneGuard>;
 
@@ -47,12 +69,14 @@ impl Plan<'_> {
     /// every time.
     pub(crate) async fn publish(
         &self,
-        answers: &[(Request<'_>, Answer)],
+        completions: &[Completion<'_>],
         has_lost: bool,
     ) -> Result<PublishOutcome> {
         self.finish_uploads().await?;
         let lanes = self.tag_lanes().await;
-        let mut keys: Vec<Bytes> = answers.iter().map(|(request, _)| request.key()).collect();
+        let mut keys: Vec<Bytes> = completions.iter().map(|done| done.request.key()).collect();
+        let tickets: Vec<&TicketRow> = completions.iter().filter_map(|done| done.ticket).collect();
+        keys.extend(tickets.iter().map(|ticket| ticket.key.clone()));
         keys.extend(self.updates.values().map(|update| record::repository::key(&update.repository.name)));
         let locks = has_lost || !self.is_compared_only();
         let mut txn = self.begin(&keys, locks).await?;
@@ -81,8 +105,11 @@ impl Plan<'_> {
         }
         // Read last: the locks have advanced the read timestamp, and all earlier commits must be visible.
         let read = txn.get_many(&keys).await?;
-        let (results, repositories) = read.split_at(answers.len());
-        if results.iter().any(Option::is_some) && self.is_answered(answers, &*txn).await? {
+        let (results, rest) = read.split_at(completions.len());
+        let (found_tickets, repositories) = rest.split_at(tickets.len());
+        if tickets.iter().zip(found_tickets).any(|(ticket, found)| found.as_ref() != Some(&ticket.row))
+            || (results.iter().any(Option::is_some) && self.is_answered(completions, &*txn).await?)
+        {
             return Ok(PublishOutcome::Outdated(lost_race("the request")));
         }
         for (update, repository) in self.updates.values().zip(repositories) {
@@ -98,9 +125,10 @@ impl Plan<'_> {
         for (key, row) in rows {
             txn.put(key, row);
         }
-        for (request, answer) in answers {
+        for Completion { request, answer, .. } in completions {
             request.record(self.context, &mut *txn, answer.clone());
         }
+        tickets.iter().for_each(|ticket| txn.delete(ticket.key.clone()));
         let ended = finish(txn, &self.subject()).await?;
         self.updates.values().for_each(|update| self.context.tails.wake(&update.repository.id));
         Ok(match ended {
@@ -126,8 +154,8 @@ impl Plan<'_> {
     }
 
     /// Returns whether any of the requests has a stored result that has not expired.
-    async fn is_answered(&self, answers: &[(Request<'_>, Answer)], txn: &dyn Transaction) -> Result<bool> {
-        for (request, _) in answers {
+    async fn is_answered(&self, completions: &[Completion<'_>], txn: &dyn Transaction) -> Result<bool> {
+        for Completion { request, .. } in completions {
             // A request id reused by another request is detected during replanning.
             match request.replay(self.context, txn).await {
                 Ok(None) => {}

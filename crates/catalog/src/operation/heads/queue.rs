@@ -17,10 +17,12 @@
 
 mod batch;
 mod branch_queue;
+mod forwarding;
 mod owner;
 mod request;
 mod sealing;
 mod ticket;
+mod turn;
 mod under_way;
 
 use std::sync::Arc;
@@ -28,9 +30,10 @@ use std::time::Duration;
 
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
 use moka::sync::Cache;
+use tokio::sync::oneshot;
 
 use branch_queue::{BranchQueue, QueueSlot};
-use request::HeadRequest;
+use request::{HeadRequest, RequestResult};
 pub(crate) use request::Step;
 use under_way::InFlight;
 
@@ -75,10 +78,19 @@ impl BranchQueues {
         update.check()?;
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
-        let _under_way = InFlight::begin();
         let (mut request, answer) = HeadRequest::of_one(repository, update, by);
         request.guard.clone_from(&self.guard);
-        self.of(&at).enter(self, &at, request)?;
+        self.submit(&at, request, answer).await
+    }
+
+    async fn submit(
+        &self,
+        at: &BranchAddress,
+        request: HeadRequest,
+        answer: oneshot::Receiver<RequestResult>,
+    ) -> Result<CommitId> {
+        let _under_way = InFlight::begin();
+        self.of(at).enter(self, at, request)?;
         let made = answer.await.unwrap_or_else(|_| {
             let message =
                 format!("outcome unknown for branch '{}': the branch queue stopped unexpectedly", at.branch);

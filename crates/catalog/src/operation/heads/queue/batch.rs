@@ -17,8 +17,7 @@ use super::BranchQueues;
 use super::branch_queue::BranchQueue;
 use super::request::{HeadRequest, Step};
 use super::sealing::Sealing;
-use super::ticket::Waited;
-use crate::attempt::Attempts;
+use crate::attempt::{Attempts, lost_race};
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::hooks::Hooks;
@@ -28,9 +27,7 @@ use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::heads::tree_files::Uploads;
 use crate::record;
-use crate::record::request::Answer;
 use crate::record::turn::{self, OwnerRecord};
-use crate::request::Request;
 use crate::resolve::resolve;
 
 /// Number of merge sources prefetched concurrently.
@@ -43,10 +40,10 @@ struct Batch<'a> {
     hooks: &'a Hooks,
     /// The branch, if it can have an owner.
     shared: Option<BranchAddress>,
-    /// The end of the wait for that owner. A batch waits once.
-    waited: Option<Waited>,
+    /// Whether it has asked that owner for a turn. A batch asks once.
+    has_asked: bool,
     /// The branch's queue; `None` for a set.
-    queue: Option<&'a BranchQueue>,
+    queue: Option<&'a Arc<BranchQueue>>,
     /// The requests without a result yet, in order.
     requests: Vec<HeadRequest>,
     sealing: Sealing,
@@ -56,7 +53,7 @@ struct Batch<'a> {
 
 impl BranchQueues {
     /// Completes all of these requests, which belong to one branch or one set.
-    pub(super) async fn run_batch(&self, queue: Option<&BranchQueue>, requests: Vec<HeadRequest>) {
+    pub(super) async fn run_batch(&self, queue: Option<&Arc<BranchQueue>>, requests: Vec<HeadRequest>) {
         let Self { context, hooks, .. } = self;
         let is_shared = queue.is_some() && context.settings.has_owners && context.parts.kv.is_remote();
         let shared = requests[0].steps.first().and_then(Step::address).filter(|_| is_shared);
@@ -65,7 +62,7 @@ impl BranchQueues {
             context,
             hooks,
             shared,
-            waited: None,
+            has_asked: false,
             queue,
             requests,
             sealing: Sealing::default(),
@@ -78,7 +75,7 @@ impl BranchQueues {
                 batch.requests.drain(..).for_each(|request| request.answer(Err(error.clone())));
             }
         }
-        if let (Some(at), Some(Waited { is_served: false, .. })) = (&batch.shared, batch.waited)
+        if let (Some(at), true) = (&batch.shared, batch.has_asked)
             && let Err(error) = self.end_turn(at).await
         {
             tracing::debug!(branch = %at.branch, %error, "leaving a turn to expire");
@@ -117,20 +114,24 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// Waits for the branch's owner, if that is another process. Returns whether it did.
+    /// Forwards merges to the branch's owner, if that is another process, and waits for a turn for the rest. Returns whether
+    /// there is such an owner.
     async fn wait_for_owner(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<bool> {
-        let (Some(at), Some(queue), None, false) =
-            (&self.shared, self.queue, self.waited, self.requests.is_empty())
-        else {
+        let (Some(at), Some(queue), false) = (&self.shared, self.queue, self.has_asked) else {
             return Ok(false);
         };
         let owner = load_row::<OwnerRecord>(snapshot, &turn::owner_key(at)).await?;
         let Some(owner) = owner.filter(|owner| owner.term != queue.term.load(Ordering::Relaxed)) else {
             return Ok(false);
         };
-        // An error can leave the ticket behind.
-        self.waited = Some(Waited { is_served: false, is_in_doubt: true });
-        self.waited = Some(Box::pin(self.queues.ask_owner(at, owner, &self.requests)).await?);
+        // Only this batch can settle a publish whose outcome is unknown.
+        if !self.in_doubt {
+            self.requests = self.queues.forward((queue, at), &owner, std::mem::take(&mut self.requests));
+        }
+        if !self.requests.is_empty() {
+            self.has_asked = true;
+            Box::pin(self.queues.wait_for_turn(at, owner, &self.requests)).await?;
+        }
         Ok(true)
     }
 
@@ -138,6 +139,7 @@ impl Batch<'_> {
     async fn read(&self) -> Result<Arc<dyn Snapshot>> {
         let mut keys: BTreeSet<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         keys.extend(self.shared.as_ref().map(turn::owner_key));
+        keys.extend(self.requests.iter().filter_map(|request| Some(request.ticket.as_ref()?.key.clone())));
         for step in self.steps() {
             keys.insert(record::repository::key(&step.repository));
             if let Some(repository) = self.context.known_repository(&step.repository) {
@@ -154,28 +156,28 @@ impl Batch<'_> {
         self.requests.iter().flat_map(|request| &request.steps)
     }
 
-    /// Completes the requests that were already applied, and those whose id belongs to another request.
+    /// Completes the requests that were already applied, those whose id belongs to another request, and those whose ticket
+    /// was taken back.
     async fn answer_done(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
         let keys: Vec<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         let stored = snapshot.get_many(&keys).await?;
-        for (request, stored) in std::mem::take(&mut self.requests).into_iter().zip(stored) {
-            let made = match request.request().replayed(self.context, stored.as_ref()) {
-                Ok(Some(Answer::Commit(made))) => vec![made],
-                Ok(Some(Answer::Commits(made))) => made,
-                Ok(_) => {
-                    self.requests.push(request);
-                    continue;
-                }
-                Err(error) => {
-                    request.answer(Err(error));
-                    continue;
-                }
+        let mut results = Vec::with_capacity(stored.len());
+        for (request, stored) in self.requests.iter().zip(stored) {
+            results.push(match (request.stored_result(self.context, stored.as_ref()), &request.ticket) {
+                (None, Some(ticket)) if !ticket.is_in(snapshot).await? => Some(Err(lost_race("the ticket"))),
+                (result, _) => result,
+            });
+        }
+        for (request, result) in std::mem::take(&mut self.requests).into_iter().zip(results) {
+            let Some(result) = result else {
+                self.requests.push(request);
+                continue;
             };
             // Applied by this batch, or by another process that received the same request.
-            if self.in_doubt {
-                request.tell_hooks(self.hooks, &made).await;
+            if let (Ok(made), true) = (&result, self.in_doubt) {
+                request.tell_hooks(self.hooks, made).await;
             }
-            request.answer(Ok(made));
+            request.answer(result);
         }
         Ok(())
     }
@@ -198,7 +200,7 @@ impl Batch<'_> {
     /// Plans the requests in order and returns the commits of each. Failed and cancelled requests leave the
     /// batch.
     async fn plan(&mut self, plan: &mut Plan<'_>) -> Vec<Vec<CommitId>> {
-        plan.set_known_ancestors(self.queue.and_then(BranchQueue::take_remembered));
+        plan.set_known_ancestors(self.queue.and_then(|queue| queue.take_remembered()));
         self.warm(plan).await;
         let mut all = Vec::with_capacity(self.requests.len());
         for mut request in std::mem::take(&mut self.requests) {
@@ -223,13 +225,11 @@ impl Batch<'_> {
         made: &[Vec<CommitId>],
         attempts: &mut Attempts,
     ) -> Result<bool> {
-        let answered = |(request, made): (&'_ HeadRequest, &Vec<CommitId>)| request.stored_answer(made);
-        let answers: Vec<Answer> = self.requests.iter().zip(made).map(answered).collect();
-        let requests = self.requests.iter().map(HeadRequest::request);
-        let answers: Vec<(Request<'_>, Answer)> = requests.zip(answers).collect();
+        let completions: Vec<_> =
+            self.requests.iter().zip(made).map(|(request, made)| request.completion(made)).collect();
         let mut has_lost = false;
         loop {
-            let lost = match plan.publish(&answers, has_lost).await {
+            let lost = match plan.publish(&completions, has_lost).await {
                 Ok(PublishOutcome::Published) => return Ok(true),
                 Ok(PublishOutcome::Dirty(at)) => return Err(self.requests[0].dirty(&at)),
                 Ok(PublishOutcome::Outdated(lost)) => {
@@ -279,10 +279,6 @@ impl Batch<'_> {
     }
 
     fn doubted(&self, error: Error) -> Error {
-        if self.in_doubt || self.waited.is_some_and(|waited| waited.is_in_doubt) {
-            error.that_may_have_happened()
-        } else {
-            error
-        }
+        if self.in_doubt { error.that_may_have_happened() } else { error }
     }
 }

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 use super::BranchQueues;
+use super::forwarding::Outbox;
 use super::request::HeadRequest;
 use crate::branch_address::BranchAddress;
 use crate::graph::KnownAncestors;
@@ -28,7 +29,7 @@ const BATCH_BYTES: usize = 1 << 20;
 /// send their next request, and one batch is cheaper than two.
 const LINGER: Duration = Duration::from_millis(2);
 /// The same for an owner, whose callers come through other processes. It waits at most half as long as the batch took.
-const OWNER_LINGER: Duration = Duration::from_millis(30);
+const OWNER_LINGER: Duration = Duration::from_millis(50);
 
 /// Maximum number of cached ancestors of a head; a larger set is discarded.
 const REMEMBERED: usize = 200_000;
@@ -43,6 +44,7 @@ pub(crate) struct BranchQueue {
     reached: Mutex<Option<KnownAncestors>>,
     /// The term in which this process [owns](super::owner) the branch; otherwise 0.
     pub(super) term: AtomicU64,
+    pub(super) outbox: Outbox,
 }
 
 #[derive(Debug, Default)]
@@ -79,7 +81,15 @@ impl BranchQueue {
         at: &BranchAddress,
         request: HeadRequest,
     ) -> Result<()> {
-        self.push(queues, at, Entry::Request(Box::new(request)))
+        match self.outbox.offer(at, request) {
+            Some(request) => self.push(queues, at, Entry::Request(Box::new(request))),
+            None => Ok(()),
+        }
+    }
+
+    /// Queues a request that was meant for the branch's owner. It was admitted before, so no limit applies.
+    pub(super) fn take_back(self: &Arc<Self>, queues: &BranchQueues, request: HeadRequest) {
+        self.append(queues, &mut self.waiting.lock(), Entry::Request(Box::new(request)));
     }
 
     /// Waits for a slot.
@@ -106,12 +116,16 @@ impl BranchQueue {
         if waiting.queue.len() >= WAITING {
             return Err(too_many(at));
         }
+        self.append(queues, &mut waiting, entry);
+        Ok(())
+    }
+
+    fn append(self: &Arc<Self>, queues: &BranchQueues, waiting: &mut Waiting, entry: Entry) {
         waiting.queue.push_back(entry);
         self.came.notify_one();
         if !std::mem::replace(&mut waiting.running, true) {
             tokio::spawn(run(queues.clone(), Arc::clone(self)));
         }
-        Ok(())
     }
 
     /// Caches the known ancestors of the branch's head.

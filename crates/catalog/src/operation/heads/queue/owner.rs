@@ -1,8 +1,8 @@
 //! The owner of a busy branch, which keeps several processes from wasting each other's work.
 //!
-//! A process whose plan became obsolete owns the branch while others use it. Those others then write a
-//! [ticket](super::ticket) for each batch. The owner puts its merges into its own queue, so that the merges of all processes share
-//! batches. For anything else, and for merges that failed, it gives the other process a turn: a slot in its queue.
+//! A process whose plan became obsolete owns the branch while others use it. Those others [forward](super::forwarding)
+//! their merges in tickets. The owner puts them into its own queue, so that the merges of all processes share batches. For
+//! anything else, and for merges that failed, it gives the other process a [turn](super::turn): a slot in its queue.
 //!
 //! Correctness does not rest on this. A request's stored result makes it happen once, whoever runs it.
 
@@ -14,24 +14,63 @@ use std::time::Duration;
 use braid_kv::KeyRange;
 use braid_types::Result;
 use bytes::Bytes;
-use futures::future::join_all;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
 use super::BranchQueues;
 use super::branch_queue::BranchQueue;
-use super::ticket::{POLL, SILENCE, read_merge};
-use crate::attempt::finish;
+use super::request::HeadRequest;
+use super::ticket::read_merge;
+use crate::attempt::{finish, repeatable, retry};
 use crate::branch_address::BranchAddress;
 use crate::load::load_row;
+use crate::operation::heads::publish::TicketRow;
 use crate::record::Row;
-use crate::record::turn::{self, OwnerRecord, Ticket};
+use crate::record::turn::{self, OwnerRecord, Ticket, TicketMerge};
 use crate::view::scan_all;
 
+/// Shortest time between two reads of a branch's owner and tickets.
+pub(super) const POLL: Duration = Duration::from_millis(2);
+/// Time without a heartbeat after which an owner is replaced.
+const SILENCE: Duration = Duration::from_secs(2);
 /// Time without tickets after which the owner gives the branch up.
 const IDLE: Duration = Duration::from_secs(1);
 /// Longest time that the owner waits for a process that has the turn.
 const TURN: Duration = Duration::from_secs(5);
+
+/// The heartbeats of an owner, as another process sees them.
+pub(super) struct OwnerWatch {
+    last: OwnerRecord,
+    heard: Instant,
+}
+
+impl OwnerWatch {
+    pub(super) fn new(owner: OwnerRecord) -> Self {
+        Self { last: owner, heard: Instant::now() }
+    }
+
+    pub(super) fn term(&self) -> u64 {
+        self.last.term
+    }
+
+    /// Returns whether the owner's row shows it at work. Replaces an owner that is silent.
+    pub(super) async fn is_alive(
+        &mut self,
+        queues: &BranchQueues,
+        at: &BranchAddress,
+        row: Option<&Bytes>,
+    ) -> Result<bool> {
+        let found = row.map(|row| OwnerRecord::from_row(row)).transpose()?;
+        let Some(found) = found.filter(|found| found.term == self.last.term) else { return Ok(false) };
+        if found != self.last {
+            *self = Self::new(found);
+        } else if self.heard.elapsed() > SILENCE {
+            queues.claim(at, Some(&found)).await?;
+            return Ok(false);
+        }
+        Ok(true)
+    }
+}
 
 impl BranchQueues {
     /// Becomes the owner of a branch, unless it has another one than `silent`.
@@ -76,7 +115,11 @@ impl BranchQueues {
             for (key, row) in &rows[1..] {
                 let ticket = Ticket::from_row(row)?;
                 if ticket.term == term && seen.insert(key.clone(), ticket.id) != Some(ticket.id) {
-                    serving.spawn(self.clone().serve(at.clone(), key.clone(), ticket));
+                    let (queues, at, key) = (self.clone(), at.clone(), key.clone());
+                    match ticket.merge {
+                        Some(merge) => serving.spawn(queues.merge(at, TicketRow { key, row: row.clone() }, merge)),
+                        None => serving.spawn(queues.give_turn(at, key, ticket)),
+                    };
                 }
             }
             while serving.try_join_next().is_some() {}
@@ -94,19 +137,30 @@ impl BranchQueues {
         }
     }
 
-    /// Makes the merges of a ticket, and gives its process a turn for what is left. After an error that process goes on by itself.
-    async fn serve(self, at: BranchAddress, key: Bytes, ticket: Ticket) -> Result<()> {
-        let run = async |stored| {
-            let (merge, by) = read_merge(stored, &at.branch)?;
-            self.update(&at.repository, merge, &by).await
+    /// Makes the merge of a ticket. If that fails, deletes the ticket: its process then tries by itself, and finds the cause.
+    async fn merge(self, at: BranchAddress, ticket: TicketRow, stored: TicketMerge) -> Result<()> {
+        let made = async {
+            let (merge, by) = read_merge(&stored, &at.branch)?;
+            let (mut request, answer) = HeadRequest::of_one(&at.repository, merge, &by);
+            request.ticket = Some(ticket.clone());
+            self.submit(&at, request, answer).await
         };
-        let results = join_all(ticket.merges.iter().map(run)).await;
-        if !results.is_empty() && results.iter().all(Result::is_ok) {
+        if made.await.is_ok() {
             return Ok(());
         }
-        let is_in_doubt =
-            results.iter().any(|result| result.as_ref().is_err_and(braid_types::Error::may_have_happened));
-        let granted = Ticket { merges: Vec::new(), has_turn: true, is_in_doubt, ..ticket }.to_row();
+        retry(&self.context, || async {
+            let mut txn = self.context.begin().await?;
+            if txn.get(&ticket.key).await?.as_ref() == Some(&ticket.row) {
+                txn.delete(ticket.key.clone());
+            }
+            repeatable(finish(txn, at.branch.as_str()).await)
+        })
+        .await
+    }
+
+    /// Holds a slot in the queue until the process of a ticket deletes it.
+    async fn give_turn(self, at: BranchAddress, key: Bytes, ticket: Ticket) -> Result<()> {
+        let granted = Ticket { has_turn: true, ..ticket.clone() }.to_row();
         let (_slot, begun) = (self.reserve([&at]).await?, Instant::now());
         while begun.elapsed() < TURN {
             let mut txn = self.context.begin().await?;

@@ -10,16 +10,18 @@ use tracing::Span;
 use crate::branch_address::BranchAddress;
 use crate::branch_state::dirty;
 use crate::commit_text::CommitText;
+use crate::context::Context;
 use crate::hooks::{HookEvent, Hooks};
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
+use crate::operation::heads::publish::{Completion, TicketRow};
 use crate::record::request::Answer;
 use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::restriction::ChangeGuard;
 
 /// The result of a request: the commit that each step created or named.
-type RequestResult = Result<Vec<CommitId>>;
+pub(super) type RequestResult = Result<Vec<CommitId>>;
 
 /// A request and the channel for its result.
 #[derive(Debug)]
@@ -33,6 +35,10 @@ pub(super) struct HeadRequest {
     fingerprint: [u8; 32],
     answer: oneshot::Sender<RequestResult>,
     hooks_asked: bool,
+    /// The ticket by which another process forwarded it.
+    pub(super) ticket: Option<TicketRow>,
+    /// Whether it came back from the branch's owner.
+    pub(super) is_returned: bool,
     /// The caller's tracing span.
     pub(super) span: Span,
 }
@@ -74,7 +80,8 @@ impl HeadRequest {
         let (answer, answered) = oneshot::channel();
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
-        (Self { steps, is_set, by, guard: None, fingerprint, answer, hooks_asked: false, span }, answered)
+        let (guard, ticket, hooks_asked, is_returned) = (None, None, false, false);
+        (Self { steps, is_set, by, guard, fingerprint, answer, hooks_asked, ticket, is_returned, span }, answered)
     }
 
     pub(super) fn request(&self) -> Request<'_> {
@@ -85,9 +92,20 @@ impl HeadRequest {
         self.request().key()
     }
 
-    /// Returns the result to store for these commits.
-    pub(super) fn stored_answer(&self, made: &[CommitId]) -> Answer {
-        if self.is_set { Answer::Commits(made.to_vec()) } else { Answer::Commit(made[0]) }
+    /// Returns what to store when these commits are published.
+    pub(super) fn completion(&self, made: &[CommitId]) -> Completion<'_> {
+        let answer = if self.is_set { Answer::Commits(made.to_vec()) } else { Answer::Commit(made[0]) };
+        Completion { request: self.request(), answer, ticket: self.ticket.as_ref() }
+    }
+
+    /// Returns the result in the row under its key, if it was already applied or its id belongs to another request.
+    pub(super) fn stored_result(&self, context: &Context, row: Option<&Bytes>) -> Option<RequestResult> {
+        match self.request().replayed(context, row) {
+            Ok(Some(Answer::Commit(made))) => Some(Ok(vec![made])),
+            Ok(Some(Answer::Commits(made))) => Some(Ok(made)),
+            Ok(_) => None,
+            Err(error) => Some(Err(error)),
+        }
     }
 
     /// Returns whether it commits a branch's own layers.
