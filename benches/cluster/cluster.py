@@ -140,6 +140,11 @@ class Key:
     id: str
     secret: str
 
+    @staticmethod
+    def printed_in(text: str) -> "Key":
+        found = dict(re.findall(r"export (\w+)=(\S+)", text))
+        return Key(found["BRAID_ACCESS_KEY_ID"], found["BRAID_SECRET_ACCESS_KEY"])
+
     def variables(self) -> dict[str, str]:
         return {"BRAID_ACCESS_KEY_ID": self.id, "BRAID_SECRET_ACCESS_KEY": self.secret}
 
@@ -350,7 +355,7 @@ class Cluster:
         return server
 
     def node(self, *options: str, braid: str | None = None, like: Server | None = None) -> Server:
-        """Starts a metadata node, or with `like` one in the place of a stopped one. `server` has more choices."""
+        """Starts a metadata node, or `braid up` without TiKV. `like` is a stopped node whose place it takes."""
         tuning = shlex.split(self._tuning("NODE_OPTIONS", braid or self.braid))
         role = "metadata" if "BRAID_KV" in self.variables else "up"
         name, grpc, http = (like.name, like.grpc, like.http) if like else (None, None, None)
@@ -377,10 +382,8 @@ class Cluster:
         return group
 
     def create_key(self, user: str = "admin") -> Key:
-        """Creates a key, and its user with full access. Without TiKV, do it before the node starts."""
-        text = self.execute([self.braid, "key", "create", "--user", user])
-        found = dict(re.findall(r"export (\w+)=(\S+)", text))
-        return Key(found["BRAID_ACCESS_KEY_ID"], found["BRAID_SECRET_ACCESS_KEY"])
+        """Creates a key in TiKV, and its user with full access."""
+        return Key.printed_in(self.execute([self.braid, "key", "create", "--user", user]))
 
     def command(self, node: Server, key: Key, *arguments: str, braid: str | None = None) -> str:
         """Runs the command line against a node, and returns its output."""

@@ -38,9 +38,12 @@ def start(cluster: Cluster, label: str, tikv_nodes: int | None) -> Installation:
     if tikv_nodes:
         cluster.tikv()
     cluster.s3()
-    key = cluster.create_key()
     nodes = [cluster.node() for _ in range(tikv_nodes or 1)]
-    return Installation(label, f"tikv_{tikv_nodes}" if tikv_nodes else "embedded", cluster, key, nodes)
+    if tikv_nodes:
+        return Installation(label, f"tikv_{tikv_nodes}", cluster, cluster.create_key(), nodes)
+    log = nodes[0].log
+    nodes[0].wait_until("has printed its first key", lambda: "BRAID_SECRET_ACCESS_KEY" in log.read_text())
+    return Installation(label, "embedded", cluster, Key.printed_in(log.read_text()), nodes)
 
 
 def load(installations: list[Installation]) -> Any:

@@ -11,6 +11,7 @@ Variables, besides those of benches/cluster/cluster.py:
 """
 
 import os
+import time
 from contextlib import ExitStack
 
 from client import Client
@@ -36,12 +37,14 @@ def observe(mix: str, load: Load, writers: list[Writer]) -> None:
     figure(f"upgrade.{mix}.longest_wait", max(map(max, waits.values())) * 1000, "ms")
 
 
-def replace(cluster: Cluster, node: Server, braid: str) -> Server:
+def replace(mix: str, cluster: Cluster, node: Server, braid: str) -> Server:
     node.check()
     if os.environ.get("KILL") == "1":
         node.kill()
     else:
+        begun = time.monotonic()
         node.stop()
+        figure(f"upgrade.{mix}.stop", time.monotonic() - begun, "s")
         if node.child.returncode != 0:
             raise Failure(f"{node.name} stopped with {node.child.returncode}:\n{node.last_lines()}")
     return cluster.node(braid=braid, like=node)
@@ -70,7 +73,7 @@ def upgrade_and_go_back(old: str, new: str) -> None:
             observe("old_old", load, writers)
             steps = [("new_old", 0, new), ("new_new", 1, new), ("old_new", 0, old), ("old_old_again", 1, old)]
             for mix, place, braid in steps:
-                nodes[place] = replace(cluster, nodes[place], braid)
+                nodes[place] = replace(mix, cluster, nodes[place], braid)
                 observe(mix, load, writers)
         figure("upgrade.retries", sum(writer.client.retries + writer.other.retries for writer in writers), "calls")
         for braid in (old, new):
