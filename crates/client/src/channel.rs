@@ -9,12 +9,12 @@ use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
-use tonic::transport::{Certificate, Channel, ClientTlsConfig, Endpoint};
+use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 use tower::ServiceExt;
 
 use crate::config::{ClientConfig, TlsOptions};
 use crate::credentials::Credentials;
-use crate::liveness::{MonitoredSocket, PING_INTERVAL};
+use crate::liveness::{MonitoredSocket, OpenSockets, PING_INTERVAL};
 use crate::nodes::Node;
 
 /// Time that the answer to a ping may wait behind data. A [`MonitoredSocket`] notices a dead server much sooner.
@@ -36,9 +36,7 @@ pub(crate) fn nodes(config: &ClientConfig) -> Result<Vec<Node>, Error> {
     if config.endpoints.is_empty() {
         return Err(Error::new(Code::InvalidArgument, "endpoints", "no endpoint is given"));
     }
-    let node =
-        |endpoint: &String| Ok(Node { endpoint: endpoint.clone(), channel: channel(endpoint, config)? });
-    config.endpoints.iter().map(node).collect()
+    config.endpoints.iter().map(|endpoint| node(endpoint, config)).collect()
 }
 
 /// Refuses an endpoint to which credentials would go over the network unencrypted.
@@ -53,7 +51,7 @@ pub(crate) fn check_private(endpoint: &str) -> Result<(), Error> {
     ))
 }
 
-fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
+fn node(endpoint: &str, config: &ClientConfig) -> Result<Node, Error> {
     let uri = parse(endpoint)?;
     let encrypted = uri.scheme() == Some(&http::uri::Scheme::HTTPS);
     if config.credentials.is_some() {
@@ -78,8 +76,13 @@ fn channel(endpoint: &str, config: &ClientConfig) -> Result<Channel, Error> {
             .tls_config(identity.into_iter().fold(tls(&config.tls), ClientTlsConfig::identity))
             .map_err(|error| invalid(endpoint, &format!("invalid TLS options: {error}")))?;
     }
-    let monitor = |socket: TokioIo<TcpStream>| TokioIo::new(MonitoredSocket::new(socket.into_inner()));
-    Ok(connection.connect_with_connector_lazy(connector(config).map_response(monitor)))
+    let sockets = OpenSockets::default();
+    let open = sockets.clone();
+    let monitor =
+        move |socket: TokioIo<TcpStream>| TokioIo::new(MonitoredSocket::new(socket.into_inner(), open));
+    let channel = connection.connect_with_connector_lazy(connector(config).map_response(monitor));
+    let probe_timeout = config.timeouts.connect.saturating_add(config.timeouts.call);
+    Ok(Node { endpoint: endpoint.to_owned(), channel, sockets, probe_timeout })
 }
 
 fn connector(config: &ClientConfig) -> HttpConnector {

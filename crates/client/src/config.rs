@@ -15,7 +15,7 @@ pub const DEFAULT_ENDPOINT: &str = "http://127.0.0.1:8001";
 #[derive(Debug, Clone, PartialEq)]
 pub struct ClientConfig {
     /// The nodes of the service, one or more: `http://host:port`, or `https://host:port` for TLS. Calls are
-    /// spread over all of them and avoid unreachable ones.
+    /// spread over those that answer. Of several nodes, each is probed before its first call, and again after a failure.
     pub endpoints: Vec<String>,
     /// The credentials to call with; `None` is anonymous. Over plain HTTP they are sent only to this machine.
     pub credentials: Option<Credentials>,
@@ -86,7 +86,7 @@ fn invalid(variable: &str, reason: &str) -> Error {
 /// Timeouts of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timeouts {
-    /// Timeout for connecting.
+    /// Timeout for connecting. A call does not wait for it while another node answers.
     pub connect: Duration,
     /// Timeout for one attempt of a call.
     pub call: Duration,

@@ -10,13 +10,16 @@ use tonic::transport;
 
 /// Returns the error for a call that failed to connect to `endpoint`, or `None` if it did connect.
 pub(crate) fn connect_error(endpoint: &str, error: &transport::Error) -> Option<Error> {
-    let causes: Vec<&(dyn StdError + 'static)> = causes(error).collect();
-    causes.iter().find(|cause| cause.is::<ConnectError>())?;
-    let reason = match causes.iter().find_map(|cause| tls_error(*cause)) {
+    causes(error).any(<dyn StdError>::is::<ConnectError>).then(|| unreachable(endpoint, error))
+}
+
+/// Returns the error for a call that was not sent, because `endpoint` could not be reached.
+pub(crate) fn unreachable(endpoint: &str, error: &(dyn StdError + 'static)) -> Error {
+    let reason = match causes(error).find_map(tls_error) {
         Some(error) => tls_reason(error),
-        None => causes.last().map(ToString::to_string).unwrap_or_default(),
+        None => causes(error).last().map(ToString::to_string).unwrap_or_default(),
     };
-    Some(Error::new(Code::Unavailable, "server", format!("cannot connect to {endpoint}: {reason}")))
+    Error::new(Code::Unavailable, "server", format!("cannot connect to {endpoint}: {reason}"))
 }
 
 fn causes<'a>(error: &'a (dyn StdError + 'static)) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {

@@ -5,6 +5,8 @@
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -18,19 +20,31 @@ pub(crate) const PING_INTERVAL: Duration = Duration::from_millis(500);
 /// does not blame the server.
 const SILENT_CHECKS: u32 = 9;
 
+/// Counts the open sockets to one server. Clones share the count.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct OpenSockets(Arc<AtomicUsize>);
+
+impl OpenSockets {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.load(Ordering::Relaxed) == 0
+    }
+}
+
 /// A socket that fails when its server stays silent.
 pub(crate) struct MonitoredSocket<S> {
     socket: S,
     checks: Interval,
     silent_checks: u32,
     is_write_blocked: bool,
+    open: OpenSockets,
 }
 
 impl<S> MonitoredSocket<S> {
-    pub(crate) fn new(socket: S) -> Self {
+    pub(crate) fn new(socket: S, open: OpenSockets) -> Self {
+        open.0.fetch_add(1, Ordering::Relaxed);
         let mut checks = interval_at(Instant::now() + PING_INTERVAL, PING_INTERVAL);
         checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        Self { socket, checks, silent_checks: 0, is_write_blocked: false }
+        Self { socket, checks, silent_checks: 0, is_write_blocked: false, open }
     }
 
     /// Returns an error once the server has been silent for too long.
@@ -43,6 +57,12 @@ impl<S> MonitoredSocket<S> {
         }
         let message = format!("the server has sent nothing for {:?}", PING_INTERVAL * (SILENT_CHECKS - 1));
         Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, message)))
+    }
+}
+
+impl<S> Drop for MonitoredSocket<S> {
+    fn drop(&mut self) {
+        self.open.0.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -109,7 +129,7 @@ mod tests {
     /// Returns a socket with room for one byte, and the server's end.
     fn connection() -> (MonitoredSocket<DuplexStream>, DuplexStream) {
         let (near, far) = duplex(1);
-        (MonitoredSocket::new(near), far)
+        (MonitoredSocket::new(near, OpenSockets::default()), far)
     }
 
     #[tokio::test(start_paused = true)]

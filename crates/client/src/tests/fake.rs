@@ -60,7 +60,7 @@ struct State {
     asked: Vec<Asked>,
 }
 
-/// The server. Calls without a scripted response fail as unimplemented.
+/// The server. Calls without a scripted response fail as unimplemented. Probes are answered, and not recorded.
 #[derive(Clone)]
 pub(crate) struct Fake {
     pub(crate) address: SocketAddr,
@@ -112,6 +112,9 @@ impl Fake {
 }
 
 async fn answer(state: Arc<Mutex<State>>, request: http::Request<Bytes>) -> Answered {
+    if request.uri().path() == "/grpc.health.v1.Health/Check" {
+        return Ok(send(request, vec![Bytes::new()], None).await);
+    }
     let method = request.uri().path().trim_start_matches("/braid.v1.").to_owned();
     let authorization =
         request.headers().get("authorization").map(|value| value.to_str().unwrap().to_owned());
