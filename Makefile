@@ -16,6 +16,7 @@ help:
 	@echo "make test-tikv-go   the TiKV client and its test server against TiKV's client for Go; nothing without Go"
 	@echo "make test-tikv PD=HOST:PORT  the same tests on a real TiKV cluster, with keys of their own, which are removed afterwards"
 	@echo "make test-upgrade BEFORE=FILE  two nodes of an older program are replaced under load, and put back; needs Python"
+	@echo "make test-zones     three zones in network namespaces: bytes between them, then one is cut off and lost; needs root and Python; takes BEFORE"
 	@echo "make test-clients   lakeFS's own clients, S3 clients and Spark against a started server; needs Python, apt, Java 17 and Maven"
 	@echo "make test-clients-access  rights, sign-in and TLS with published clients and an OIDC issuer; needs Python and npm"
 	@echo "make test-clients-lakefs  lakeFS's Python clients alone"
@@ -42,6 +43,7 @@ help:
 	@echo "make bench-hot-branch  merges and puts into one branch from NODES='1 2 4' with WORKERS='0 1'; BEFORE=FILE also measures an older program"
 	@echo "make bench-overload a node at three times its capacity, and a quiet user beside that; takes BEFORE"
 	@echo "make bench-cpu      the nodes' CPU time for a call, over the embedded store and over TiKV; takes BEFORE"
+	@echo "make bench-durability  lag of copies from S3 Express at RATE=300 commits a second, and after a crash; takes BEFORE"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"
 	@echo "make bench-txn      benchmarks of transactions on both backends, on a lake of 1,000,000 entries; ENTRIES=100000 makes a short run"
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
@@ -236,7 +238,7 @@ bench-scale:
 	cargo build --release -p braid -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server
 	benches/load/scale
 
-.PHONY: bench-hot-branch bench-overload bench-cpu soak-cluster test-upgrade
+.PHONY: bench-hot-branch bench-overload bench-cpu bench-durability soak-cluster test-upgrade test-zones
 
 # These build the programs, unless BRAID names one. The others are then in TIKV_TEST_SERVER and BRAID_BENCH.
 ON_CLUSTER = $(if $(BRAID),,cargo build --release -p braid -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
@@ -251,12 +253,20 @@ bench-overload:
 bench-cpu:
 	$(ON_CLUSTER) benches/cluster/cpu.py
 
+bench-durability:
+	$(ON_CLUSTER) benches/cluster/durability.py
+
 soak-cluster:
 	$(ON_CLUSTER) benches/cluster/soak.py
 
 test-upgrade:
 	@test -n "$(BEFORE)" || { echo "name the older program: make test-upgrade BEFORE=FILE" >&2; exit 2; }
 	$(ON_CLUSTER) tests/upgrade/rolling.py
+
+# With BRAID, the others are in TIKV_TEST_SERVER and BRAID_HISTORY.
+test-zones:
+	$(if $(BRAID),,cargo build --release -p braid -p braid-history -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
+	    BRAID=$(RELEASE_PROGRAMS)/braid BRAID_HISTORY=$(RELEASE_PROGRAMS)/braid-history TIKV_TEST_SERVER=$(RELEASE_PROGRAMS)/examples/tikv-test-server) tests/zones/run
 
 bench-tree:
 	cargo bench -p braid-benches --no-default-features -- tree
