@@ -104,6 +104,10 @@ pub(crate) async fn merge(client: &Client, source: &str, destination: &str) -> R
 
 /// Returns all entries at a ref.
 pub(crate) async fn listing(client: &Client, at: &str) -> BTreeMap<String, Entry> {
+    try_listing(client, at).await.unwrap()
+}
+
+pub(crate) async fn try_listing(client: &Client, at: &str) -> Result<BTreeMap<String, Entry>, Error> {
     let request = StreamObjects {
         repository: lake(),
         reference: reference(at),
@@ -111,12 +115,12 @@ pub(crate) async fn listing(client: &Client, at: &str) -> BTreeMap<String, Entry
         delimiter: None,
         after: None,
     };
-    let items: Vec<ListItem> = client.stream_objects(request).try_collect().await.unwrap();
+    let items: Vec<ListItem> = client.stream_objects(request).try_collect().await?;
     let objects = items.into_iter().map(|item| match item {
         ListItem::Object(object) => (object.path.to_string(), object.entry),
         ListItem::CommonPrefix(prefix) => panic!("'{prefix}' was listed without a delimiter"),
     });
-    objects.collect()
+    Ok(objects.collect())
 }
 
 /// Returns all commits from a ref backwards.

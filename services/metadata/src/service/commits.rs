@@ -370,7 +370,9 @@ impl Service {
         repository: &RepositoryName,
         id: CommitId,
     ) -> Result<wire::CommitInfo, Error> {
-        let read = async |id| self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened);
+        let read = async |id| {
+            self.catalog.created_commit(repository, id).await.map_err(Error::that_may_have_happened)
+        };
         let commit = read(id).await?;
         let tree = match commit.parents.get(1) {
             Some(source) => read(*source).await?.metarange,

@@ -33,8 +33,8 @@ use moka::sync::Cache;
 use tokio::sync::oneshot;
 
 use branch_queue::{BranchQueue, QueueSlot};
-use request::{HeadRequest, RequestResult};
 pub(crate) use request::Step;
+use request::{HeadRequest, RequestResult};
 use under_way::InFlight;
 
 use super::head_update::HeadUpdate;

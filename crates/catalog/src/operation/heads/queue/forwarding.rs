@@ -89,8 +89,11 @@ impl BranchQueues {
     ) -> Vec<HeadRequest> {
         if requests.iter().any(|request| stored_merge(request, at).is_some()) {
             queue.outbox.waiting.lock().get_or_insert_with(|| {
-                let (queues, queue, owner) = (self.clone(), Arc::clone(queue), OwnerWatch::new(owner.clone()));
-                tokio::spawn(Forwarder { queues, queue, at: at.clone(), owner, slots: BTreeMap::new() }.run());
+                let (queues, queue, owner) =
+                    (self.clone(), Arc::clone(queue), OwnerWatch::new(owner.clone()));
+                tokio::spawn(
+                    Forwarder { queues, queue, at: at.clone(), owner, slots: BTreeMap::new() }.run(),
+                );
                 VecDeque::new()
             });
         }
@@ -107,7 +110,8 @@ impl Forwarder {
                 active = Instant::now();
             }
             if self.slots.is_empty() {
-                if timeout(IDLE, queue.outbox.came.notified()).await.is_err() && queue.outbox.close_if_empty() {
+                if timeout(IDLE, queue.outbox.came.notified()).await.is_err() && queue.outbox.close_if_empty()
+                {
                     return;
                 }
                 continue;

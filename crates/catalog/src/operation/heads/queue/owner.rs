@@ -117,7 +117,9 @@ impl BranchQueues {
                 if ticket.term == term && seen.insert(key.clone(), ticket.id) != Some(ticket.id) {
                     let (queues, at, key) = (self.clone(), at.clone(), key.clone());
                     match ticket.merge {
-                        Some(merge) => serving.spawn(queues.merge(at, TicketRow { key, row: row.clone() }, merge)),
+                        Some(merge) => {
+                            serving.spawn(queues.merge(at, TicketRow { key, row: row.clone() }, merge))
+                        }
                         None => serving.spawn(queues.give_turn(at, key, ticket)),
                     };
                 }

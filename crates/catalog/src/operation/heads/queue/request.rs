@@ -81,7 +81,10 @@ impl HeadRequest {
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
         let (guard, ticket, hooks_asked, is_returned) = (None, None, false, false);
-        (Self { steps, is_set, by, guard, fingerprint, answer, hooks_asked, ticket, is_returned, span }, answered)
+        (
+            Self { steps, is_set, by, guard, fingerprint, answer, hooks_asked, ticket, is_returned, span },
+            answered,
+        )
     }
 
     pub(super) fn request(&self) -> Request<'_> {

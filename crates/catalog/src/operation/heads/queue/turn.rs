@@ -28,8 +28,11 @@ impl BranchQueues {
         requests: &[HeadRequest],
     ) -> Result<()> {
         let context = &self.context;
-        let ticket =
-            Ticket { term: owner.term, id: u64::from_be_bytes(context.random().bytes()), ..Ticket::default() };
+        let ticket = Ticket {
+            term: owner.term,
+            id: u64::from_be_bytes(context.random().bytes()),
+            ..Ticket::default()
+        };
         let mut txn = context.begin().await?;
         txn.put(self.turn_key(at), ticket.to_row());
         // If it was not written, the first read shows that.
