@@ -117,7 +117,7 @@ test-tikv: export BRAID_TEST_PD = $(PD)
 test-tikv: export BRAID_TEST_RUN := $(shell date +%s)
 test-tikv:
 	@test -n "$(PD)" || { echo "name the cluster: make test-tikv PD=HOST:PORT" >&2; exit 2; }
-	cargo test --workspace --lib -- --include-ignored tikv::tests::conformance:: every_test_passes_on_a_cluster
+	cargo test --workspace --lib -- --include-ignored tikv::tests::conformance:: tikv::tests::transfers:: every_test_passes_on_a_cluster
 	cargo test --workspace --test all -- process::cluster:: process::demo_on_nodes:: process::workers::
 	cargo test --workspace --lib -- --ignored keys_of_this_run_are_removed
 

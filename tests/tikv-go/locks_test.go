@@ -140,6 +140,24 @@ func TestTheirsClearsAwayWhatOursLeft(t *testing.T) {
 	}
 }
 
+// An async commit has happened once all its keys are locked, whichever of them were committed since.
+func TestTheirsFinishesAnAsyncCommitOfOurs(t *testing.T) {
+	for _, atCommit := range []string{"a", "x"} {
+		t.Run(atCommit, func(t *testing.T) {
+			peer := startPeer(t, "h", "p")
+			peer.expect("committed", "put two-phases", before)
+			client := connect(t, peer)
+			peer.expect("dead", "die async-commit", atCommit, after)
+			peer.ask("advance 60")
+			if read := client.scan("up"); read != after {
+				t.Errorf("theirs reads %q", read)
+			}
+			client.put(twoPhases, over)
+			peer.expect(over, "scan up")
+		})
+	}
+}
+
 // A writer that meets the locks of the dead before any reader does takes their place.
 func TestWritersTakeThePlaceOfDeadOnes(t *testing.T) {
 	for _, how := range ways {
@@ -152,7 +170,7 @@ func TestWritersTakeThePlaceOfDeadOnes(t *testing.T) {
 			peer.expect("a=new j=new x=over", "scan up")
 		})
 	}
-	for _, how := range []string{"one-phase", "two-phases", "pessimistic"} {
+	for _, how := range []string{"one-phase", "two-phases", "async-commit", "pessimistic"} {
 		t.Run("ours "+how, func(t *testing.T) {
 			peer := startPeer(t, "h", "p")
 			leave(t, peer, twoPhases, "x", after)

@@ -36,7 +36,7 @@ func TestWhatTheirsWritesOursReads(t *testing.T) {
 }
 
 func TestWhatOursWritesTheirsReads(t *testing.T) {
-	for _, how := range []string{"one-phase", "two-phases", "pessimistic"} {
+	for _, how := range []string{"one-phase", "two-phases", "async-commit", "pessimistic"} {
 		for _, pairs := range writes {
 			t.Run(how+" "+pairs, func(t *testing.T) {
 				peer := startPeer(t, "h", "p")

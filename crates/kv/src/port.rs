@@ -93,7 +93,7 @@ pub trait Kv: Send + Sync + 'static {
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError>;
 
     /// Returns a state that includes everything up to `timestamp`, at which a transaction of this process has
-    /// just read or committed. Needs no round trip if that exact state can be read.
+    /// just read, or a pessimistic one has committed. Needs no round trip if that exact state can be read.
     async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
         let _ = timestamp;
         self.snapshot().await

@@ -11,13 +11,13 @@ use tokio_util::task::TaskTracker;
 use crate::core::Core;
 use crate::garbage;
 use crate::keyspace::Keyspace;
-use crate::locks::Resolver;
+use crate::locks::{Finishing, Resolver};
 use crate::net::{Address, Channels};
 use crate::pd::Pd;
 use crate::range::KeyRange;
 use crate::region::Directory;
 use crate::retry::Backoff;
-use crate::snapshot::Snapshot;
+use crate::snapshot::{Gathering, Snapshot};
 use crate::store::Sender;
 use crate::transaction::{Mode, Transaction};
 use crate::{Error, Settings, Timestamp};
@@ -84,6 +84,8 @@ impl Client {
             pd,
             sender,
             resolver,
+            finishing: Finishing::default(),
+            gathering: Gathering::default(),
             runtime: Handle::current(),
             tasks: TaskTracker::new(),
             closed: AtomicBool::new(false),
@@ -104,17 +106,19 @@ impl Client {
         self.core.timestamp().await
     }
 
-    /// Returns the newest state, which includes everything committed before the call.
+    /// Returns the newest state, which includes everything committed before the call. Callers at the same moment get
+    /// the same one, and their point reads share requests.
     ///
     /// # Errors
     /// [`Error::Deadline`] if PD returned no timestamp in time.
     pub async fn snapshot(&self) -> Result<Snapshot, Error> {
-        Ok(self.snapshot_at(self.timestamp().await?))
+        self.core.check_open()?;
+        Ok(self.snapshot_at(self.core.pd.read_timestamp(&self.core.read_budget("timestamp")).await?))
     }
 
     /// Returns the state at a timestamp that this cluster issued.
     pub fn snapshot_at(&self, timestamp: Timestamp) -> Snapshot {
-        Snapshot::new(Arc::clone(&self.core), timestamp)
+        Snapshot::shared(Arc::clone(&self.core), timestamp)
     }
 
     /// Begins a transaction on the newest state.

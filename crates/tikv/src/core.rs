@@ -7,9 +7,10 @@ use tokio::runtime::Handle;
 use tokio_util::task::TaskTracker;
 
 use crate::keyspace::Keyspace;
-use crate::locks::Resolver;
+use crate::locks::{Finishing, Resolver};
 use crate::pd::{Pd, Scope};
 use crate::retry::{Backoff, RetryBudget};
+use crate::snapshot::Gathering;
 use crate::store::Sender;
 use crate::{Error, Settings, Timestamp};
 
@@ -24,6 +25,8 @@ pub(crate) struct Core {
     pub(crate) pd: Arc<Pd>,
     pub(crate) sender: Arc<Sender>,
     pub(crate) resolver: Resolver,
+    pub(crate) finishing: Finishing,
+    pub(crate) gathering: Gathering,
     /// Runs the tasks that a dropped transaction leaves behind.
     pub(crate) runtime: Handle,
     /// Commits and their clean-up.

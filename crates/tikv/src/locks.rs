@@ -2,9 +2,11 @@
 
 mod async_commit;
 mod encountered_lock;
+mod finishing;
 mod outcomes;
 mod resolver;
 mod state;
 
 pub(crate) use encountered_lock::EncounteredLock;
+pub(crate) use finishing::Finishing;
 pub(crate) use resolver::{Resolver, ResolverRole};

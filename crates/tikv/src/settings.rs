@@ -56,6 +56,9 @@ pub struct Settings {
     /// Order one-phase commits with all others in real time, at the cost of one more timestamp. Otherwise the
     /// order is guaranteed only if one transaction began after the other was acknowledged.
     pub one_phase_in_real_time: bool,
+    /// Acknowledge a small optimistic transaction once all its keys are locked, which saves a replicated write. Such commits
+    /// are ordered in real time.
+    pub async_commit: bool,
     /// Limits on the size of a transaction.
     pub limits: Limits,
 
@@ -100,6 +103,7 @@ impl Default for Settings {
             snapshot_age: Duration::from_secs(10 * 60),
             one_phase: true,
             one_phase_in_real_time: false,
+            async_commit: false,
             limits: Limits::default(),
             concurrency: 16,
             region_lookups: 16,

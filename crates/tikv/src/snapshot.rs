@@ -1,5 +1,6 @@
 //! Reads at one timestamp.
 
+mod gathering;
 mod get;
 mod obstacle;
 mod scan;
@@ -8,6 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+pub(crate) use gathering::Gathering;
 pub(crate) use obstacle::LockWaiter;
 
 use crate::core::Core;
@@ -22,11 +24,17 @@ use crate::{Error, Timestamp};
 pub struct Snapshot {
     core: Arc<Core>,
     timestamp: Timestamp,
+    /// Whether others may read at the same timestamp.
+    is_shared: bool,
 }
 
 impl Snapshot {
     pub(crate) fn new(core: Arc<Core>, timestamp: Timestamp) -> Self {
-        Self { core, timestamp }
+        Self { core, timestamp, is_shared: false }
+    }
+
+    pub(crate) fn shared(core: Arc<Core>, timestamp: Timestamp) -> Self {
+        Self { core, timestamp, is_shared: true }
     }
 
     /// Returns the timestamp of this state.
@@ -50,7 +58,7 @@ impl Snapshot {
     pub async fn batch_get(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, Error> {
         self.core.check_open()?;
         let keys: Vec<Bytes> = keys.iter().map(|key| self.core.keyspace.enter(key)).collect();
-        let values = get::batch_get(&self.core, self.timestamp, keys.clone()).await?;
+        let values = get::batch_get(self, keys.clone()).await?;
         Ok(keys.iter().map(|key| values.get(key).cloned()).collect())
     }
 

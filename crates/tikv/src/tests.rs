@@ -1,5 +1,6 @@
 //! Tests of the client's guarantees against a protocol server with fault injection.
 
+mod async_commits;
 mod bank;
 mod commits;
 mod events;
@@ -18,6 +19,7 @@ mod primaries;
 mod region_errors;
 mod round_trips;
 mod scans;
+mod shared_reads;
 mod snapshots;
 mod steps;
 mod stores;

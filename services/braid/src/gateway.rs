@@ -23,7 +23,7 @@ use crate::{logging, serve};
 #[command(after_help = "Example:\n  braid gateway --kv tikv://pd1:2379,pd2:2379?keyspace=lake \
                         --storage s3://bucket/prefix --master-key-file master.key --http 0.0.0.0:8000")]
 pub struct GatewayNode {
-    /// TiKV cluster: tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
+    /// TiKV cluster: tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
     /// port (2379) and everything after the question mark are optional
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
     kv: TikvUri,

@@ -59,6 +59,7 @@ impl TikvSettings {
             security,
             limits,
             one_phase_in_real_time,
+            async_commit: uri.async_commit(),
             retention: self.retention.map(|retention| retention.max(self.max_snapshot_age * 2)),
             snapshot_age: self.max_snapshot_age,
             ..braid_tikv::Settings::default()

@@ -66,7 +66,7 @@ impl Shared {
     /// Returns a current timestamp and its age.
     pub(super) async fn now(&self) -> Result<(Timestamp, Age), KvError> {
         let age = self.ages.young();
-        let timestamp = self.client.timestamp().await.map_err(|error| self.failed(error))?;
+        let timestamp = self.client.snapshot().await.map_err(|error| self.failed(error))?.timestamp();
         self.ages.note(timestamp, age);
         Ok((timestamp, age))
     }

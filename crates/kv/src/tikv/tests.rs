@@ -1,3 +1,5 @@
+mod transfers;
+
 use super::testing::TestPlace;
 use super::*;
 use crate::{Limits, conformance::Subject};
@@ -101,6 +103,12 @@ async fn a_quiet_fence_is_taken_with_one_request() {
 
 #[tokio::test]
 async fn a_transaction_whose_decisive_key_goes_with_a_destroyed_range_stays_committed_elsewhere() {
+    // An async commit, and two phases.
+    decisive_key_is_destroyed(crate::Mode::Optimistic).await;
+    decisive_key_is_destroyed(crate::Mode::Pessimistic).await;
+}
+
+async fn decisive_key_is_destroyed(mode: crate::Mode) {
     use crate::{Mode, Outcome};
     use braid_tikv::testing::{Call, Effect, Filter, Options};
 
@@ -110,11 +118,17 @@ async fn a_transaction_whose_decisive_key_goes_with_a_destroyed_range_stays_comm
     let store = place.open(settings(), clock()).await;
     // The second phase never reaches the other region: its lock stays, and is decided by the first region's key.
     server.inject(Filter::on(Call::KvCommit).with_key("Bz"), Effect::LoseRequest);
-    let mut txn = store.begin(Mode::Optimistic).await.unwrap();
+    let mut txn = store.begin(mode).await.unwrap();
+    if mode == Mode::Pessimistic {
+        txn.lock_for_update(b"a", Duration::from_secs(1)).await.unwrap();
+    }
     for key in ["a", "z"] {
         txn.put(Bytes::from_static(key.as_bytes()), Bytes::from_static(b"1"));
     }
     assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+    while server.locks().len() > 1 {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
     assert_eq!(server.locks().len(), 1);
     server.advance(Duration::from_secs(600));
     store.destroy(KeyRange::prefix(b"a")).await.unwrap();

@@ -16,7 +16,7 @@ const NAME_BYTES: usize = 64;
 /// tikv://HOST[:PORT][,HOST[:PORT]]…[?NAME=VALUE[&NAME=VALUE]…]
 /// ```
 ///
-/// The hosts are PD servers. The settings are `keyspace`; `prefix`, a name with which all keys begin; and for
+/// The hosts are PD servers. The settings are `keyspace`; `prefix`, a name with which all keys begin; `async-commit`, `on` or `off`; and for
 /// TLS `ca` (a PEM file of certificate authorities), `cert` and `key` (this process's certificate and key,
 /// PEM) and `server-name` (the name in the cluster's certificates, if it differs from the host). Values are
 /// taken literally, up to the next `&`.
@@ -25,6 +25,7 @@ pub struct TikvUri {
     endpoints: Vec<String>,
     keyspace: Option<String>,
     prefix: Option<String>,
+    async_commit: Option<bool>,
     tls: Option<TikvTls>,
 }
 
@@ -71,7 +72,9 @@ pub enum InvalidTikvUri {
         port: String,
     },
     /// There is no such setting.
-    #[error("unknown cluster setting '{name}': expected keyspace, prefix, ca, cert, key or server-name")]
+    #[error(
+        "unknown cluster setting '{name}': expected keyspace, prefix, async-commit, ca, cert, key or server-name"
+    )]
     UnknownSetting {
         /// Its name.
         name: String,
@@ -95,6 +98,14 @@ pub enum InvalidTikvUri {
         name: String,
         /// The expected kind of name.
         what: &'static str,
+    },
+    /// A switch has another value than `on` or `off`.
+    #[error("the setting '{name}' is '{value}': expected on or off")]
+    Switch {
+        /// Its name.
+        name: &'static str,
+        /// Its value.
+        value: String,
     },
     /// A setting requires another.
     #[error("the setting '{name}' requires the setting '{needs}'")]
@@ -122,6 +133,11 @@ impl TikvUri {
         self.prefix.as_deref()
     }
 
+    /// Returns whether small transactions are acknowledged once their keys are locked.
+    pub fn async_commit(&self) -> bool {
+        self.async_commit.unwrap_or(true)
+    }
+
     /// Returns the same URI with another prefix.
     #[cfg(any(test, feature = "testing"))]
     #[must_use]
@@ -146,7 +162,7 @@ impl FromStr for TikvUri {
         let endpoints = hosts.split(',').map(|host| endpoint(text, host)).collect::<Result<_, _>>()?;
         let settings = query.map_or(Ok(Query::default()), Query::parse)?;
         let (keyspace, prefix) = (settings.keyspace.clone(), settings.prefix.clone());
-        Ok(Self { endpoints, keyspace, prefix, tls: settings.tls()? })
+        Ok(Self { endpoints, keyspace, prefix, async_commit: settings.async_commit()?, tls: settings.tls()? })
     }
 }
 
@@ -196,6 +212,7 @@ fn is_host(host: &str) -> bool {
 struct Query {
     keyspace: Option<String>,
     prefix: Option<String>,
+    async_commit: Option<String>,
     ca: Option<String>,
     cert: Option<String>,
     key: Option<String>,
@@ -227,12 +244,22 @@ impl Query {
         Ok(match name {
             "keyspace" => &mut self.keyspace,
             "prefix" => &mut self.prefix,
+            "async-commit" => &mut self.async_commit,
             "ca" => &mut self.ca,
             "cert" => &mut self.cert,
             "key" => &mut self.key,
             "server-name" => &mut self.server_name,
             _ => return Err(InvalidTikvUri::UnknownSetting { name: name.to_owned() }),
         })
+    }
+
+    fn async_commit(&self) -> Result<Option<bool>, InvalidTikvUri> {
+        match self.async_commit.as_deref() {
+            None => Ok(None),
+            Some("on") => Ok(Some(true)),
+            Some("off") => Ok(Some(false)),
+            Some(value) => Err(InvalidTikvUri::Switch { name: "async-commit", value: value.to_owned() }),
+        }
     }
 
     fn tls(self) -> Result<Option<TikvTls>, InvalidTikvUri> {
@@ -296,6 +323,8 @@ mod tests {
         assert_eq!((uri.keyspace(), uri.prefix(), uri.tls()), (Some("lake-1"), Some("a"), Some(&tls)));
         assert_eq!(uri.to_string(), "tikv://pd:2379?keyspace=lake-1&prefix=a");
         assert_eq!(parse("tikv://pd?prefix=a").unwrap().to_string(), "tikv://pd:2379?prefix=a");
+        assert!(parse("tikv://pd?async-commit=on").unwrap().async_commit());
+        assert!(!parse("tikv://pd?async-commit=off").unwrap().async_commit());
         let authorities_alone = parse("tikv://pd?ca=ca.pem").unwrap().tls().cloned();
         let tls = TikvTls { authorities: "ca.pem".into(), identity: None, server_name: None };
         assert_eq!(authorities_alone, Some(tls));
@@ -322,6 +351,7 @@ mod tests {
             ("tikv://pd?keyspace", "the setting 'keyspace' has no value"),
             ("tikv://pd?ca=", "the setting 'ca' has no value"),
             ("tikv://pd?ca=a&ca=b", "the setting 'ca' is given twice"),
+            ("tikv://pd?async-commit=1", "the setting 'async-commit' is '1': expected on or off"),
             ("tikv://pd?keyspace=a.b", "'a.b' is not a valid keyspace name"),
             ("tikv://pd?prefix=a/b", "'a/b' is not a prefix"),
             ("tikv://pd?ca=a&cert=c", "the setting 'cert' requires the setting 'key'"),

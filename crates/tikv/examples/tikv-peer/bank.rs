@@ -99,7 +99,7 @@ impl Teller {
 async fn balance(txn: &mut Transaction, way: Way, key: &str) -> Result<i64, Error> {
     let read = match way {
         Way::Pessimistic => txn.lock_for_update(key.as_bytes(), Duration::from_secs(1)).await?,
-        Way::OnePhase | Way::TwoPhases => txn.get(key.as_bytes()).await?,
+        Way::OnePhase | Way::TwoPhases | Way::AsyncCommit => txn.get(key.as_bytes()).await?,
     };
     Ok(amount(&read.expect("no account is ever closed")))
 }

@@ -14,23 +14,29 @@ use crate::words::{self, Pair};
 pub(crate) enum Way {
     OnePhase,
     TwoPhases,
+    AsyncCommit,
     Pessimistic,
 }
 
 impl Way {
-    pub(crate) const ALL: [Self; 3] = [Self::OnePhase, Self::TwoPhases, Self::Pessimistic];
+    pub(crate) const ALL: [Self; 4] = [Self::OnePhase, Self::TwoPhases, Self::AsyncCommit, Self::Pessimistic];
 
     pub(crate) fn parse(word: &str) -> Result<Self, String> {
         match word {
             "one-phase" => Ok(Self::OnePhase),
             "two-phases" => Ok(Self::TwoPhases),
+            "async-commit" => Ok(Self::AsyncCommit),
             "pessimistic" => Ok(Self::Pessimistic),
             _ => Err(format!("'{word}' is no way to commit")),
         }
     }
 
     pub(crate) fn settings(self, others: &Settings) -> Settings {
-        Settings { one_phase: self == Self::OnePhase, ..others.clone() }
+        Settings {
+            one_phase: self == Self::OnePhase,
+            async_commit: self == Self::AsyncCommit,
+            ..others.clone()
+        }
     }
 
     pub(crate) fn mode(self) -> Mode {

@@ -1,9 +1,8 @@
-//! Recovery of other clients' async commits. They are committed once every key is locked, so recovering an
-//! abandoned one checks every key.
-//!
-//! This client does not use async commit, but shares clusters with clients that do.
+//! Recovery of async commits. They are committed once every key is locked, so recovering one checks every key.
 
-use crate::proto::kvrpcpb::{CheckSecondaryLocksRequest, CheckSecondaryLocksResponse, LockInfo};
+use bytes::Bytes;
+
+use crate::proto::kvrpcpb::{CheckSecondaryLocksRequest, CheckSecondaryLocksResponse};
 use crate::retry::RetryBudget;
 use crate::send_by_region::{Batch, BatchLimits, send_by_region};
 use crate::store::{Extras, Sender};
@@ -18,11 +17,12 @@ pub(super) enum Found {
     Ordinary,
 }
 
-/// Checks every secondary key of the transaction that owns a primary lock. A key that was never locked can no
-/// longer be locked afterwards.
+/// Checks keys of a transaction. Its other keys are locked, to commit no earlier than `min_commit`. A key that was never
+/// locked can no longer be locked afterwards.
 pub(super) async fn recover(
     sender: &Sender,
-    primary: &LockInfo,
+    (start, min_commit): (Timestamp, u64),
+    keys: Vec<Bytes>,
     batch_limits: BatchLimits,
     budget: &mut RetryBudget,
 ) -> Result<Found, Error> {
@@ -32,7 +32,7 @@ pub(super) async fn recover(
         async move {
             let request = CheckSecondaryLocksRequest {
                 keys: batch.items.clone(),
-                start_version: primary.lock_version,
+                start_version: start.into(),
                 ..CheckSecondaryLocksRequest::default()
             };
             let reply = sender.send(&batch.region, request, &part, Extras::default()).await?;
@@ -42,13 +42,14 @@ pub(super) async fn recover(
             Ok((batch.items.len(), reply))
         }
     };
-    let keys = primary.secondaries.clone();
-    let replies = send_by_region(sender.directory(), keys, batch_limits, budget, |_| false, asked).await?;
-    Ok(conclude(primary, &replies))
+    // A key that is committed or missing decides alone.
+    let decides = |(keys, reply): &(usize, CheckSecondaryLocksResponse)| reply.locks.len() < *keys;
+    let replies = send_by_region(sender.directory(), keys, batch_limits, budget, decides, asked).await?;
+    Ok(conclude(min_commit, &replies))
 }
 
-/// Derives the state from the responses for all secondaries, each paired with the number of keys requested.
-fn conclude(primary: &LockInfo, replies: &[(usize, CheckSecondaryLocksResponse)]) -> Found {
+/// Derives the state from the responses, each paired with the number of keys requested.
+fn conclude(min_commit: u64, replies: &[(usize, CheckSecondaryLocksResponse)]) -> Found {
     let committed = replies.iter().map(|(_, reply)| reply.commit_ts).find(|&commit| commit != 0);
     if let Some(commit) = committed {
         return Found::Ended(Some(commit.into()));
@@ -61,12 +62,13 @@ fn conclude(primary: &LockInfo, replies: &[(usize, CheckSecondaryLocksResponse)]
         return Found::Ordinary;
     }
     let commit = locks.by_ref().map(|lock| lock.min_commit_ts).max().unwrap_or(0);
-    Found::Ended(Some(commit.max(primary.min_commit_ts).into()))
+    Found::Ended(Some(commit.max(min_commit).into()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::proto::kvrpcpb::LockInfo;
 
     fn lock(min_commit_ts: u64, use_async_commit: bool) -> LockInfo {
         LockInfo { min_commit_ts, use_async_commit, ..Default::default() }
@@ -79,21 +81,21 @@ mod tests {
     #[test]
     fn all_keys_locked_is_committed_at_the_latest_of_their_timestamps() {
         let replies = [reply(1, vec![lock(9, true)], 0), reply(1, vec![lock(7, true)], 0)];
-        assert_eq!(conclude(&lock(8, true), &replies), Found::Ended(Some(Timestamp::from(9))));
-        assert_eq!(conclude(&lock(8, true), &[]), Found::Ended(Some(Timestamp::from(8))));
+        assert_eq!(conclude(8, &replies), Found::Ended(Some(Timestamp::from(9))));
+        assert_eq!(conclude(8, &[]), Found::Ended(Some(Timestamp::from(8))));
     }
 
     #[test]
     fn one_key_decides_if_it_is_committed_or_missing() {
         let replies = [reply(2, vec![lock(9, true), lock(9, true)], 0), reply(1, Vec::new(), 6)];
-        assert_eq!(conclude(&lock(8, true), &replies), Found::Ended(Some(Timestamp::from(6))));
+        assert_eq!(conclude(8, &replies), Found::Ended(Some(Timestamp::from(6))));
         let replies = [reply(2, vec![lock(9, true)], 0)];
-        assert_eq!(conclude(&lock(8, true), &replies), Found::Ended(None));
+        assert_eq!(conclude(8, &replies), Found::Ended(None));
     }
 
     #[test]
     fn an_ordinary_lock_leaves_it_to_the_primary() {
         let replies = [reply(2, vec![lock(9, true), lock(0, false)], 0)];
-        assert_eq!(conclude(&lock(8, true), &replies), Found::Ordinary);
+        assert_eq!(conclude(8, &replies), Found::Ordinary);
     }
 }

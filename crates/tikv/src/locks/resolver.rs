@@ -115,10 +115,12 @@ impl Resolver {
                 });
             }
             State::Abandoned(primary) => {
-                let found =
-                    async_commit::recover(&self.sender, &primary, self.batch_limits(), &mut budget).await?;
-                match found {
-                    async_commit::Found::Ended(commit) => commit,
+                let (of, keys) = ((lock.start, primary.min_commit_ts), primary.secondaries);
+                match async_commit::recover(&self.sender, of, keys, self.batch_limits(), &mut budget).await? {
+                    async_commit::Found::Ended(commit) => {
+                        self.outcomes.learn(lock.start, commit);
+                        commit
+                    }
                     async_commit::Found::Ordinary => {
                         self.end_ordinary(lock, seeker, now, &mut budget).await?
                     }
@@ -211,11 +213,29 @@ impl Resolver {
         match self.look(&lock, ResolverRole::Sweeper, Timestamp::MAX, budget).await? {
             State::Committed(commit) => Ok(Some(commit)),
             State::RolledBack => Ok(None),
+            // The store of another key fell back to two phases.
+            State::Abandoned(_) => {
+                self.end_ordinary(&lock, ResolverRole::Sweeper, Timestamp::MAX, budget).await
+            }
             state => Err(Error::Malformed {
                 call: state::CALL,
                 what: format!("{state:?} for a finished transaction"),
             }),
         }
+    }
+
+    /// Like `settle`, for this client's async commit of `keys`.
+    pub(crate) async fn settle_async(
+        &self,
+        keys: Vec<Bytes>,
+        start: Timestamp,
+        budget: &mut RetryBudget,
+    ) -> Result<Option<Timestamp>, Error> {
+        Ok(match async_commit::recover(&self.sender, (start, 0), keys, self.batch_limits(), budget).await? {
+            async_commit::Found::Ended(commit) => commit,
+            // Only a commit of the primary could decide it, and none was sent.
+            async_commit::Found::Ordinary => None,
+        })
     }
 
     /// Removes the locks of an ended transaction.

@@ -7,7 +7,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Response, Status};
 
 use super::members::Members;
-use super::timestamps::Timestamps;
+use super::timestamps::{Sharing, Timestamps};
 use crate::failure::{Failure, TransientError};
 use crate::net::{Address, Channels, reason};
 use crate::proto::keyspacepb::keyspace_client::KeyspaceClient;
@@ -45,7 +45,12 @@ impl Pd {
 
     /// Returns a timestamp greater than all issued before this call.
     pub(crate) async fn timestamp(&self, budget: &RetryBudget) -> Result<Timestamp, Error> {
-        self.timestamps.next(budget).await
+        self.timestamps.next(Sharing::Own, budget).await
+    }
+
+    /// Like `timestamp`, but other readers may get the same.
+    pub(crate) async fn read_timestamp(&self, budget: &RetryBudget) -> Result<Timestamp, Error> {
+        self.timestamps.next(Sharing::Shared, budget).await
     }
 
     /// Returns the cluster's id, once PD has been reached.

@@ -27,7 +27,15 @@ const BATCH: usize = 4096;
 /// Callers have their own deadlines.
 const FOREVER: Duration = Duration::from_secs(1 << 32);
 
-type TimestampSender = oneshot::Sender<Timestamp>;
+type TimestampSender = (Sharing, oneshot::Sender<Timestamp>);
+
+/// Whether a caller needs a timestamp of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sharing {
+    Own,
+    /// All such callers of one request get the same.
+    Shared,
+}
 
 /// Hands out timestamps.
 #[derive(Debug)]
@@ -51,10 +59,10 @@ impl Timestamps {
     ///
     /// # Errors
     /// [`Error::Deadline`] if PD returned none in time.
-    pub(crate) async fn next(&self, budget: &RetryBudget) -> Result<Timestamp, Error> {
+    pub(crate) async fn next(&self, sharing: Sharing, budget: &RetryBudget) -> Result<Timestamp, Error> {
         let (asker, answer) = oneshot::channel();
         let asking = async {
-            self.askers.send(asker).await.ok()?;
+            self.askers.send((sharing, asker)).await.ok()?;
             answer.await.ok()
         };
         let asking = asking.instrument(debug_span!("tikv.timestamp", otel.kind = "client"));
@@ -76,7 +84,7 @@ async fn serve(
     while asked.recv_many(&mut batch, BATCH).await > 0 {
         let mut budget = backoff.budget("timestamp", FOREVER);
         loop {
-            batch.retain(|asker: &TimestampSender| !asker.is_closed());
+            batch.retain(|(_, asker): &TimestampSender| !asker.is_closed());
             if batch.is_empty() {
                 break;
             }
@@ -93,8 +101,12 @@ async fn serve(
 
 fn hand_out(batch: &mut Vec<TimestampSender>, first: Timestamp) {
     let mut next = first;
-    for asker in batch.drain(..) {
-        let _asker_left = asker.send(next);
+    let mut shared = None;
+    for (sharing, asker) in batch.drain(..) {
+        let _asker_left = asker.send(match sharing {
+            Sharing::Own => next,
+            Sharing::Shared => *shared.get_or_insert(next),
+        });
         next = next.next();
     }
 }

@@ -1,11 +1,10 @@
 //! Point reads.
 
 use std::collections::HashMap;
-use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::LockWaiter;
+use super::{LockWaiter, Snapshot, gathering};
 use crate::core::Core;
 use crate::failure::Failure;
 use crate::locks::EncounteredLock;
@@ -22,7 +21,7 @@ pub(super) async fn get(core: &Core, at: Timestamp, key: Bytes) -> Result<Option
     loop {
         let region = core.sender.directory().region(&key, &mut budget).await?;
         let request = GetRequest { key: key.clone(), version: at.into(), ..GetRequest::default() };
-        let reply = match core.sender.send(&region, request, &budget, obstacle.extras()).await {
+        let reply = match core.sender.send(&region, request, &budget, obstacle.extras(core)).await {
             Ok(reply) => reply,
             Err(failure) => {
                 budget.after(failure).await?;
@@ -41,10 +40,10 @@ pub(super) async fn get(core: &Core, at: Timestamp, key: Bytes) -> Result<Option
 
 /// Returns the values of the keys that exist.
 pub(super) async fn batch_get(
-    core: &Arc<Core>,
-    at: Timestamp,
+    snapshot: &Snapshot,
     mut keys: Vec<Bytes>,
 ) -> Result<HashMap<Bytes, Bytes>, Error> {
+    let (core, at, mut is_shared) = (&snapshot.core, snapshot.timestamp, snapshot.is_shared);
     let mut budget = core.read_budget("batch_get");
     let mut obstacle = LockWaiter::of_reader(at);
     let mut values = HashMap::with_capacity(keys.len());
@@ -53,10 +52,19 @@ pub(super) async fn batch_get(
     keys.dedup();
     while !keys.is_empty() {
         let part = budget.part();
-        let send = |batch| get_batch(core, at, batch, part.part(), obstacle.extras());
+        let send = |batch| {
+            let (budget, extras) = (part.part(), obstacle.extras(core));
+            async move {
+                match is_shared {
+                    true => gathering::get_batch(core, at, batch, budget, extras).await,
+                    false => get_batch(core, at, batch, budget, extras).await,
+                }
+            }
+        };
         let answers =
             send_by_region(core.sender.directory(), keys, batch_limits, &mut budget, |_| false, send).await?;
-        keys = Vec::new();
+        // Each reader deals with its own locks.
+        (keys, is_shared) = (Vec::new(), false);
         let mut locks = Vec::new();
         for answer in answers {
             values.extend(answer.values);
@@ -71,14 +79,15 @@ pub(super) async fn batch_get(
 }
 
 /// The result of one request.
-struct Answer {
-    values: Vec<(Bytes, Bytes)>,
+#[derive(Debug, Default)]
+pub(super) struct Answer {
+    pub(super) values: HashMap<Bytes, Bytes>,
     /// Keys to request again once `locks` are resolved.
-    unread: Vec<Bytes>,
-    locks: Vec<EncounteredLock>,
+    pub(super) unread: Vec<Bytes>,
+    pub(super) locks: Vec<EncounteredLock>,
 }
 
-async fn get_batch(
+pub(super) async fn get_batch(
     core: &Core,
     at: Timestamp,
     batch: Batch<Bytes>,
@@ -100,13 +109,12 @@ fn read(reply: BatchGetResponse, asked: &[Bytes]) -> Result<Answer, Error> {
     const CALL: &str = "KvBatchGet";
     if let Some(error) = reply.error {
         let locks = locks_of(CALL, error)?;
-        return Ok(Answer { values: Vec::new(), unread: asked.to_vec(), locks });
+        return Ok(Answer { values: HashMap::new(), unread: asked.to_vec(), locks });
     }
-    let mut answer =
-        Answer { values: Vec::with_capacity(reply.pairs.len()), unread: Vec::new(), locks: Vec::new() };
+    let mut answer = Answer { values: HashMap::with_capacity(reply.pairs.len()), ..Answer::default() };
     for pair in reply.pairs {
         match pair.error {
-            None => answer.values.push((pair.key, pair.value)),
+            None => _ = answer.values.insert(pair.key, pair.value),
             Some(error) => {
                 let locks = locks_of(CALL, error)?;
                 answer.unread.extend(locks.first().map(|lock| lock.key.clone()));

@@ -60,9 +60,13 @@ impl LockWaiter {
         self.waited += waited;
     }
 
-    /// Returns the fields for the operation's next request.
-    pub(crate) fn extras(&self) -> Extras {
-        Extras { read_past: self.read_past.clone(), ..Extras::default() }
+    /// Returns the fields for a reader's next request.
+    pub(crate) fn extras(&self, core: &Core) -> Extras {
+        Extras {
+            read_past: self.read_past.clone(),
+            committed: core.finishing.seen_at(self.now),
+            ..Extras::default()
+        }
     }
 
     /// Resolves the locks of ended transactions, and waits if there are others.

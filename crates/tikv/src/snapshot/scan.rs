@@ -33,7 +33,7 @@ pub(super) async fn scan(
         let part = walk.within(&region);
         let limit = page.min(u32::try_from(options.limit - pairs.len()).unwrap_or(u32::MAX));
         let request = request(&part, limit, at, options);
-        let reply = match core.sender.send(&region, request, &budget, obstacle.extras()).await {
+        let reply = match core.sender.send(&region, request, &budget, obstacle.extras(core)).await {
             Ok(reply) => reply,
             // The response was too large: request fewer pairs.
             Err(Failure::Transient(error)) if error.oversized && limit > 1 => {

@@ -41,6 +41,8 @@ pub(crate) struct Sender {
 pub(crate) struct Extras {
     /// Transactions whose locks are ignored.
     pub(crate) read_past: Vec<u64>,
+    /// Transactions whose locks are read as committed.
+    pub(crate) committed: Vec<u64>,
     /// Maximum time that the store may wait for locks before it responds.
     pub(crate) waits: Duration,
     /// The request is about TiDB's keys, which lie in no keyspace.
@@ -162,6 +164,7 @@ impl Sender {
             region_epoch: Some(region.wire_epoch()),
             peer: Some(*region.peer()),
             resolved_locks: extras.read_past,
+            committed_locks: extras.committed,
             api_version: api_version.into(),
             cluster_id: self.cluster,
             ..Context::default()

@@ -11,7 +11,7 @@ use crate::proto::errorpb;
 /// The role of a call in a transaction's outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// It commits the transaction: the commit of its primary, or a prewrite that may commit in one phase.
+    /// It commits the transaction: the commit of its primary, or a prewrite of a one-phase or async commit.
     Decides,
     /// It queries the outcome, and forces one if there is none yet.
     Settles,

@@ -117,7 +117,10 @@ fn strike(cluster: &TestCluster, seed: u64) {
     }
     let often = [0.1, 0.2, 0.4, 0.7][usize::try_from(seed % 4).unwrap()];
     for effect in [Effect::LoseReply, Effect::LoseRequest] {
-        let deciding = Filter::on(Call::KvPrewrite).or_on(Call::KvCommit).or_on(Call::KvCheckTxnStatus);
+        let deciding = Filter::on(Call::KvPrewrite)
+            .or_on(Call::KvCommit)
+            .or_on(Call::KvCheckTxnStatus)
+            .or_on(Call::KvCheckSecondaryLocks);
         cluster.inject(deciding.with_chance(often), effect);
     }
 }
@@ -160,6 +163,7 @@ fn hasty(seed: u64) -> Settings {
         cleanup_deadline: Duration::from_millis(200),
         commit_lock_wait: Duration::from_millis(10),
         one_phase: !seed.is_multiple_of(3),
+        async_commit: seed % 8 >= 4,
         ..settings()
     }
 }

@@ -4,13 +4,12 @@
 //! except in one phase, where the first request is the commit. If such a request is lost, only the primary
 //! knows the outcome, which is unknown while the primary is unreachable.
 //!
-//! Async commit would also start here. It is decided when every key is locked, so `Accepted::Locked` would
-//! carry the timestamp, and the rest would follow in the background. Every lock already has its transaction's
-//! minimum commit timestamp.
+//! An async commit is decided when every key is locked, and the second phase follows in the background. If one of its
+//! prewrites is lost, only all keys together tell the outcome.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use tokio::time::Instant;
@@ -28,7 +27,11 @@ use crate::proto::kvrpcpb::{Mutation, Op};
 use crate::retry::RetryBudget;
 use crate::send_by_region::{BatchLimits, send_by_region};
 use crate::snapshot::{LockWaiter, Snapshot};
-use crate::{Timestamp, meters};
+use crate::{Error, Timestamp, meters};
+
+/// Limits on the number and the total length of the keys of an async commit, which the primary's lock lists.
+const ASYNC_KEYS: usize = 256;
+const ASYNC_KEY_BYTES: usize = 16 << 10;
 
 /// A commit in progress.
 pub(super) struct Committer {
@@ -110,15 +113,22 @@ impl Committer {
             }
         };
         let accepted = prewrite.run(&self.mutations(), budget).await;
-        let unsure = prewrite.unsure.load(Ordering::Relaxed);
+        let unsure = prewrite.unanswered.load(Ordering::Relaxed) > 0;
         match accepted {
             Ok(Accepted::Committed(commit)) => {
                 *phases = "one";
                 Outcome::Committed(commit)
             }
+            Ok(Accepted::Decided(commit)) => {
+                *phases = "async";
+                self.follow(commit)
+            }
             Ok(Accepted::Locked) => self.finish(budget).await,
             Err(stopped) if unsure => {
-                let settled = self.settle(stopped).await;
+                let settled = match prewrite.secondaries {
+                    Some(_) => self.settle_by_all_keys(stopped).await,
+                    None => self.settle(stopped).await,
+                };
                 if matches!(settled, Outcome::Conflict(_) | Outcome::Refused(_)) {
                     self.clean_up();
                 }
@@ -142,7 +152,11 @@ impl Committer {
         let settings = &self.core.settings;
         let for_update = self.holding.as_ref().map(Holding::for_update);
         let one_phase = settings.one_phase && for_update.is_none();
-        let min_commit = for_update.unwrap_or(self.start).next();
+        let secondaries = self.async_secondaries();
+        let min_commit = match secondaries {
+            Some(_) => self.core.pd.timestamp(budget).await?.next(),
+            None => for_update.unwrap_or(self.start).next(),
+        };
         Ok(Prewrite {
             core: &self.core,
             start: self.start,
@@ -151,9 +165,20 @@ impl Committer {
             for_update,
             min_commit,
             one_phase,
-            unsure: AtomicBool::new(false),
+            secondaries,
+            unanswered: AtomicUsize::new(0),
             marks: AtomicUsize::new(0),
         })
+    }
+
+    /// Returns the keys besides the primary, if this can be an async commit.
+    fn async_secondaries(&self) -> Option<Vec<Bytes>> {
+        let fits = || {
+            self.writes.len() <= ASYNC_KEYS
+                && self.writes.keys().map(Bytes::len).sum::<usize>() <= ASYNC_KEY_BYTES
+        };
+        let is_async = self.core.settings.async_commit && self.holding.is_none() && fits();
+        is_async.then(|| self.writes.keys().filter(|key| **key != self.primary).cloned().collect())
     }
 
     /// Checks that keys that were inserted and then deleted are absent. They are sent as plain deletions, so
@@ -278,11 +303,36 @@ impl Committer {
         outcome
     }
 
+    /// Commits the keys of an async commit in the background.
+    fn follow(&self, commit: Timestamp) -> Outcome {
+        let keys: Vec<Bytes> = self.writes.keys().cloned().collect();
+        Finish { core: &self.core, start: self.start, primary: &self.primary, keys: &keys }
+            .follow(&[], commit);
+        Outcome::Committed(commit)
+    }
+
     /// Asks the primary for the outcome of a commit whose request was lost. If it has not committed, it never
     /// will.
     async fn settle(&self, stopped: Stopped) -> Outcome {
-        let mut budget = self.core.backoff.budget("settle", self.core.settings.call_timeout * 2);
-        match self.core.resolver.settle(&self.primary, self.start, &mut budget).await {
+        let settled = self.core.resolver.settle(&self.primary, self.start, &mut self.settle_budget()).await;
+        self.settled(settled, stopped)
+    }
+
+    /// Like `settle`, for an async commit.
+    async fn settle_by_all_keys(&self, stopped: Stopped) -> Outcome {
+        let keys = self.writes.keys().cloned().collect();
+        match self.core.resolver.settle_async(keys, self.start, &mut self.settle_budget()).await {
+            Ok(Some(commit)) => self.follow(commit),
+            settled => self.settled(settled, stopped),
+        }
+    }
+
+    fn settle_budget(&self) -> RetryBudget {
+        self.core.backoff.budget("settle", self.core.settings.call_timeout * 2)
+    }
+
+    fn settled(&self, settled: Result<Option<Timestamp>, Error>, stopped: Stopped) -> Outcome {
+        match settled {
             Ok(Some(commit)) => Outcome::Committed(commit),
             Ok(None) => self.stopped(stopped),
             Err(error) => Outcome::Unknown(match stopped {

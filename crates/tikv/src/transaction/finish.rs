@@ -131,11 +131,13 @@ impl Finish<'_> {
             return;
         }
         let (core, start, primary) = (Arc::clone(self.core), self.start, self.primary.clone());
+        core.finishing.add(start, commit);
         let follow = async move {
             let finish = Finish { core: &core, start, primary: &primary, keys: &left };
             if let Err(error) = finish.commit_rest(commit).await {
                 tracing::debug!(%start, %error, "leaving the remaining locks of a commit to lock resolution");
             }
+            core.finishing.remove(start);
         };
         self.core.tasks.spawn(follow.in_current_span());
     }
@@ -144,8 +146,9 @@ impl Finish<'_> {
         let mut budget = self.core.cleanup_budget("commit_rest");
         let part = budget.part();
         let sent = |batch: Batch<Bytes>| {
-            let (part, request) =
-                (part.part(), self.request(batch.items.clone(), commit, CommitRole::Secondary));
+            let role =
+                if batch.items.contains(self.primary) { CommitRole::Primary } else { CommitRole::Secondary };
+            let (part, request) = (part.part(), self.request(batch.items.clone(), commit, role));
             async move {
                 let reply = self.core.sender.send(&batch.region, request, &part, Extras::default()).await?;
                 match reply.error {

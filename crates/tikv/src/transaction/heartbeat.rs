@@ -1,6 +1,7 @@
 //! Heartbeats, which extend the primary's lock so that a slow transaction is not rolled back.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::task::AbortHandle;
@@ -33,8 +34,16 @@ impl Drop for LockHeartbeat {
 /// Returns the time to live of locks taken now, in milliseconds since the transaction's start, which was at
 /// `begun` or later.
 pub(super) fn time_to_live(core: &Core, begun: Instant) -> u64 {
-    let ttl = begun.elapsed() + core.settings.lock_ttl;
-    u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX)
+    millis(begun.elapsed() + core.settings.lock_ttl)
+}
+
+/// The same for an async commit. Readers cannot pass its locks, so they last only a little beyond the first heartbeat.
+pub(super) fn async_time_to_live(core: &Core, begun: Instant) -> u64 {
+    millis(begun.elapsed() + core.settings.lock_ttl / BEATS * 3 / 2)
+}
+
+fn millis(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Extends the lock of a primary for as long as the transaction is young enough to be committed.

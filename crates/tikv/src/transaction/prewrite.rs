@@ -1,11 +1,11 @@
 //! The first phase: every key is checked and locked, or, in one phase, written.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use tokio::time::Instant;
 
-use super::heartbeat::time_to_live;
+use super::heartbeat::{async_time_to_live, time_to_live};
 use crate::core::Core;
 use crate::failure::Failure;
 use crate::locks::EncounteredLock;
@@ -34,8 +34,10 @@ pub(super) struct Prewrite<'a> {
     pub(super) min_commit: Timestamp,
     /// Whether a one-phase commit is allowed.
     pub(super) one_phase: bool,
-    /// Set when a request that may have committed the transaction got no response.
-    pub(super) unsure: AtomicBool,
+    /// Set for an async commit: all keys but the primary. `min_commit` is then fresh.
+    pub(super) secondaries: Option<Vec<Bytes>>,
+    /// Number of requests without a response that may have committed the transaction.
+    pub(super) unanswered: AtomicUsize,
     /// Number of requests that may have left locks.
     pub(super) marks: AtomicUsize,
 }
@@ -45,6 +47,8 @@ pub(super) struct Prewrite<'a> {
 pub(super) enum Accepted {
     /// They are locked.
     Locked,
+    /// They are locked for an async commit, at this timestamp or later. Once all are, the transaction is committed.
+    Decided(Timestamp),
     /// They are written: the transaction is committed.
     Committed(Timestamp),
 }
@@ -81,6 +85,8 @@ impl Prewrite<'_> {
         let settings = &self.core.settings;
         let mut obstacle = LockWaiter::of_writer(self.start, settings.commit_lock_wait);
         let mut left = mutations.to_vec();
+        // `None` once a store has fallen back to two phases.
+        let mut decided = Some(self.min_commit);
         loop {
             let part = budget.part();
             let send = |batch| self.send(batch, mutations.len(), part.part());
@@ -92,7 +98,8 @@ impl Prewrite<'_> {
             let mut locks = Vec::new();
             for answer in answers {
                 match answer {
-                    Answer::Accepted(Accepted::Locked) => {}
+                    Answer::Accepted(Accepted::Locked) => decided = None,
+                    Answer::Accepted(Accepted::Decided(at)) => decided = decided.map(|others| others.max(at)),
                     Answer::Accepted(committed) => return Ok(committed),
                     Answer::Conflict(conflict) => return Err(Stopped::Conflict(conflict)),
                     Answer::Blocked(mutations, met) => {
@@ -102,7 +109,7 @@ impl Prewrite<'_> {
                 }
             }
             if left.is_empty() {
-                return Ok(Accepted::Locked);
+                return Ok(decided.map_or(Accepted::Locked, Accepted::Decided));
             }
             obstacle.clear(self.core, locks, budget).await.map_err(held)?;
         }
@@ -120,16 +127,19 @@ impl Prewrite<'_> {
             return Err(Error::TooOld { start: self.start, age, limit }.into());
         }
         let one_phase = self.one_phase && batch.items.len() == count;
-        let min_commit = match one_phase && self.core.settings.one_phase_in_real_time {
+        let is_async = self.secondaries.is_some();
+        let min_commit = match one_phase && !is_async && self.core.settings.one_phase_in_real_time {
             true => self.core.pd.timestamp(&budget).await?.next(),
             false => self.min_commit,
         };
         let request = self.request(&batch.items, one_phase, min_commit);
         // Counted before the response, which may never be processed.
         self.marks.fetch_add(1, Ordering::Relaxed);
+        let deciding = usize::from(one_phase || is_async);
+        self.unanswered.fetch_add(deciding, Ordering::Relaxed);
         let sent = self.core.sender.send(&batch.region, request, &budget, Extras::default()).await;
-        if one_phase && sent.as_ref().is_err_and(Failure::is_unsure) {
-            self.unsure.store(true, Ordering::Relaxed);
+        if !sent.as_ref().is_err_and(Failure::is_unsure) {
+            self.unanswered.fetch_sub(deciding, Ordering::Relaxed);
         }
         let answer = match sent {
             Ok(reply) => self.read(reply, batch.items, one_phase).map_err(Failure::from),
@@ -151,18 +161,25 @@ impl Prewrite<'_> {
             Some(_) => vec![PessimisticAction::DoPessimisticCheck.into(); mutations.len()],
             None => Vec::new(),
         };
+        let is_async = self.secondaries.is_some();
+        let has_primary = || mutations.iter().any(|mutation| mutation.key == self.primary);
         PrewriteRequest {
+            use_async_commit: is_async,
+            secondaries: self.secondaries.as_ref().filter(|_| has_primary()).cloned().unwrap_or_default(),
             mutations: mutations.to_vec(),
             primary_lock: self.primary.clone(),
             start_version: self.start.into(),
-            lock_ttl: time_to_live(self.core, self.begun),
+            lock_ttl: match is_async {
+                true => async_time_to_live(self.core, self.begun),
+                false => time_to_live(self.core, self.begun),
+            },
             pessimistic_actions: actions,
             txn_size: mutations.len() as u64,
             for_update_ts: self.for_update.unwrap_or_default().into(),
             min_commit_ts: min_commit.into(),
             try_one_pc: one_phase,
             // Beyond it, the store only locks the keys, and the second phase refuses.
-            max_commit_ts: if one_phase {
+            max_commit_ts: if one_phase || is_async {
                 self.start.after(self.core.settings.commit_window()).into()
             } else {
                 0
@@ -179,10 +196,12 @@ impl Prewrite<'_> {
     ) -> Result<Answer, Error> {
         if reply.errors.is_empty() {
             // Zero: the store fell back to two phases and has locked the keys.
-            let committed = one_phase && reply.one_pc_commit_ts != 0;
-            return Ok(Answer::Accepted(match committed {
-                true => Accepted::Committed(reply.one_pc_commit_ts.into()),
-                false => Accepted::Locked,
+            return Ok(Answer::Accepted(if one_phase && reply.one_pc_commit_ts != 0 {
+                Accepted::Committed(reply.one_pc_commit_ts.into())
+            } else if self.secondaries.is_some() && reply.min_commit_ts != 0 {
+                Accepted::Decided(reply.min_commit_ts.into())
+            } else {
+                Accepted::Locked
             }));
         }
         let mut locks = Vec::new();

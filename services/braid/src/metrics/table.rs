@@ -154,7 +154,7 @@ pub const METRICS: &[Metric] = &[
     Metric::new("braid_tikv_commits_total", Counter, Count, &["outcome"],
         "Commits to TiKV, by outcome: committed, conflict, refused, unknown").with_alias(),
     Metric::new("braid_tikv_commit_seconds", Histogram, Seconds, &["phases"],
-        "Duration of commits to TiKV, by phases: one, two").with_alias(),
+        "Duration of commits to TiKV, by phases: one, two, async").with_alias(),
     Metric::new("braid_tikv_mutations_total", Counter, Count, &[],
         "Keys that commits to TiKV wrote or locked").with_alias(),
     Metric::new("braid_tikv_timestamp_batch", Histogram, Count, &[],

@@ -76,6 +76,10 @@ impl StoreCall for CheckSecondaryLocksRequest {
         self.keys.clone()
     }
 
+    fn ends(&self) -> Option<(u64, Role)> {
+        Some((self.start_version, Role::Settles))
+    }
+
     fn apply(self, site: &mut Site<'_>) -> CheckSecondaryLocksResponse {
         let (mvcc, max_ts) = site.mvcc_and_max_ts();
         let answer = CheckSecondaryLocksResponse::default();

@@ -31,7 +31,7 @@ impl StoreCall for PrewriteRequest {
     }
 
     fn ends(&self) -> Option<(u64, Role)> {
-        self.try_one_pc.then_some((self.start_version, Role::Decides))
+        (self.try_one_pc || self.use_async_commit).then_some((self.start_version, Role::Decides))
     }
 
     fn tells_the_end(answer: &PrewriteResponse) -> bool {
