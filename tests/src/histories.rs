@@ -49,8 +49,12 @@ async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
         world.slow_writes();
     }
     // With many concurrent commit sets, the search rarely covers all orders. A few clients are enough to
-    // expose a torn set.
-    let clients = if matches!(mix, Mix::Sets) { 3 } else { CLIENTS };
+    // expose a torn set, or a write that a commit has lost.
+    let clients = match mix {
+        Mix::Sets => 3,
+        Mix::SealedByPath => 4,
+        _ => CLIENTS,
+    };
     let working: Vec<_> =
         (0..clients).map(|number| tokio::spawn(client(number).work(OPERATIONS, mix))).collect();
     for client in working {
@@ -265,9 +269,7 @@ fn is_caught(flaw: Flaw, mix: Mix) -> bool {
         let (history, _) = run_alone(seed, mix, Some(flaw));
         matches!(linearize(&at_first(), &history, 2 * STEPS), Verdict::Impossible(_))
     };
-    // The checker takes minutes for the earlier seeds of this flaw.
-    let first = if flaw == Flaw::ExclusiveFence { 2009 } else { 2000 };
-    let found = (first..2100).find(|&seed| gives_away(seed));
+    let found = (2000..2100).find(|&seed| gives_away(seed));
     println!("{flaw:?} was given away by seed {found:?}");
     found.is_some()
 }

@@ -18,6 +18,7 @@ use braid_types::{
 use moka::sync::Cache;
 use parking_lot::Mutex;
 
+use crate::branch_address::BranchAddress;
 use crate::hints::Hints;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
@@ -81,6 +82,8 @@ pub struct Settings {
     pub part_bytes: u64,
     /// Whether a branch that several processes update gets an owner.
     pub has_owners: bool,
+    /// Whether commits, merges and moves on a cluster first try without locks.
+    pub is_optimistic: bool,
     /// Number of cached commits.
     pub cached_commits: u64,
     /// Number of ref changes after which a repository is packed in the background.
@@ -127,6 +130,7 @@ impl Default for Settings {
             part_entries: 100_000,
             part_bytes: 32 << 20,
             has_owners: true,
+            is_optimistic: true,
             cached_commits: 100_000,
             pack_after: 256,
             pack_batch: 10_000,
@@ -236,6 +240,11 @@ impl Context {
     /// Begins a transaction that can hold fences.
     pub(crate) async fn begin_exclusive(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.parts.kv.begin(Mode::Pessimistic).await?)
+    }
+
+    /// Returns whether to try without locks on a branch. That saves round trips, unless writers are in the way.
+    pub(crate) fn is_optimistic(&self, at: &BranchAddress) -> bool {
+        self.settings.is_optimistic && self.parts.kv.is_remote() && !self.hints.is_contended(at, self.now())
     }
 
     pub(crate) fn now(&self) -> Time {

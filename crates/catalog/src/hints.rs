@@ -7,19 +7,23 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_types::{BranchName, ObjectPath, RefExpression, RepositoryId, RepositoryName, View};
+use braid_kv::KeyRange;
+use braid_types::{BranchName, ObjectPath, RefExpression, RepositoryId, RepositoryName, Time, View};
 use bytes::Bytes;
 use moka::sync::Cache;
 
 use crate::branch_address::BranchAddress;
 use crate::fold_queue::FoldQueue;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, staged};
-use crate::view::Stack;
+use crate::view::{FIRST_PAGE, Stack};
 
 /// Limits of the cache: the number of branches and repositories, and the time since last use.
 const BRANCHES: u64 = 100_000;
 const REPOSITORIES: u64 = 10_000;
 const IDLE: Duration = Duration::from_secs(3600);
+
+/// Time for which a branch is locked at once after an optimistic attempt has lost a race on it.
+const CONTENDED: Duration = Duration::from_secs(5);
 
 /// The last seen state of a branch.
 #[derive(Debug, PartialEq, Eq)]
@@ -35,6 +39,8 @@ pub(crate) struct Hint {
 pub(crate) struct Hints {
     branches: Cache<(RepositoryName, BranchName), Arc<Hint>>,
     repositories: Cache<RepositoryName, Arc<RepositoryRecord>>,
+    /// The time at which an optimistic attempt last lost a race on a branch.
+    lost: Cache<BranchAddress, Time>,
     fold_queue: Arc<FoldQueue>,
     /// Number of layers above which a branch is queued for folding.
     fold_layers: usize,
@@ -45,6 +51,7 @@ impl Hints {
         Self {
             fold_queue: Arc::default(),
             fold_layers,
+            lost: Cache::builder().max_capacity(BRANCHES).time_to_live(IDLE).build(),
             branches: Cache::builder().max_capacity(BRANCHES).time_to_idle(IDLE).build(),
             repositories: Cache::builder().max_capacity(REPOSITORIES).time_to_idle(IDLE).build(),
         }
@@ -88,6 +95,16 @@ impl Hints {
         hint
     }
 
+    /// Notes that an optimistic attempt has lost a race on a branch.
+    pub(crate) fn note_lost(&self, at: &BranchAddress, now: Time) {
+        self.lost.insert(at.clone(), now);
+    }
+
+    /// Returns whether that happened a moment ago.
+    pub(crate) fn is_contended(&self, at: &BranchAddress, now: Time) -> bool {
+        self.lost.get(at).is_some_and(|lost| now < lost.plus(CONTENDED))
+    }
+
     /// Queues a branch for folding if it has many layers.
     pub(crate) fn note_layers(
         &self,
@@ -121,6 +138,12 @@ impl Hint {
     /// Returns the keys of the repository and of the branch.
     pub(crate) fn branch_keys(&self, repository: &RepositoryName, branch: &BranchName) -> [Bytes; 2] {
         [record::repository::key(repository), record::branch::key(&self.repository, branch)]
+    }
+
+    /// Returns the scans with which a listing of a directory begins.
+    pub(crate) fn first_pages(&self, directory: &[u8]) -> impl Iterator<Item = (KeyRange, usize)> + use<> {
+        let layers = self.stack.trace(directory).staged.into_iter();
+        layers.map(|(token, from)| (staged::range_between(&token, &from, None), FIRST_PAGE))
     }
 
     /// Returns the keys under which a path may be staged.

@@ -29,6 +29,7 @@ mod leases;
 mod merging;
 mod model;
 mod moved_changes;
+mod optimistic;
 mod packs;
 mod parts;
 mod pulls;

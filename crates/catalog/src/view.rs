@@ -19,7 +19,7 @@ use braid_types::{Entry, ObjectPath, Result};
 use bytes::Bytes;
 
 pub(crate) use changes::Changes;
-pub(crate) use layers::{Layers, Staged};
+pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
 pub(crate) use path_interval::{LayerInterval, PathInterval};
 pub(crate) use reads::{Reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};

@@ -1,4 +1,4 @@
-//! Prefetching: reads many keys in one request and serves later reads of them from memory.
+//! Prefetching: reads many keys and ranges in one round trip and serves later reads of them from memory.
 //!
 //! Reading records one by one costs a round trip each. Keys that can be predicted are read together; a wrong
 //! guess only enlarges that request. The values come from the state that the reader sees anyway, so results
@@ -7,19 +7,127 @@
 use crate::{KeyRange, KvError, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use async_trait::async_trait;
 use bytes::Bytes;
+use futures::future::{try_join, try_join_all};
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-/// Prefetched values.
-#[derive(Debug, Default)]
-struct Known(HashMap<Bytes, Option<Bytes>>);
+type Rows = Vec<(Bytes, Bytes)>;
 
-impl Known {
-    fn new(keys: &[Bytes], values: Vec<Option<Bytes>>) -> Self {
-        Self(keys.iter().cloned().zip(values).collect())
+/// What to prefetch.
+#[derive(Debug, Default)]
+#[must_use]
+pub struct Prefetch {
+    keys: Vec<Bytes>,
+    scans: Vec<(KeyRange, usize)>,
+}
+
+impl Prefetch {
+    /// Prefetches these keys.
+    pub fn keys(keys: impl IntoIterator<Item = Bytes>) -> Self {
+        Self { keys: keys.into_iter().collect(), scans: Vec::new() }
+    }
+
+    /// Also prefetches the first rows of each range, up to its limit.
+    pub fn scans(mut self, scans: impl IntoIterator<Item = (KeyRange, usize)>) -> Self {
+        self.scans.extend(scans);
+        self
+    }
+
+    /// Returns the snapshot, with the rows read.
+    pub async fn snapshot(self, inner: Arc<dyn Snapshot>) -> Result<Arc<dyn Snapshot>, KvError> {
+        if !inner.is_remote() {
+            return Ok(inner);
+        }
+        let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
+        Ok(Arc::new(SnapshotAhead { inner, known }))
+    }
+
+    /// Returns the transaction, with the rows read.
+    pub async fn transaction(self, inner: Box<dyn Transaction>) -> Result<Box<dyn Transaction>, KvError> {
+        if !inner.is_remote() {
+            return Ok(inner);
+        }
+        let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
+        Ok(Box::new(TransactionAhead { inner, known }))
+    }
+
+    /// Like [`snapshot`](Self::snapshot). The rows also serve a transaction that has written nothing, if it reads the same state.
+    pub async fn shared(
+        self,
+        inner: Arc<dyn Snapshot>,
+        mut txn: Box<dyn Transaction>,
+    ) -> Result<(Arc<dyn Snapshot>, Box<dyn Transaction>), KvError> {
+        let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
+        if txn.timestamp() == inner.timestamp() {
+            txn = Box::new(TransactionAhead { inner: txn, known: known.clone() });
+        }
+        Ok((Arc::new(SnapshotAhead { inner, known }), txn))
+    }
+
+    async fn read<'a, S: Future<Output = Result<Rows, KvError>>>(
+        &'a self,
+        values: impl Future<Output = Result<Vec<Option<Bytes>>, KvError>>,
+        scan: impl Fn(&'a KeyRange, ScanOptions) -> S,
+    ) -> Result<Known, KvError> {
+        let mut pages = Vec::with_capacity(self.scans.len());
+        for (range, limit) in &self.scans {
+            pages.push(scan(range, ScanOptions::first(*limit)));
+        }
+        let (values, pages) = try_join(values, try_join_all(pages)).await?;
+        let ranges =
+            self.scans.iter().zip(pages).map(|((range, limit), rows)| Covered::new(range, *limit, rows));
+        Ok(Known { values: self.keys.iter().cloned().zip(values).collect(), ranges: ranges.collect() })
+    }
+}
+
+/// A range and all of its rows.
+#[derive(Debug, Clone)]
+struct Covered {
+    range: KeyRange,
+    rows: Rows,
+}
+
+impl Covered {
+    fn new(asked: &KeyRange, limit: usize, rows: Rows) -> Self {
+        let range = match rows.last() {
+            _ if rows.len() < limit => asked.clone(),
+            Some((last, _)) => KeyRange::new(asked.start.clone(), asked.after(last).start),
+            None => asked.before(b""),
+        };
+        Self { range, rows }
     }
 
     fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
-        self.0.get(key).cloned()
+        let place = || self.rows.binary_search_by(|(found, _)| found[..].cmp(key)).ok();
+        self.range.contains(key).then(|| place().map(|place| self.rows[place].1.clone()))
+    }
+
+    /// Returns the result of a scan, unless it needs rows outside the range.
+    fn scan(&self, range: &KeyRange, options: ScanOptions) -> Option<Rows> {
+        if options.reverse || !self.range.contains(&range.start) {
+            return None;
+        }
+        let rows = self.rows.iter().filter(|(key, _)| range.contains(key)).take(options.limit);
+        let value = |value: &Bytes| if options.keys_only { Bytes::new() } else { value.clone() };
+        let rows: Rows = rows.map(|(key, found)| (key.clone(), value(found))).collect();
+        let ends_within = self.range.end.is_empty() || (!range.end.is_empty() && range.end <= self.range.end);
+        (ends_within || rows.len() == options.limit).then_some(rows)
+    }
+}
+
+/// Prefetched rows.
+#[derive(Debug, Default, Clone)]
+struct Known {
+    values: HashMap<Bytes, Option<Bytes>>,
+    ranges: Vec<Covered>,
+}
+
+impl Known {
+    fn get(&self, key: &[u8]) -> Option<Option<Bytes>> {
+        self.values.get(key).cloned().or_else(|| self.ranges.iter().find_map(|covered| covered.get(key)))
+    }
+
+    fn scan(&self, range: &KeyRange, options: ScanOptions) -> Option<Rows> {
+        self.ranges.iter().find_map(|covered| covered.scan(range, options))
     }
 
     /// Returns the prefetched values of `keys`, and the keys that were not prefetched.
@@ -29,6 +137,11 @@ impl Known {
         let missing = missing.map(|(key, _)| key.clone()).collect();
         (values, missing)
     }
+
+    fn forget(&mut self, key: &[u8]) {
+        self.values.remove(key);
+        self.ranges.retain(|covered| !covered.range.contains(key));
+    }
 }
 
 /// Fills the gaps of `known` with `read`, in order.
@@ -36,30 +149,6 @@ fn fill(known: Vec<Option<Option<Bytes>>>, read: Vec<Option<Bytes>>) -> Vec<Opti
     let mut read = read.into_iter();
     let mut next = || read.next().expect("every missing key was read");
     known.into_iter().map(|value| value.unwrap_or_else(&mut next)).collect()
-}
-
-/// Returns a snapshot with `keys` prefetched.
-pub async fn prefetch_snapshot(
-    snapshot: Arc<dyn Snapshot>,
-    keys: &[Bytes],
-) -> Result<Arc<dyn Snapshot>, KvError> {
-    if !snapshot.is_remote() {
-        return Ok(snapshot);
-    }
-    let known = Known::new(keys, snapshot.get_many(keys).await?);
-    Ok(Arc::new(SnapshotAhead { inner: snapshot, known }))
-}
-
-/// Returns a transaction with `keys` prefetched.
-pub async fn prefetch_transaction(
-    transaction: Box<dyn Transaction>,
-    keys: &[Bytes],
-) -> Result<Box<dyn Transaction>, KvError> {
-    if !transaction.is_remote() {
-        return Ok(transaction);
-    }
-    let known = Known::new(keys, transaction.get_many(keys).await?);
-    Ok(Box::new(TransactionAhead { inner: transaction, known }))
 }
 
 struct SnapshotAhead {
@@ -88,7 +177,10 @@ impl Snapshot for SnapshotAhead {
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-        self.inner.scan(range, options).await
+        match self.known.scan(range, options) {
+            Some(rows) => Ok(rows),
+            None => self.inner.scan(range, options).await,
+        }
     }
 
     fn pin(&self) {
@@ -123,21 +215,24 @@ impl Transaction for TransactionAhead {
     }
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-        self.inner.scan(range, options).await
+        match self.known.scan(range, options) {
+            Some(rows) => Ok(rows),
+            None => self.inner.scan(range, options).await,
+        }
     }
 
     fn put(&mut self, key: Bytes, value: Bytes) {
-        self.known.0.remove(&key);
+        self.known.forget(&key);
         self.inner.put(key, value);
     }
 
     fn delete(&mut self, key: Bytes) {
-        self.known.0.remove(&key);
+        self.known.forget(&key);
         self.inner.delete(key);
     }
 
     fn insert(&mut self, key: Bytes, value: Bytes) {
-        self.known.0.remove(&key);
+        self.known.forget(&key);
         self.inner.insert(key, value);
     }
 
@@ -147,7 +242,7 @@ impl Transaction for TransactionAhead {
 
     async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, KvError> {
         // The read timestamp advances, so the prefetched values are stale.
-        self.known.0.clear();
+        self.known = Known::default();
         self.inner.lock_for_update(key, wait).await
     }
 
@@ -156,7 +251,7 @@ impl Transaction for TransactionAhead {
         keys: &[Bytes],
         wait: Duration,
     ) -> Result<Vec<Option<Bytes>>, KvError> {
-        self.known.0.clear();
+        self.known = Known::default();
         self.inner.lock_all_for_update(keys, wait).await
     }
 
@@ -171,6 +266,10 @@ mod tests {
     use crate::{Kv, Memory, MemorySettings, Mode};
     use braid_types::SystemClock;
     use parking_lot::Mutex;
+    use proptest::{
+        collection::{btree_set, vec},
+        prelude::*,
+    };
 
     fn b(text: &'static str) -> Bytes {
         Bytes::from_static(text.as_bytes())
@@ -205,6 +304,7 @@ mod tests {
             self.inner.get_many(keys).await
         }
         async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+            self.keys.lock().push(range.start.clone());
             self.inner.scan(range, options).await
         }
         fn pin(&self) {
@@ -217,7 +317,7 @@ mod tests {
         let keys = Arc::new(Mutex::new(Vec::new()));
         let inner = filled().await.snapshot().await.unwrap();
         let asked = Arc::new(Asked { inner, keys: Arc::clone(&keys) });
-        let ahead = prefetch_snapshot(asked, &[b("a"), b("x")]).await.unwrap();
+        let ahead = Prefetch::keys([b("a"), b("x")]).snapshot(asked).await.unwrap();
         assert_eq!(std::mem::take(&mut *keys.lock()), [b("a"), b("x")]);
         assert_eq!(ahead.get(b"a").await.unwrap(), Some(b("1")));
         let found = ahead.get_many(&[b("x"), b("b"), b("a"), b("c"), b("b")]).await.unwrap();
@@ -229,7 +329,7 @@ mod tests {
     async fn a_transaction_sees_its_own_writes_all_the_same() {
         let kv = filled().await;
         let inner = kv.begin(Mode::Optimistic).await.unwrap();
-        let mut txn = prefetch_transaction(inner, &[b("a"), b("b"), b("c"), b("d")]).await.unwrap();
+        let mut txn = Prefetch::keys([b("a"), b("b"), b("c"), b("d")]).transaction(inner).await.unwrap();
         txn.put(b("a"), b("own"));
         txn.delete(b("b"));
         txn.insert(b("c"), b("own"));
@@ -245,12 +345,65 @@ mod tests {
     async fn what_was_read_ahead_is_forgotten_when_the_state_moves() {
         let kv = filled().await;
         let inner = kv.begin(Mode::Pessimistic).await.unwrap();
-        let mut txn = prefetch_transaction(inner, &[b("a"), b("b")]).await.unwrap();
+        let mut txn = Prefetch::keys([b("a"), b("b")]).transaction(inner).await.unwrap();
         let mut other = kv.begin(Mode::Optimistic).await.unwrap();
         other.put(b("a"), b("new"));
         assert!(matches!(other.commit().await, Outcome::Committed(_)));
         assert_eq!(txn.get(b"a").await.unwrap(), Some(b("1")));
         txn.lock_for_update(b"b", Duration::ZERO).await.unwrap();
         assert_eq!(txn.get(b"a").await.unwrap(), Some(b("new")));
+    }
+
+    #[tokio::test]
+    async fn a_scanned_range_answers_gets_and_scans_as_far_as_it_was_read() {
+        let keys = Arc::new(Mutex::new(Vec::new()));
+        let inner = filled().await.snapshot().await.unwrap();
+        let asked = Arc::new(Asked { inner, keys: Arc::clone(&keys) });
+        let ahead = Prefetch::default().scans([(KeyRange::all(), 1)]).snapshot(asked).await.unwrap();
+        keys.lock().clear();
+        assert_eq!(ahead.get_many(&[b("0"), b("a")]).await.unwrap(), [None, Some(b("1"))]);
+        let from_0 = KeyRange::new(b("0"), b(""));
+        assert_eq!(ahead.scan(&from_0, ScanOptions::first(1)).await.unwrap().len(), 1);
+        assert!(keys.lock().is_empty());
+        assert_eq!(ahead.scan(&from_0, ScanOptions::first(2)).await.unwrap().len(), 2);
+        assert_eq!(ahead.get(b"b").await.unwrap(), Some(b("2")));
+        assert_eq!(*keys.lock(), [b("0"), b("b")]);
+    }
+
+    fn key() -> impl Strategy<Value = Bytes> {
+        vec(0..3u8, 0..3).prop_map(Bytes::from)
+    }
+
+    fn scan() -> impl Strategy<Value = (KeyRange, usize)> {
+        ((key(), key()).prop_map(|(start, end)| KeyRange::new(start, end)), 0..6usize)
+    }
+
+    proptest! {
+        #[test]
+        fn prefetching_changes_no_result(
+            stored in btree_set(key(), 0..9),
+            prefetched in vec(scan(), 0..3),
+            written in vec((key(), any::<bool>()), 0..2),
+            (range, limit) in scan(),
+            (read, reverse, keys_only) in (key(), any::<bool>(), any::<bool>()),
+        ) {
+            tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap().block_on(async {
+                let kv = Memory::new(MemorySettings::default(), Arc::new(SystemClock));
+                let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+                stored.iter().filter(|key| !key.is_empty()).for_each(|key| txn.put(key.clone(), key.clone()));
+                assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+                let begin = async || kv.begin(Mode::Optimistic).await.unwrap();
+                let ahead = Prefetch::default().scans(prefetched).transaction(begin().await).await.unwrap();
+                let mut results = Vec::new();
+                for mut txn in [begin().await, ahead] {
+                    for (key, is_put) in written.clone() {
+                        if is_put { txn.put(key, b("own")) } else { txn.delete(key) }
+                    }
+                    let options = ScanOptions { limit, reverse, keys_only };
+                    results.push((txn.scan(&range, options).await, txn.get(&read).await));
+                }
+                assert_eq!(results[0], results[1]);
+            });
+        }
     }
 }

@@ -7,7 +7,9 @@
 //!   back with the counter advanced. Writers in different lanes never conflict;
 //! * a sealer holds every stripe ([`Fence::exclusive`]) and then **writes or marks** every one ([`Held::seal`]
 //!   or [`Held::keep_open`]). That outlives the hold: a writer that read the stripe before it and commits after
-//!   it, however late, conflicts; one that reads a sealed stripe afterwards is rejected.
+//!   it, however late, conflicts; one that reads a sealed stripe afterwards is rejected;
+//! * a sealer that expects no writers only reads the stripes ([`Fence::exclusive_optimistic`]) before it writes or marks
+//!   them. It conflicts with a writer that commits first.
 //!
 //! The sequence numbers of a lane have no gaps: a number either belongs to a committed transaction or is
 //! assigned again.
@@ -145,8 +147,26 @@ impl Fence {
     /// # Errors
     /// [`KvError::LockTimeout`] or [`KvError::Deadlock`], as for [`Transaction::lock_for_update`].
     pub async fn exclusive(&self, txn: &mut dyn Transaction, wait: Duration) -> Result<Held, FenceError> {
-        let keys: Vec<Bytes> = (0..self.lanes).map(|lane| self.key(lane)).collect();
+        let keys = self.keys();
         let values = txn.lock_all_for_update(&keys, wait).await?;
+        self.held(&keys, values)
+    }
+
+    /// Like [`exclusive`](Self::exclusive), without locks: the transaction conflicts if a writer has passed since it began.
+    ///
+    /// # Errors
+    /// [`FenceError::Unreadable`], or an error of the store.
+    pub async fn exclusive_optimistic(&self, txn: &dyn Transaction) -> Result<Held, FenceError> {
+        let keys = self.keys();
+        let values = txn.get_many(&keys).await?;
+        self.held(&keys, values)
+    }
+
+    fn keys(&self) -> Vec<Bytes> {
+        (0..self.lanes).map(|lane| self.key(lane)).collect()
+    }
+
+    fn held(&self, keys: &[Bytes], values: Vec<Option<Bytes>>) -> Result<Held, FenceError> {
         let stripes = keys.iter().zip(values).map(|(key, value)| decode(key, value));
         Ok(Held { fence: self.clone(), stripes: stripes.collect::<Result<_, _>>()?, advanced: Vec::new() })
     }

@@ -17,7 +17,7 @@ mod tikv;
 mod transaction;
 mod writes;
 
-pub use ahead::{prefetch_snapshot, prefetch_transaction};
+pub use ahead::Prefetch;
 pub use embedded::{Embedded, EmbeddedSettings};
 pub use error::{ErrorKind, KvError, Measure};
 pub use fence::{Fence, FenceError, Held, LaneGuard, LanePool, Pass};

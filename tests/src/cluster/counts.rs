@@ -109,13 +109,11 @@ async fn a_commit_asks_no_more_for_more_objects_and_publishes_with_three_calls()
         measured.client.link_uploads(&lake(), &branch("main"), links).await.unwrap();
         let (committed, counts) = measured.of(commit(&measured.client, "main")).await;
         committed.unwrap();
-        // The queue reads before and after the seal, and publishing reads once. Sealing and publishing each
-        // write in at most two phases.
+        // Planning reads once, and so does the one transaction, which seals and publishes.
         let of = |call| counts.of(call);
-        assert!(of(Call::KvBatchGet) <= 3, "{count} objects: {counts:?}");
-        assert!(of(Call::KvPrewrite) <= 2 && of(Call::KvCommit) <= 2, "{count} objects: {counts:?}");
-        // The branch, then all stripes of its fence together.
-        assert_eq!(of(Call::KvPessimisticLock), 2, "{count} objects: {counts:?}");
+        assert!(of(Call::KvBatchGet) <= 2, "{count} objects: {counts:?}");
+        assert!(of(Call::KvPrewrite) == 1 && of(Call::KvCommit) <= 1, "{count} objects: {counts:?}");
+        assert_eq!(of(Call::KvPessimisticLock), 0, "{count} objects: {counts:?}");
         assert!(of(Call::KvGet) + of(Call::KvScan) <= 6, "{count} objects: {counts:?}");
     }
 }

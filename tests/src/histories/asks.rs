@@ -25,7 +25,7 @@ pub(super) enum Mix {
     Exclusive,
     /// Puts, deletes and imports.
     Imports,
-    /// Puts and reads.
+    /// Conditional puts, deletes and reads.
     Puts,
     /// Puts, listings, and commits that seal the layer that the puts go to.
     Sealed,
@@ -86,7 +86,8 @@ impl Mix {
             },
             Self::Structural => structural(rng, name),
             Self::Puts => match rng.random_range(0..10) {
-                0..5 => one(write(rng, name, TRUNK)),
+                0..5 => one(Write { if_absent: true, ..write(rng, name, TRUNK) }),
+                5..8 => delete(rng, TRUNK),
                 _ => Ask::Get { path: path(rng, TRUNK), branch: TRUNK.to_owned(), of: Of::Working },
             },
         }

@@ -6,7 +6,7 @@ use braid_catalog::RequestContext;
 use braid_history_checker::{Answer, Ask, Of};
 use braid_kv::TikvSettings;
 use braid_tikv::testing::{Effect, Filter};
-use braid_types::RequestId;
+use braid_types::{Code, RequestId};
 use futures::future::join_all;
 use tokio::time::Instant;
 
@@ -34,13 +34,11 @@ fn merge(name: &str) -> Ask {
 
 /// Returns nodes, and a world in which each client has a branch with a commit for each round.
 async fn prepared(count: usize, has_owners: bool) -> (World, Vec<Node>) {
-    let world = World::new(1, None).await;
+    let mut world = World::new(1, None).await;
+    (world.async_commit, world.lanes) = (Some(true), TikvSettings::default().lanes);
     create_repositories(&world).await;
-    let nodes: Vec<_> = join_all((0..count).map(|_| world.start(TikvSettings::default().lanes, has_owners)))
-        .await
-        .into_iter()
-        .flatten()
-        .collect();
+    let nodes: Vec<_> =
+        join_all((0..count).map(|_| world.start(has_owners))).await.into_iter().flatten().collect();
     for (client, round) in (0..CLIENTS).flat_map(|client| (0..ROUNDS).map(move |round| (client, round))) {
         let (node, name) = (&nodes[client % count], name(client, round));
         ask(node, Ask::CreateBranch { name: name.clone(), source: TRUNK.into() }, &format!("branch-{name}"))
@@ -71,6 +69,8 @@ async fn times(nodes: &[Node], kind: &str, request: impl Fn(&str) -> Ask) -> Vec
 async fn seconds(count: usize, has_owners: bool) -> [[f64; 2]; 2] {
     let (_world, nodes) = prepared(count, has_owners).await;
     let merges = times(&nodes, "merge", merge).await;
+    // The nodes first find regions, and lanes of their own.
+    times(&nodes, "first", |name| put(TRUNK, &format!("{name}-first"))).await;
     let puts = times(&nodes, "again", |name| put(TRUNK, &format!("{name}-again"))).await;
     let seconds = [merges, puts]
         .map(|times| [times.iter().min(), times.iter().max()].map(|time| time.unwrap().as_secs_f64()));
@@ -139,10 +139,12 @@ async fn a_merge_that_was_forwarded_to_a_dead_owner_is_refused_for_certain() {
         let again = async {
             tokio::time::sleep(Duration::from_millis(300)).await;
             nodes[dying].kill();
-            // `ask` fails on an unknown outcome.
-            ask(&nodes[1 - dying], merge(&name(1 - dying, 0)), "again").await
+            let by = RequestContext { principal: "ada".into(), request: RequestId::new("again").unwrap() };
+            Box::pin(carry_out(&nodes[1 - dying].catalog, &merge(&name(1 - dying, 0)), &by))
+                .await
+                .unwrap_err()
         };
         let (_, answer) = tokio::join!(join_all((0..CLIENTS).map(merging)), again);
-        assert_eq!(answer, Answer::Nothing);
+        assert_eq!((answer.code(), answer.may_have_happened()), (Code::NothingToMerge, false));
     }
 }

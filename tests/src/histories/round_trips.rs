@@ -9,7 +9,7 @@ use braid_types::RequestId;
 use tokio::time::Instant;
 
 use super::asks::TRUNK;
-use super::calls::carry_out;
+use super::calls::{branch_at, carry_out};
 use super::create_repositories;
 use super::world::World;
 
@@ -22,41 +22,68 @@ pub(super) fn put(branch: &str, path: &str) -> Ask {
     Ask::Apply { writes: vec![write], absent: Vec::new() }
 }
 
-/// Sends a request once and counts its sequential round trips.
-async fn count(world: &World, ask: &Ask, number: usize) -> u128 {
-    let node = world.node(0).await.unwrap();
-    let request = RequestId::new(format!("request-{number}")).unwrap();
-    let by = RequestContext { principal: "ada".into(), request };
+/// Counts the sequential round trips of some work.
+async fn count(world: &World, work: impl Future<Output = ()>) -> u128 {
     world.cluster().unlocked().await;
     let slow = world.cluster().inject(Filter::any(), Effect::Delay(CALL));
     let began = Instant::now();
-    let answer = carry_out(&node.catalog, ask, &by).await.unwrap();
+    work.await;
     let took = began.elapsed();
     world.cluster().withdraw(&slow);
-    assert!(matches!(answer, Answer::Done | Answer::Value(Some(_))), "{ask:?}: {answer:?}");
     took.as_millis() / CALL.as_millis()
+}
+
+/// The first round finds the regions, and the second is counted.
+async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
+    let mut world = World::new(1, None).await;
+    world.async_commit = Some(async_commit);
+    create_repositories(&world).await;
+    let (catalog, main) = (&world.node(0).await.unwrap().catalog, || TRUNK.to_owned());
+    let mut counted = Vec::new();
+    for side in ["a", "b"] {
+        let (from, to) = (format!("{side}/"), format!("moved-{side}/"));
+        let steps = [
+            ("create a branch", Ask::CreateBranch { name: side.into(), source: main() }),
+            ("", put(side, &format!("{side}/1"))),
+            ("put", put(side, &format!("{side}/2"))),
+            ("read", Ask::Get { branch: side.into(), of: Of::Working, path: format!("{side}/1") }),
+            ("commit", Ask::Commit { branch: side.into() }),
+            ("merge", Ask::Merge { source: side.into(), destination: main() }),
+            ("rename a directory", Ask::Move { branch: main(), from, to }),
+            ("commit it", Ask::Commit { branch: main() }),
+        ];
+        counted.clear();
+        for (number, (what, ask)) in steps.into_iter().enumerate() {
+            let request = RequestId::new(format!("{side}-{number}")).unwrap();
+            let by = RequestContext { principal: "ada".into(), request };
+            let work = async {
+                let answer = carry_out(catalog, &ask, &by).await.unwrap();
+                assert!(matches!(answer, Answer::Done | Answer::Value(Some(_))), "{ask:?}: {answer:?}");
+            };
+            counted.push((what, count(&world, work).await));
+        }
+    }
+    let at = branch_at(TRUNK);
+    let upload = async { drop(catalog.check_upload(&at.repository, &at.branch).await.unwrap()) };
+    counted.push(("create an upload", count(&world, upload).await));
+    counted.retain(|(what, _)| !what.is_empty());
+    counted
 }
 
 #[tokio::test(start_paused = true)]
 async fn operations_wait_for_few_calls_in_sequence() {
-    let world = World::new(1, None).await;
-    create_repositories(&world).await;
-    let main = || TRUNK.to_owned();
-    let steps = [
-        ("create a branch", Ask::CreateBranch { name: "a".into(), source: main() }, 8),
-        ("create another", Ask::CreateBranch { name: "b".into(), source: main() }, 7),
-        ("put, with look-ups of regions", put("a", "d/1"), 9),
-        ("put again", put("a", "d/2"), 5),
-        ("read", Ask::Get { branch: "a".into(), of: Of::Working, path: "d/1".into() }, 2),
-        ("commit, with a look-up of a region", Ask::Commit { branch: "a".into() }, 16),
-        ("merge", Ask::Merge { source: "a".into(), destination: main() }, 12),
-        ("rename a directory", Ask::Move { branch: main(), from: "d/".into(), to: "e/".into() }, 11),
-        ("commit it", Ask::Commit { branch: main() }, 15),
+    // With async commit, and without.
+    let expected = [
+        ("create a branch", 4, 5),
+        ("put", 4, 5),
+        ("read", 2, 2),
+        ("commit", 6, 7),
+        ("merge", 6, 7),
+        ("rename a directory", 4, 5),
+        ("commit it", 6, 7),
+        ("create an upload", 2, 2),
     ];
-    let mut counted = Vec::new();
-    for (number, (what, ask, _)) in steps.iter().enumerate() {
-        counted.push((*what, count(&world, ask, number).await));
-    }
-    let most: Vec<_> = steps.iter().map(|(what, _, most)| (*what, *most)).collect();
-    assert_eq!(counted, most);
+    let counted = round_trips(true).await.into_iter().zip(round_trips(false).await);
+    let counted: Vec<_> = counted.map(|((what, with), (_, without))| (what, with, without)).collect();
+    assert_eq!(counted, expected);
 }

@@ -59,6 +59,10 @@ pub(super) struct World {
     clock: Arc<PausedClock>,
     seeds: AtomicU64,
     flaw: Option<Flaw>,
+    /// Whether the nodes use async commit. By default they differ in that, and in whether they try without locks.
+    pub(super) async_commit: Option<bool>,
+    /// Number of lanes of new branches. With few, writers meet.
+    pub(super) lanes: u16,
     nodes: [Mutex<Option<Arc<Node>>>; NODES],
 }
 
@@ -94,6 +98,8 @@ impl World {
             clock: Arc::new(PausedClock { begun: Instant::now() }),
             seeds: AtomicU64::new(seed << RUN),
             flaw,
+            async_commit: flaw.map(|_| false),
+            lanes: 3,
             nodes: Default::default(),
         }
     }
@@ -109,15 +115,19 @@ impl World {
         if let Some(alive) = node.as_ref().filter(|node| !node.dead.is_cancelled()) {
             return Some(Arc::clone(alive));
         }
-        *node = self.start(3, true).await.map(Arc::new);
+        *node = self.start(true).await.map(Arc::new);
         node.clone()
     }
 
     /// Starts one more node.
-    pub(super) async fn start(&self, lanes: u16, has_owners: bool) -> Option<Node> {
+    pub(super) async fn start(&self, has_owners: bool) -> Option<Node> {
         let seed = self.seeds.fetch_add(1, Ordering::Relaxed);
-        let settings = TikvSettings { lanes, max_snapshot_age: SNAPSHOT_AGE, ..TikvSettings::default() };
-        let opened = self.place.open_mortal(settings, |client| hasty(client, seed), self.clock.clone(), seed);
+        let settings =
+            TikvSettings { lanes: self.lanes, max_snapshot_age: SNAPSHOT_AGE, ..TikvSettings::default() };
+        let mixed = seed + (seed >> RUN);
+        let async_commit = self.async_commit.unwrap_or(mixed % 4 != 3);
+        let client = |client| braid_tikv::Settings { async_commit, ..hasty(client, seed) };
+        let opened = self.place.open_mortal(settings, client, self.clock.clone(), seed);
         let (kv, lifeline) = opened.await.ok()?;
         let kv: Arc<dyn Kv> = Arc::new(kv);
         let parts = Components {
@@ -134,6 +144,8 @@ impl World {
         let settings = Settings {
             tree_format: Some(format),
             has_owners,
+            // The flaws tell sealers from writers by their locks.
+            is_optimistic: self.flaw.is_none() && (self.async_commit.is_some() || mixed % 5 != 4),
             compute_threads: 0,
             lock_wait: Duration::from_secs(1),
             small_directory: 1 + usize::from(seed.is_multiple_of(2)),

@@ -10,7 +10,7 @@ use braid_types::{Code, Error, Result, StagingToken};
 use bytes::{BufMut, Bytes, BytesMut};
 
 use super::key::{self, Table};
-use super::value;
+use super::{OpenLayer, value};
 
 const WHAT: &str = "staged entry";
 const FENCE: u8 = 0;
@@ -89,4 +89,9 @@ pub(crate) fn whole_range(token: &StagingToken) -> KeyRange {
 /// Returns the key range of everything under a token except its fence.
 pub(crate) fn content_range(token: &StagingToken) -> KeyRange {
     KeyRange::new(fence_range(token).end, whole_range(token).end)
+}
+
+/// Returns the scan that reads an open layer's fence and at least its first `entries`.
+pub(crate) fn start(open: &OpenLayer, entries: usize) -> (KeyRange, usize) {
+    (KeyRange::new(fence_prefix(&open.token), range(&open.token).end), usize::from(open.lanes) + entries)
 }

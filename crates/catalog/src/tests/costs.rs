@@ -69,12 +69,12 @@ async fn many_paths_are_looked_up_in_one_read_of_the_staged_entries() {
 }
 
 #[tokio::test]
-async fn the_check_before_an_upload_reads_the_repository_and_the_branch_once() {
+async fn the_check_before_an_upload_reads_the_repository_and_the_branch_together() {
     let lake = filled().await;
     take(&lake);
     lake.catalog.check_upload(&repo(), &branch("main")).await.unwrap();
     let cost = take(&lake);
-    assert_eq!((cost.gets, cost.scans), (2, 0));
+    assert_eq!((cost.gets, cost.scans), (1, 0));
 }
 
 #[tokio::test]

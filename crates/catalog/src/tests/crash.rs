@@ -17,7 +17,10 @@ fn may_have_happened(result: &Result<(), Error>) -> bool {
 
 /// `main` with committed, sealed and staged content.
 async fn used() -> (Lake, Content) {
-    let lake = Lake::new().await;
+    used_lake(Lake::new().await).await
+}
+
+async fn used_lake(lake: Lake) -> (Lake, Content) {
     let committed: Vec<_> = (0..30).map(|number| put(&format!("{number:02}"), "0")).collect();
     lake.stage("main", &committed).await.unwrap();
     lake.commit("main").await;
@@ -30,9 +33,14 @@ async fn used() -> (Lake, Content) {
 
 #[tokio::test]
 async fn a_commit_may_die_at_every_step() {
+    commit_dies(false, 20).await;
+    commit_dies(true, 10).await;
+}
+
+async fn commit_dies(is_optimistic: bool, least: u32) {
     let mut died = 0;
     for steps in 1.. {
-        let (lake, expected) = used().await;
+        let (lake, expected) = used_lake(Lake::trying(is_optimistic).await).await;
         lake.world.fuse.set(steps);
         let request = lake.commit_request("main", "m");
         let by = lake.by();
@@ -60,14 +68,19 @@ async fn a_commit_may_die_at_every_step() {
         }
         died += 1;
     }
-    assert!(died > 20, "a commit has more than {died} steps");
+    assert!(died > least, "a commit has more than {died} steps");
 }
 
 #[tokio::test]
 async fn a_merge_may_die_at_every_step() {
+    merge_dies(false, 10).await;
+    merge_dies(true, 5).await;
+}
+
+async fn merge_dies(is_optimistic: bool, least: u32) {
     let mut died = 0;
     for steps in 1.. {
-        let (lake, _) = used().await;
+        let (lake, _) = used_lake(Lake::trying(is_optimistic).await).await;
         lake.commit("main").await;
         lake.branch("side", "main").await;
         lake.put("side", "07", "side").await;
@@ -94,7 +107,7 @@ async fn a_merge_may_die_at_every_step() {
         }
         died += 1;
     }
-    assert!(died > 10, "a merge has more than {died} steps");
+    assert!(died > least, "a merge has more than {died} steps");
 }
 
 #[tokio::test]
@@ -271,8 +284,8 @@ impl Structural {
 }
 
 /// `main` as [`used`] makes it, with a directory `d/` that is committed and changed.
-async fn with_directory(count: usize) -> Lake {
-    let lake = Lake::new().await;
+async fn with_directory(count: usize, is_optimistic: bool) -> Lake {
+    let lake = Lake::trying(is_optimistic).await;
     lake.fill("main", "d/", count).await;
     lake.fill("main", "x", 5).await;
     lake.commit("main").await;
@@ -284,6 +297,11 @@ async fn with_directory(count: usize) -> Lake {
 
 #[tokio::test]
 async fn a_structural_change_may_die_at_every_step() {
+    structural_change_dies(false, 10).await;
+    structural_change_dies(true, 5).await;
+}
+
+async fn structural_change_dies(is_optimistic: bool, least: u32) {
     for (change, count) in [
         (Change::Move, 3),
         (Change::Move, 40),
@@ -294,7 +312,7 @@ async fn a_structural_change_may_die_at_every_step() {
     ] {
         let mut died = 0;
         for steps in 1.. {
-            let lake = with_directory(count).await;
+            let lake = with_directory(count, is_optimistic).await;
             let before = lake.content("main").await;
             let structural = Structural::new(&lake, change).await;
             let by = lake.by();
@@ -319,7 +337,7 @@ async fn a_structural_change_may_die_at_every_step() {
             }
             died += 1;
         }
-        assert!(died > 10, "{change:?} of {count} has more than {died} steps");
+        assert!(died > least, "{change:?} of {count} has more than {died} steps");
     }
 }
 
@@ -327,7 +345,7 @@ async fn a_structural_change_may_die_at_every_step() {
 async fn flattening_may_die_at_every_step() {
     let mut died = 0;
     for steps in 1.. {
-        let lake = with_directory(40).await;
+        let lake = with_directory(40, false).await;
         lake.rename("main", "d/", "e/").await;
         lake.put("main", "e/late", "1").await;
         lake.erase("main", "x").await;

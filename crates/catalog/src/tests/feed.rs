@@ -106,7 +106,7 @@ async fn lost_trees_are_told_and_do_not_stop_the_feed() {
 
 #[tokio::test]
 async fn a_change_names_the_commit_that_took_it_in_not_the_next_one() {
-    let lake = Lake::new().await;
+    let lake = Lake::with_locks().await;
     lake.put("main", "dropped", "1").await;
     lake.reset("main", ResetScope::All).await;
     lake.put("main", "early", "1").await;

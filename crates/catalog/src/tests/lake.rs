@@ -75,6 +75,17 @@ impl Lake {
         Self::over(World::new().await).await
     }
 
+    /// Like `new`, but nothing is tried without locks.
+    pub(super) async fn with_locks() -> Self {
+        Self::trying(false).await
+    }
+
+    pub(super) async fn trying(is_optimistic: bool) -> Self {
+        let mut world = World::new().await;
+        world.is_optimistic = is_optimistic;
+        Self::over(world).await
+    }
+
     /// Like `new`, but directories of more than one entry are not small.
     pub(super) async fn with_layers() -> Self {
         let mut world = World::new().await;

@@ -300,7 +300,7 @@ proptest! {
     #[test]
     fn branches_agree_with_plain_maps(steps in steps()) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(async { Box::pin(run(Lake::new().await, steps)).await });
+        runtime.block_on(async { Box::pin(run(Lake::trying(steps.len().is_multiple_of(2)).await, steps)).await });
     }
 
     #[test]

@@ -254,7 +254,7 @@ async fn a_chain_that_lost_a_race_is_planned_again_and_uploads_nothing_twice() {
 
 #[tokio::test]
 async fn a_commit_that_only_met_a_seal_publishes_again_and_folds_nothing_again() {
-    let lake = Lake::new().await;
+    let lake = Lake::with_locks().await;
     lake.put("main", "a", "1").await;
     lake.seal("main").await;
     lake.put("main", "b", "1").await;

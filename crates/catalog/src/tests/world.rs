@@ -52,6 +52,8 @@ pub(super) struct World {
     pub(super) import_beat: Duration,
     /// Number of commits that catalogs read before they look for packs.
     pub(super) short_walk: u32,
+    /// Whether catalogs first try without locks.
+    pub(super) is_optimistic: bool,
 }
 
 type Interruption = Box<dyn FnOnce() -> BoxFuture<'static, ()> + Send>;
@@ -160,6 +162,7 @@ impl World {
             part_bytes: Settings::default().part_bytes,
             import_beat: Duration::from_secs(3600),
             short_walk: Settings::default().short_walk,
+            is_optimistic: true,
         }
     }
 
@@ -244,6 +247,7 @@ impl World {
             segment_bytes: 4 << 10,
             pack_sizes: PackSizes { group: 4 << 10, file: 4 << 10, buffer: 8 << 10 },
             short_walk: self.short_walk,
+            is_optimistic: self.is_optimistic,
             ..Settings::default()
         };
         Catalog::new(parts, settings)

@@ -12,7 +12,7 @@ use super::path_interval::{LayerInterval, PathInterval};
 use crate::record::staged;
 
 /// Size of the first page of staged entries. It is small, for listings that end early.
-const FIRST_PAGE: usize = 64;
+pub(crate) const FIRST_PAGE: usize = 64;
 const LARGEST_PAGE: usize = 4096;
 
 /// A path's entry in one layer: the value that was put, or `None` for a delete.

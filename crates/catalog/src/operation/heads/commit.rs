@@ -65,6 +65,10 @@ impl HeadUpdate for CommitRequest {
     fn commits_layers(&self) -> bool {
         true
     }
+
+    fn can_defer_seal(&self) -> bool {
+        true
+    }
 }
 
 fn nothing_to_commit(branch: &BranchName, has_new_addresses: bool) -> Error {

@@ -54,4 +54,9 @@ pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
     fn commits_layers(&self) -> bool {
         false
     }
+
+    /// Returns whether that seal can be [deferred](crate::operation::layers::deferred_seal).
+    fn can_defer_seal(&self) -> bool {
+        false
+    }
 }

@@ -24,6 +24,7 @@ use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::graph::{Commits, KnownAncestors};
 use crate::load::{load_branch, load_writable};
+use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal_all::Cut;
 use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -41,6 +42,8 @@ pub(crate) struct Plan<'a> {
     pub(crate) draft: SnapshotOverlay,
     /// Limits which of the branches' own layers are visible.
     cut: Cut,
+    /// The seal of the plan's only branch.
+    pub(super) deferred_seal: Option<DeferredSeal>,
     uploads: &'a Uploads,
     /// Updates by branch key, which is also the lock order.
     pub(crate) updates: BTreeMap<Bytes, BranchUpdate>,
@@ -138,6 +141,7 @@ impl<'a> Plan<'a> {
             context,
             draft,
             cut: Cut::default(),
+            deferred_seal: None,
             uploads,
             updates,
             commits,
@@ -152,6 +156,11 @@ impl<'a> Plan<'a> {
     /// excluded.
     pub(crate) fn cut_at(self, cut: Cut) -> Self {
         Self { cut, ..self }
+    }
+
+    /// Makes the plan, which must have one branch, see that branch as after `seal`.
+    pub(crate) fn sealed_by(self, seal: Option<DeferredSeal>) -> Self {
+        Self { deferred_seal: seal, ..self }
     }
 
     /// Loads a repository for writing.
@@ -172,6 +181,9 @@ impl<'a> Plan<'a> {
         let mut found = load_branch(&self.draft, repository, name).await?;
         self.context.hints().note(repository, name, &found);
         self.cut.apply(&key, &mut found);
+        if let Some(seal) = &self.deferred_seal {
+            found = seal.after.clone();
+        }
         let update = BranchUpdate {
             repository: repository.clone(),
             name: name.clone(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::{LaneGuard, Transaction, prefetch_transaction};
+use braid_kv::{Held, LaneGuard, Prefetch, Transaction};
 use braid_types::{Code, Error, RepositoryId, Result};
 use bytes::Bytes;
 
@@ -14,10 +14,11 @@ use crate::branch_state::{drop_layers, is_clean, take_folded};
 use crate::context::Context;
 use crate::gc_guards::Admission;
 use crate::load::load_writable;
+use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::record::gc::GcKey;
 use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, SealedLayer};
+use crate::record::{self, BranchRecord, SealedLayer, staged};
 use crate::request::{Request, log_ref};
 use crate::view::Reads;
 
@@ -92,7 +93,7 @@ impl Plan<'_> {
         }
         let mut records = Vec::with_capacity(self.updates.len());
         for update in self.updates.values() {
-            match update.enter(self.context, &mut txn, locks).await? {
+            match update.enter(self.context, &mut txn, locks, self.deferred_seal.as_ref()).await? {
                 BranchCheck::As(record, folded) => records.push((record, folded)),
                 BranchCheck::Another => return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str()))),
                 BranchCheck::Dirty => return Ok(PublishOutcome::Dirty(update.address())),
@@ -131,6 +132,14 @@ impl Plan<'_> {
         tickets.iter().for_each(|ticket| txn.delete(ticket.key.clone()));
         let ended = finish(txn, &self.subject()).await?;
         self.updates.values().for_each(|update| self.context.tails.wake(&update.repository.id));
+        let hints = self.context.hints();
+        for (update, (record, _)) in self.updates.values().zip(&records) {
+            if ended.is_done() {
+                hints.note(&update.repository, &update.name, record);
+            } else if self.deferred_seal.is_some() {
+                hints.note_lost(&update.address(), self.context.now());
+            }
+        }
         Ok(match ended {
             Attempt::Done(()) => PublishOutcome::Published,
             Attempt::LostRace(lost) => PublishOutcome::Lost(lost),
@@ -138,19 +147,29 @@ impl Plan<'_> {
     }
 
     async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<Box<dyn Transaction>> {
-        if !locks {
-            let keys: Vec<Bytes> = requests.iter().chain(self.updates.keys()).cloned().collect();
-            return Ok(prefetch_transaction(self.context.begin().await?, &keys).await?);
+        if locks {
+            return self.context.begin_exclusive().await;
         }
-        self.context.begin_exclusive().await
+        let mut reads = Prefetch::keys(requests.iter().chain(self.updates.keys()).cloned());
+        for update in self.updates.values() {
+            reads = reads.scans(match &self.deferred_seal {
+                Some(seal) => Some((seal.before.open.fence().range(), usize::from(u16::MAX))),
+                None => update.foreign.then(|| staged::start(&update.found.open, 1)),
+            });
+        }
+        Ok(reads.transaction(self.context.begin().await?).await?)
     }
 
-    /// A single branch without a fence is only compared, unless it has so many layers that flattening competes for it.
+    /// A single branch is only compared, unless flattening or writers compete for it.
     fn is_compared_only(&self) -> bool {
-        let is_quiet = |update: &BranchUpdate| update.folded <= self.context.settings.fold_layers;
+        let is_quiet = |update: &BranchUpdate| {
+            update.folded <= self.context.settings.fold_layers
+                && (!update.foreign || self.context.is_optimistic(&update.address()))
+        };
         self.updates.len() == 1
             && self.tags.is_empty()
-            && self.updates.values().all(|update| !update.foreign && is_quiet(update))
+            && self.rows.is_empty()
+            && self.updates.values().all(is_quiet)
     }
 
     /// Returns whether any of the requests has a stored result that has not expired.
@@ -218,6 +237,7 @@ impl BranchUpdate {
         context: &Context,
         txn: &mut Box<dyn Transaction>,
         locks: bool,
+        seal: Option<&DeferredSeal>,
     ) -> Result<BranchCheck> {
         let key = record::branch::key(&self.repository.id, &self.name);
         let current = match locks {
@@ -227,12 +247,18 @@ impl BranchUpdate {
         let Some(mut left) = current.map(|row| BranchRecord::decode(&row)).transpose()? else {
             return Ok(BranchCheck::Another);
         };
+        if let Some(seal) = seal {
+            if left != seal.before || !seal.apply(hold(context, txn, &left, locks).await?, &mut **txn) {
+                return Ok(BranchCheck::Another);
+            }
+            left = seal.after.clone();
+        }
         let Some(folded) = take_folded(&self.found, self.folded, &mut left) else {
             return Ok(BranchCheck::Another);
         };
         left.sealed.splice(..0, self.kept.clone());
         if self.foreign {
-            let held = left.open.fence().exclusive(&mut **txn, context.settings.lock_wait).await?;
+            let held = hold(context, txn, &left, locks).await?;
             if !is_clean(txn, &left).await? {
                 return Ok(BranchCheck::Dirty);
             }
@@ -262,6 +288,20 @@ impl BranchUpdate {
     fn address(&self) -> BranchAddress {
         BranchAddress::new(&self.repository.name, &self.name)
     }
+}
+
+/// Takes the fence of a branch's open layer exclusively.
+async fn hold(
+    context: &Context,
+    txn: &mut Box<dyn Transaction>,
+    branch: &BranchRecord,
+    locks: bool,
+) -> Result<Held> {
+    let fence = branch.open.fence();
+    Ok(match locks {
+        true => fence.exclusive(&mut **txn, context.settings.lock_wait).await?,
+        false => fence.exclusive_optimistic(&**txn).await?,
+    })
 }
 
 /// Whether a branch can still be published to.

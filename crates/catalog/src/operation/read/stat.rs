@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_kv::{Snapshot, prefetch_snapshot};
+use braid_kv::{Prefetch, Snapshot};
 use braid_tree::Record;
 use braid_types::{Code, Commit, CommitId, Error, ObjectPath, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
@@ -53,7 +53,7 @@ impl Context {
         if snapshot.is_remote()
             && let Some(keys) = self.hints().reads(repository, reference, path)
         {
-            snapshot = prefetch_snapshot(snapshot, &keys).await?;
+            snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
         }
         let repository = load_repository(&snapshot, repository).await?;
         let view = self.view(&snapshot, &repository, reference).await?;
@@ -155,8 +155,8 @@ pub(super) async fn objects_at(
     repository: &RepositoryRecord,
     paths: &[ObjectPath],
 ) -> Result<Vec<Option<Object>>> {
-    let staged: Vec<_> = paths.iter().flat_map(|path| view.staged_keys(path.as_bytes())).collect();
-    let snapshot = &prefetch_snapshot(snapshot, &staged).await?;
+    let staged = Prefetch::keys(paths.iter().flat_map(|path| view.staged_keys(path.as_bytes())));
+    let snapshot = &staged.snapshot(snapshot).await?;
     let mut lookups = Vec::with_capacity(paths.len());
     for path in paths {
         lookups.push(async move {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_kv::{KeyRange, ScanOptions, prefetch_transaction};
+use braid_kv::{KeyRange, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, Code, CommitId, Error, Incarnation, RefExpression, RepositoryName, Result, TagName,
 };
@@ -83,7 +83,7 @@ impl Context {
         ];
         keys.extend(BranchName::new(source.base()).map(|source| record::branch::key(&expected.id, &source)));
         keys.extend(TagName::new(name.as_str()).map(|tag| record::tag::key(&expected.id, &tag)));
-        let mut txn = prefetch_transaction(self.begin().await?, &keys).await?;
+        let mut txn = Prefetch::keys(keys).transaction(self.begin().await?).await?;
         if let Some(Answer::Commit(head)) = request.replay(self, &*txn).await? {
             return Ok(Attempt::Done(head));
         }
@@ -94,7 +94,11 @@ impl Context {
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
         // The commit needs no lock: deleting it, or its data, requires the fence.
-        let head = resolve(self, &txn, &repository, source).await?.committed(source)?.commit;
+        let source = resolve(self, &txn, &repository, source).await?.committed(source)?;
+        let head = source.commit;
+        if let Some((name, record)) = &source.branch {
+            self.hints().note(&repository, name, record);
+        }
         refuse_taken_name(&txn, &repository, name).await?;
         // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.
         let record = BranchRecord { hidden, ..self.new_branch(&txn, &repository, head).await? };
@@ -102,7 +106,10 @@ impl Context {
         let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
         request.log(self, &mut *txn, &repository.id, what);
         request.record(self, &mut *txn, Answer::Commit(head));
-        Ok(finish(txn, name.as_str()).await?.map(|()| head))
+        Ok(finish(txn, name.as_str()).await?.map(|()| {
+            self.hints().note(&repository, name, &record);
+            head
+        }))
     }
 
     async fn new_branch(

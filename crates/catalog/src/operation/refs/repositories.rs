@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::{ScanOptions, Transaction};
+use braid_kv::{Prefetch, ScanOptions, Transaction};
 use braid_types::{
     BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
     RepositoryOptions, Result, limits,
@@ -149,9 +149,13 @@ impl Context {
     /// Returns the repository if an object could be staged on the branch now. Staging makes the final check; this one avoids a
     /// wasted upload.
     pub async fn check_upload(&self, name: &RepositoryName, branch: &BranchName) -> Result<RepositoryRecord> {
-        let snapshot = self.snapshot().await?;
+        let mut snapshot = self.snapshot().await?;
+        if let Some(known) = self.known_repository(name) {
+            let keys = [record::repository::key(name), record::branch::key(&known.id, branch)];
+            snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
+        }
         let repository = load_writable(&snapshot, name).await?;
-        load_branch(&snapshot, &repository, branch).await?;
+        self.hints().note(&repository, branch, &load_branch(&snapshot, &repository, branch).await?);
         repository.protection.check(name, branch, DirectChange::Write)?;
         Ok(repository)
     }
@@ -189,6 +193,7 @@ impl Context {
             txn.delete(record::gc_run::deletion_key(&repository.id));
             txn.delete(record::repository::namespace_key(&repository.storage_namespace));
             txn.put(PendingDeletion::Repository(repository.id).key(), pending_deletion::encode(self.now()));
+            self.hints().forget(name);
             let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
             request.log(self, &mut *txn, &repository.id, what);
             request.record(self, &mut *txn, Answer::Done);

@@ -33,6 +33,10 @@ impl Context {
 
 #[async_trait]
 impl StructuralChange for Erase<'_> {
+    fn directories(&self) -> Option<Vec<&[u8]>> {
+        Some(vec![self.0.as_bytes()])
+    }
+
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
         Ok(match scene.contents(self.0.as_bytes()).await? {
             Contents::Few(entries) if entries.is_empty() => Decision::Nothing,

@@ -59,6 +59,10 @@ impl Context {
 
 #[async_trait]
 impl StructuralChange for MoveDirectory {
+    fn directories(&self) -> Option<Vec<&[u8]>> {
+        Some(vec![self.source.as_bytes(), self.destination.as_bytes()])
+    }
+
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
         let (source, destination) =
             join!(scene.contents(self.source.as_bytes()), scene.contents(self.destination.as_bytes()),);

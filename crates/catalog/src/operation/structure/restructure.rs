@@ -6,13 +6,15 @@
 //! and every seal or publish writes the record. A layer costs the same few writes regardless of what it
 //! covers. Individually rewritten entries go into the open layer, which stays open, with rows in its change
 //! log.
+//!
+//! On a cluster the first attempt takes no lock. It marks the same keys, so it conflicts where the locks would have waited.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use braid_kv::{Held, Snapshot, Transaction, prefetch_snapshot, prefetch_transaction};
+use braid_kv::{Held, Prefetch, Snapshot, Transaction};
 use braid_tree::Value;
 use braid_types::{BranchName, Code, Error, Reason, RepositoryId, RepositoryName, Result, limits};
 use bytes::Bytes;
@@ -67,6 +69,11 @@ pub(crate) trait StructuralChange: Send + Sync {
     /// Decides what to do. Writes nothing; may be called again on another state.
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision>;
 
+    /// Returns the directories that `decide` lists, if the change can be tried without locks.
+    fn directories(&self) -> Option<Vec<&[u8]>> {
+        None
+    }
+
     /// Writes further rows in the transaction of the change. Called after the branch was locked and before it is read.
     async fn write_alongside(&self, _catalog: &Context, _txn: &mut dyn Transaction) -> Result<()> {
         Ok(())
@@ -91,6 +98,13 @@ impl Context {
         request: &Request<'_>,
         plan: &dyn StructuralChange,
     ) -> Result<bool> {
+        let at = BranchAddress::new(repository, branch);
+        if let Some(directories) = plan.directories().filter(|_| self.is_optimistic(&at)) {
+            match Box::pin(self.try_without_locks(&at, &directories, request, plan)).await? {
+                Attempt::Done(changed) => return Ok(changed),
+                Attempt::LostRace(_) => self.hints().note_lost(&at, self.now()),
+            }
+        }
         let looked = AtomicBool::new(false);
         retry(self, || async {
             let began = self.now();
@@ -116,7 +130,7 @@ impl Context {
         request: &Request<'_>,
     ) -> Result<Box<dyn Transaction>> {
         let keys = [request.key(), record::repository::key(repository)];
-        Ok(prefetch_transaction(self.begin_exclusive().await?, &keys).await?)
+        Ok(Prefetch::keys(keys).transaction(self.begin_exclusive().await?).await?)
     }
 
     /// Makes a trial decision, so that its object store reads are cached before writers are blocked. Errors
@@ -130,7 +144,7 @@ impl Context {
         let look = async {
             let mut snapshot = self.snapshot().await?;
             if let Some(hint) = self.hints().of(repository, branch) {
-                snapshot = prefetch_snapshot(snapshot, &hint.branch_keys(repository, branch)).await?;
+                snapshot = Prefetch::keys(hint.branch_keys(repository, branch)).snapshot(snapshot).await?;
             }
             let repository = load_writable(&snapshot, repository).await?;
             let record = load_branch(&snapshot, &repository, branch).await?;
@@ -139,7 +153,45 @@ impl Context {
         let _ = look.await;
     }
 
-    /// Makes one attempt, which may lose a race.
+    /// Makes an attempt that reads everything at once, and loses to any other change of the branch.
+    async fn try_without_locks(
+        &self,
+        at: &BranchAddress,
+        directories: &[&[u8]],
+        request: &Request<'_>,
+        plan: &dyn StructuralChange,
+    ) -> Result<Attempt<bool>> {
+        let (began, txn) = (self.now(), self.begin().await?);
+        let snapshot = self.snapshot_since(txn.timestamp()).await?;
+        let (snapshot, mut txn) = self.expected_reads(at, directories, request).shared(snapshot, txn).await?;
+        if let Some(answer) = request.replayed(self, snapshot.get(&request.key()).await?.as_ref())? {
+            return Ok(Attempt::Done(changed_anything(&answer)));
+        }
+        let repository = load_writable(&snapshot, &at.repository).await?;
+        repository.protection.check(&repository.name, &at.branch, DirectChange::Write)?;
+        let record = load_branch(&snapshot, &repository, &at.branch).await?;
+        txn.lock(record::branch::key(&repository.id, &at.branch));
+        let (fence, scene) = (record.open.fence(), self.scene(repository, record, snapshot).await?);
+        let (fence, decision) = join!(fence.exclusive_optimistic(&*txn), plan.decide(&scene));
+        let (fence, decision) = (fence?, decision?);
+        if self.now().since(began) > OLD {
+            return Ok(Attempt::LostRace(lost_race(at.branch.as_str())));
+        }
+        let exclusive =
+            ExclusiveBranch { txn, fence, repository: scene.repository.id, name: &at.branch, request };
+        exclusive.commit(scene, decision).await
+    }
+
+    fn expected_reads(&self, at: &BranchAddress, directories: &[&[u8]], request: &Request<'_>) -> Prefetch {
+        let Some(hint) = self.hints().of(&at.repository, &at.branch) else {
+            return Prefetch::keys([request.key(), record::repository::key(&at.repository)]);
+        };
+        Prefetch::keys(hint.branch_keys(&at.repository, &at.branch).into_iter().chain([request.key()]))
+            .scans([staged::start(&hint.open, 1)])
+            .scans(directories.iter().flat_map(|directory| hint.first_pages(directory)))
+    }
+
+    /// Makes an attempt with locks, which may lose a race.
     async fn try_restructure(
         &self,
         mut txn: Box<dyn Transaction>,
@@ -174,29 +226,9 @@ impl Context {
             return Ok(Attempt::LostRace(lost_race(branch.as_str())));
         }
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
-        let decision = decision?;
-        let changed = !matches!(decision, Decision::Nothing);
-        let mut exclusive =
+        let exclusive =
             ExclusiveBranch { txn, fence, repository: scene.repository.id, name: branch, request };
-        request.record(self, &mut *exclusive.txn, Answer::Existed(vec![changed]));
-        let ready = match decision {
-            Decision::Nothing => exclusive.leave(scene.branch),
-            Decision::Rewrite(entries) => exclusive.rewrite(self, scene.branch, entries).await?,
-            Decision::Push(layer) => {
-                exclusive.push(self, &scene.repository, scene.branch, vec![layer]).await?
-            }
-            Decision::Stack(entries, layers) => {
-                let puts = entries.into_iter().map(|(path, value)| (path, Some(value))).collect();
-                exclusive.stage(self, &scene.branch, puts).await?;
-                exclusive.push(self, &scene.repository, scene.branch, layers).await?
-            }
-        };
-        let done = finish(ready.txn, branch.as_str()).await?;
-        if done.is_done() {
-            self.hints().note(&scene.repository, branch, &ready.branch);
-            self.tails.wake(&scene.repository.id);
-        }
-        Ok(done.map(|()| changed))
+        exclusive.commit(scene, decision?).await
     }
 
     async fn scene(
@@ -217,6 +249,29 @@ struct Ready {
 }
 
 impl ExclusiveBranch<'_> {
+    /// Carries out a decision, and returns whether it changed anything.
+    async fn commit(mut self, scene: BranchSnapshot<'_>, decision: Decision) -> Result<Attempt<bool>> {
+        let BranchSnapshot { context, repository, branch, .. } = scene;
+        let (name, changed) = (self.name, !matches!(decision, Decision::Nothing));
+        self.request.record(context, &mut *self.txn, Answer::Existed(vec![changed]));
+        let ready = match decision {
+            Decision::Nothing => self.leave(branch),
+            Decision::Rewrite(entries) => self.rewrite(context, branch, entries).await?,
+            Decision::Push(layer) => self.push(context, &repository, branch, vec![layer]).await?,
+            Decision::Stack(entries, layers) => {
+                let puts = entries.into_iter().map(|(path, value)| (path, Some(value))).collect();
+                self.stage(context, &branch, puts).await?;
+                self.push(context, &repository, branch, layers).await?
+            }
+        };
+        let done = finish(ready.txn, name.as_str()).await?;
+        if done.is_done() {
+            context.hints().note(&repository, name, &ready.branch);
+            context.tails.wake(&repository.id);
+        }
+        Ok(done.map(|()| changed))
+    }
+
     fn leave(mut self, branch: BranchRecord) -> Ready {
         self.fence.keep_open(&mut *self.txn);
         Ready { txn: self.txn, branch }

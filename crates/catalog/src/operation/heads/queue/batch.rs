@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use braid_kv::{Snapshot, prefetch_snapshot};
+use braid_kv::{Prefetch, Snapshot};
 use braid_types::{BranchName, Code, CommitId, Error, RefExpression, Result};
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
@@ -26,9 +26,10 @@ use crate::load::load_writable;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::heads::tree_files::Uploads;
-use crate::record;
 use crate::record::turn::{self, OwnerRecord};
+use crate::record::{self, staged};
 use crate::resolve::resolve;
+use crate::view::FIRST_PAGE;
 
 /// Number of merge sources prefetched concurrently.
 const AHEAD: usize = 16;
@@ -99,8 +100,9 @@ impl Batch<'_> {
         let Some(snapshot) = self.sealing.seal(context, snapshot, &self.requests, attempts).await? else {
             return Ok(());
         };
-        let mut plan = Plan::new(context, snapshot, uploads).cut_at(self.sealing.cut());
-        let made = self.plan(&mut plan).await;
+        let plan = Plan::new(context, snapshot, uploads).cut_at(self.sealing.cut());
+        let mut plan = plan.sealed_by(self.sealing.deferred().cloned());
+        let Some(made) = self.plan(&mut plan).await else { return Ok(()) };
         if self.requests.is_empty() || !self.publish(&plan, &made, attempts).await? {
             return Ok(());
         }
@@ -148,8 +150,11 @@ impl Batch<'_> {
                 keys.extend(branches.map(|name| record::branch::key(&repository.id, name)));
             }
         }
-        let keys: Vec<Bytes> = keys.into_iter().collect();
-        Ok(prefetch_snapshot(self.context.snapshot().await?, &keys).await?)
+        let first = self.steps().next().and_then(|step| {
+            let hint = self.context.hints().of(&step.repository, step.update.branch()?)?;
+            Some(staged::start(&hint.open, if step.update.can_defer_seal() { FIRST_PAGE } else { 1 }))
+        });
+        Ok(Prefetch::keys(keys).scans(first).snapshot(self.context.snapshot().await?).await?)
     }
 
     fn steps(&self) -> impl Iterator<Item = &Step> {
@@ -198,8 +203,8 @@ impl Batch<'_> {
     }
 
     /// Plans the requests in order and returns the commits of each. Failed and cancelled requests leave the
-    /// batch.
-    async fn plan(&mut self, plan: &mut Plan<'_>) -> Vec<Vec<CommitId>> {
+    /// batch. Returns `None` for a commit that failed before its seal: only sealed layers that change nothing can be dropped.
+    async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<Vec<Vec<CommitId>>> {
         plan.set_known_ancestors(self.queue.and_then(|queue| queue.take_remembered()));
         self.warm(plan).await;
         let mut all = Vec::with_capacity(self.requests.len());
@@ -210,10 +215,14 @@ impl Batch<'_> {
                     all.push(made);
                     self.requests.push(request);
                 }
+                Some(Err(_)) if self.sealing.deferred().is_some() => {
+                    self.requests.push(request);
+                    return None;
+                }
                 Some(Err(error)) => request.answer(Err(self.doubted(error))),
             }
         }
-        all
+        Some(all)
     }
 
     /// Publishes the plan, retrying lost races while the plan is still valid. Returns whether it was
@@ -232,6 +241,11 @@ impl Batch<'_> {
             let lost = match plan.publish(&completions, has_lost).await {
                 Ok(PublishOutcome::Published) => return Ok(true),
                 Ok(PublishOutcome::Dirty(at)) => return Err(self.requests[0].dirty(&at)),
+                Ok(PublishOutcome::Outdated(_)) if self.sealing.deferred().is_some() => {
+                    let branches = self.steps().filter_map(Step::address);
+                    branches.for_each(|at| self.context.hints().note_lost(&at, self.context.now()));
+                    return Ok(false);
+                }
                 Ok(PublishOutcome::Outdated(lost)) => {
                     if let Some(at) = &self.shared {
                         self.queues.claim(at, None).await?;

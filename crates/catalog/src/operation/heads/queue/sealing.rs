@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use braid_kv::{Snapshot, prefetch_snapshot};
+use braid_kv::{Prefetch, Snapshot};
 use braid_types::Result;
 
 use super::request::{HeadRequest, Step};
 use crate::attempt::{Attempts, lost_race};
 use crate::context::Context;
 use crate::load::{load_branch, load_writable};
+use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal_all::{Branches, Cut};
 use crate::record;
 
@@ -18,6 +19,8 @@ pub(super) enum Sealing {
     /// Nothing.
     #[default]
     Nothing,
+    /// Nothing yet: the publish seals. Only the first plan does that.
+    Deferred(Box<DeferredSeal>),
     /// The open layer of its branch. Every write acknowledged before the commit request is then in a sealed
     /// layer.
     Branch,
@@ -35,11 +38,17 @@ impl Sealing {
         requests: &[HeadRequest],
         attempts: &mut Attempts,
     ) -> Result<Option<Arc<dyn Snapshot>>> {
+        if let (Self::Nothing, [request]) = (&*self, requests)
+            && let Some((seal, snapshot)) = defer(context, &snapshot, request).await?
+        {
+            *self = Self::Deferred(Box::new(seal));
+            return Ok(Some(snapshot));
+        }
         match (&*self, requests) {
             (_, [set]) if set.is_set => {
                 Ok(self.seal_set(context, &snapshot, set, attempts).await?.then_some(snapshot))
             }
-            (Self::Nothing, [commit]) if commit.commits_layers() => {
+            (Self::Nothing | Self::Deferred(_), [commit]) if commit.commits_layers() => {
                 let (mut keys, mut sealed) = (Vec::new(), None);
                 for at in commit.steps.iter().filter_map(Step::address) {
                     let repository = load_writable(&snapshot, &at.repository).await?;
@@ -52,7 +61,7 @@ impl Sealing {
                     Some(at) => context.snapshot_since(at).await?,
                     None => context.snapshot().await?,
                 };
-                Ok(Some(prefetch_snapshot(newest, &keys).await?))
+                Ok(Some(Prefetch::keys(keys).snapshot(newest).await?))
             }
             _ => Ok(Some(snapshot)),
         }
@@ -62,7 +71,15 @@ impl Sealing {
     pub(super) fn cut(&self) -> Cut {
         match self {
             Self::Set(cut) => cut.clone(),
-            Self::Nothing | Self::Branch => Cut::default(),
+            Self::Nothing | Self::Deferred(_) | Self::Branch => Cut::default(),
+        }
+    }
+
+    /// Returns the seal that is left to the publish.
+    pub(super) fn deferred(&self) -> Option<&DeferredSeal> {
+        match self {
+            Self::Deferred(seal) => Some(seal),
+            Self::Nothing | Self::Branch | Self::Set(_) => None,
         }
     }
 
@@ -88,6 +105,20 @@ impl Sealing {
         *self = Self::Set(cut);
         Ok(branches.is_empty())
     }
+}
+
+/// Plans a deferred seal, if the request and its branch allow one.
+async fn defer(
+    context: &Context,
+    snapshot: &Arc<dyn Snapshot>,
+    request: &HeadRequest,
+) -> Result<Option<(DeferredSeal, Arc<dyn Snapshot>)>> {
+    let step = request.steps.first().filter(|step| !request.is_set && step.update.can_defer_seal());
+    let Some(at) = step.and_then(Step::address).filter(|at| context.is_optimistic(at)) else {
+        return Ok(None);
+    };
+    let repository = load_writable(snapshot, &at.repository).await?;
+    DeferredSeal::plan(context, snapshot, load_branch(snapshot, &repository, &at.branch).await?).await
 }
 
 /// Returns the branches whose layers a set commits.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_kv::{LaneGuard, Transaction, prefetch_transaction};
+use braid_kv::{LaneGuard, Prefetch, Transaction};
 use braid_types::{RepositoryName, Result};
 use bytes::Bytes;
 
@@ -56,7 +56,7 @@ impl Context {
         let hints = self.branch_hints(at).await?;
         // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
         let mut lanes = self.acquire_lanes(&hints).await;
-        let txn = prefetch_transaction(self.begin().await?, &ahead.keys(at, &hints, &lanes)).await?;
+        let txn = Prefetch::keys(ahead.keys(at, &hints, &lanes)).transaction(self.begin().await?).await?;
         let seen = load_branches(&txn, at).await?;
         for (at, (repository, record)) in at.iter().zip(&seen) {
             self.hints().note(repository, &at.branch, record);
