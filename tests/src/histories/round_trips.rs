@@ -60,7 +60,7 @@ async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
                 let answer = carry_out(catalog, &ask, &by).await.unwrap();
                 assert!(matches!(answer, Answer::Done | Answer::Value(Some(_))), "{ask:?}: {answer:?}");
             };
-            counted.push((what, count(&world, work).await));
+            counted.push((what, count(&world, Box::pin(work)).await));
         }
     }
     let at = branch_at(TRUNK);

@@ -33,8 +33,8 @@ async fn used_lake(lake: Lake) -> (Lake, Content) {
 
 #[tokio::test]
 async fn a_commit_may_die_at_every_step() {
-    commit_dies(false, 20).await;
-    commit_dies(true, 10).await;
+    Box::pin(commit_dies(false, 20)).await;
+    Box::pin(commit_dies(true, 10)).await;
 }
 
 async fn commit_dies(is_optimistic: bool, least: u32) {
@@ -73,8 +73,8 @@ async fn commit_dies(is_optimistic: bool, least: u32) {
 
 #[tokio::test]
 async fn a_merge_may_die_at_every_step() {
-    merge_dies(false, 10).await;
-    merge_dies(true, 5).await;
+    Box::pin(merge_dies(false, 10)).await;
+    Box::pin(merge_dies(true, 5)).await;
 }
 
 async fn merge_dies(is_optimistic: bool, least: u32) {
@@ -297,8 +297,8 @@ async fn with_directory(count: usize, is_optimistic: bool) -> Lake {
 
 #[tokio::test]
 async fn a_structural_change_may_die_at_every_step() {
-    structural_change_dies(false, 10).await;
-    structural_change_dies(true, 5).await;
+    Box::pin(structural_change_dies(false, 10)).await;
+    Box::pin(structural_change_dies(true, 5)).await;
 }
 
 async fn structural_change_dies(is_optimistic: bool, least: u32) {

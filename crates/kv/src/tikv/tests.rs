@@ -104,12 +104,12 @@ async fn a_quiet_fence_is_taken_with_one_request() {
 #[tokio::test]
 async fn a_transaction_whose_decisive_key_goes_with_a_destroyed_range_stays_committed_elsewhere() {
     // An async commit, and two phases.
-    decisive_key_is_destroyed(crate::Mode::Optimistic).await;
-    decisive_key_is_destroyed(crate::Mode::Pessimistic).await;
+    decisive_key_is_destroyed(Mode::Optimistic).await;
+    decisive_key_is_destroyed(Mode::Pessimistic).await;
 }
 
-async fn decisive_key_is_destroyed(mode: crate::Mode) {
-    use crate::{Mode, Outcome};
+async fn decisive_key_is_destroyed(mode: Mode) {
+    use crate::Outcome;
     use braid_tikv::testing::{Call, Effect, Filter, Options};
 
     let place = TestPlace::started(Options::default()).await;

@@ -37,7 +37,10 @@ impl RequestId {
         let header = |text: &str| HeaderValue::from_str(text).expect("the ids are ASCII");
         response.headers_mut().insert(REQUEST_ID, header(&self.id));
         response.headers_mut().insert(HOST_ID, header(&self.host));
-        if response.status().is_server_error() {
+        // A line for each refusal would add to an overload.
+        if response.status() == http::StatusCode::SERVICE_UNAVAILABLE {
+            tracing::debug!(request_id = self.id, path, "request refused");
+        } else if response.status().is_server_error() {
             tracing::warn!(request_id = self.id, path, status = response.status().as_u16(), "request failed");
         }
         response

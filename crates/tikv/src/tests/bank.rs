@@ -225,7 +225,7 @@ async fn run(seed: u64) -> Trace {
     let over = Instant::now();
     // A request of a rolled-back transaction may still arrive and lock a key again.
     tokio::time::sleep(UNDER_WAY).await;
-    work_goes_on(&cluster, over).await;
+    work_goes_on(&cluster, over, hasty(seed).async_commit).await;
     cluster.advance(Duration::from_secs(1000));
     let ledger = ledger.lock().clone();
     check(&patient, &ledger).await;
@@ -249,13 +249,20 @@ async fn run(seed: u64) -> Trace {
 
 /// Checks that after the faults end, reads succeed soon, and writes succeed once the locks of dead clients
 /// have expired.
-async fn work_goes_on(cluster: &TestCluster, over: Instant) {
+async fn work_goes_on(cluster: &TestCluster, over: Instant, is_async: bool) {
     let client = client_with(cluster, settings()).await;
     // A transaction whose primary lock has yet to arrive is indistinguishable from one whose client died
     // before sending it.
     let is_orphan = |lock: &HeldLock| cluster.record(&lock.primary, lock.start) == Record::None;
     let lock_ttl = settings().lock_ttl + STANDSTILL;
-    let budget = if cluster.locks().iter().any(is_orphan) { lock_ttl } else { Duration::ZERO };
+    let budget = if cluster.locks().iter().any(is_orphan) {
+        lock_ttl
+    } else if is_async && !cluster.locks().is_empty() {
+        // Readers cannot pass the locks of an async commit, which last three eighths as long.
+        settings().lock_ttl * 3 / 8 + STANDSTILL
+    } else {
+        Duration::ZERO
+    };
     audit(&client).await.unwrap();
     assert!(over.elapsed() < SOON + budget, "read after {:?}", over.elapsed());
     loop {

@@ -8,6 +8,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 const BURST: Duration = Duration::from_secs(1);
+/// Smallest burst, in requests. One request by REST or S3 can count as several.
+const LEAST_BURST: u32 = 4;
 
 pub(super) struct Rates {
     /// Time between two requests; `None` without a limit.
@@ -32,10 +34,23 @@ impl Rates {
         }
         let refilled = all.entry(name).or_insert(now);
         let next = (*refilled).max(now) + interval;
-        let is_allowed = next <= now + BURST;
+        let is_allowed = next <= now + BURST.max(interval * LEAST_BURST);
         if is_allowed {
             *refilled = next;
         }
         is_allowed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_lowest_rate_lets_an_upload_through() {
+        let rates = Rates::new(NonZeroU32::new(1));
+        assert_eq!((0..9).filter(|_| rates.take(7)).count(), 4);
+        tokio::time::advance(Duration::from_secs(1)).await;
+        assert_eq!((0..9).filter(|_| rates.take(7)).count(), 1);
     }
 }

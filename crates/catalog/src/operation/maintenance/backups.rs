@@ -7,7 +7,7 @@ use braid_kv::Snapshot;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
-use crate::attempt::{finish, repeatable, retry};
+use crate::attempt::{Attempt, finish, repeatable, retry};
 use crate::backup_guards::{OWNER_FILE, load_backups, load_ownership};
 use crate::context::Context;
 use crate::load::{load_repositories, load_row};
@@ -38,6 +38,17 @@ impl Context {
         prefix: &str,
         interval: Option<Duration>,
     ) -> Result<Option<(BackupRecord, Arc<dyn Snapshot>)>> {
+        let Some(backup) = retry(self, || self.try_begin_backup(prefix, interval)).await? else {
+            return Ok(None);
+        };
+        Ok(Some((backup, self.parts.kv.held_snapshot().await?)))
+    }
+
+    async fn try_begin_backup(
+        &self,
+        prefix: &str,
+        interval: Option<Duration>,
+    ) -> Result<Attempt<Option<BackupRecord>>> {
         let (mut txn, now) = (self.begin().await?, self.now());
         let backups = load_backups(&txn).await?;
         let running = backups.iter().find(|backup| backup.is_running(now));
@@ -51,7 +62,7 @@ impl Context {
                     .iter()
                     .any(|backup| backup.is_scheduled && now.seconds < backup.started + pause(backup))
             {
-                return Ok(None);
+                return Ok(Attempt::Done(None));
             }
         }
         if let Some(BackupRecord { name, .. }) = running {
@@ -82,8 +93,7 @@ impl Context {
         };
         txn.lock(backup::key(""));
         txn.put(backup::key(&backup.name), backup.to_row());
-        finish(txn, SUBJECT).await?.into_result()?;
-        Ok(Some((backup, self.parts.kv.held_snapshot().await?)))
+        Ok(finish(txn, SUBJECT).await?.map(|()| Some(backup)))
     }
 
     /// Stores the progress or the end of a running backup.

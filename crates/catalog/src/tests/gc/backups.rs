@@ -69,6 +69,17 @@ async fn one_backup_runs_at_a_time_and_a_paused_one_fails() {
 }
 
 #[tokio::test]
+async fn of_two_backups_at_once_the_later_is_told_of_the_other() {
+    let bucket = Bucket::new().await;
+    let other = bucket.lake.restarted();
+    bucket.lake.world.interrupt(move || async move {
+        other.catalog.begin_backup("s3://backups", None).await.unwrap();
+    });
+    let refused = bucket.lake.catalog.begin_backup("s3://backups", None).await.err().unwrap();
+    assert!(refused.message().contains("is running"), "{refused}");
+}
+
+#[tokio::test]
 async fn a_restored_installation_deletes_nothing_until_it_takes_over() {
     let (bucket, _) = Bucket::with_garbage().await;
     let (catalog, stored) = (&bucket.lake.catalog, bucket.stored());
