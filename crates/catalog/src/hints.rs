@@ -117,6 +117,16 @@ impl Hints {
         }
     }
 
+    /// Returns the keys of the repository and the branch that `reference` names, if that is cached.
+    pub(crate) fn branch_keys(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+    ) -> Option<[Bytes; 2]> {
+        let branch = BranchName::new(reference.base()).ok()?;
+        Some(self.of(repository, &branch)?.branch_keys(repository, &branch))
+    }
+
     /// Returns the keys needed to read `path` at `reference`, if that names a cached branch.
     pub(crate) fn reads(
         &self,

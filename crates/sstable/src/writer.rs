@@ -233,6 +233,8 @@ impl Writer {
         let metaindex =
             metaindex::build(properties).finish(|contents| append_plain(contents, &mut self.file));
         self.file.extend(Footer { metaindex, index }.encode());
+        // Caches count a file by its length.
+        self.file.shrink_to_fit();
         Ok(self.file)
     }
 

@@ -13,7 +13,7 @@ use tracing_subscriber::filter::{FilterExt, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
-use tracing_subscriber::{EnvFilter, Layer, fmt, registry};
+use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, registry};
 
 use crate::traces;
 
@@ -51,13 +51,23 @@ pub(crate) fn start(service: &'static str, level: &str) {
         Ok(traces) => (traces, None),
         Err(reason) => (None, Some(reason)),
     };
-    let filter = filter.unwrap_or_else(|| EnvFilter::new(level)).and(filter_fn(has_no_secrets));
-    let lines = lines(format.unwrap_or_default()).with_filter(filter);
+    let filter = filter.unwrap_or_else(|| EnvFilter::new(level));
     // If several tests share a process, the first call wins.
-    drop(registry().with(lines).with(traces).try_init());
+    drop(subscriber(filter, format.unwrap_or_default(), traces.map(Layer::boxed)).try_init());
     for reason in [wrong_filter, wrong_format, wrong_traces].into_iter().flatten() {
         tracing::warn!("{reason}");
     }
+}
+
+/// Every filter names its highest level. Otherwise the spans that libraries open for each frame are all created.
+fn subscriber(
+    filter: EnvFilter,
+    format: Format,
+    traces: Option<Box<dyn Layer<Registry> + Send + Sync>>,
+) -> impl Subscriber + Send + Sync {
+    let filter = filter.and(filter_fn(has_no_secrets).with_max_level_hint(Level::TRACE));
+    let layers = [lines(format).with_filter(filter).boxed()].into_iter().chain(traces);
+    registry().with(layers.collect::<Vec<_>>())
 }
 
 /// Excludes the levels at which libraries print whole requests, with their credentials.
@@ -84,5 +94,16 @@ where
     match format {
         Format::Text => lines.with_ansi(std::io::stderr().is_terminal()).fmt_fields(text::Fields).boxed(),
         Format::Json => lines.with_ansi(false).fmt_fields(json::Fields).event_format(json::Lines).boxed(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spans_below_the_level_are_not_created() {
+        let subscriber = subscriber(EnvFilter::new("info"), Format::Text, None);
+        assert_eq!(subscriber.max_level_hint(), Some(Level::INFO.into()));
     }
 }

@@ -1,5 +1,6 @@
 //! Admission control: how much work is in flight, whose request runs next, and which are refused.
 
+mod lag;
 mod pool;
 mod rates;
 #[cfg(test)]
@@ -13,6 +14,8 @@ use std::time::Duration;
 use braid_types::{Code, Error, Reason};
 use tokio::time::Instant;
 
+pub(crate) use self::lag::probe_of;
+use self::lag::{LagMeter, Probe};
 use self::pool::Pool;
 pub(crate) use self::pool::Slot;
 use self::rates::Rates;
@@ -22,7 +25,7 @@ const LONGEST_WAIT: Duration = Duration::from_secs(30);
 /// Longest time that a background task waits for requests to stop queueing.
 const BACKGROUND_WAIT: Duration = Duration::from_secs(60);
 /// Bounds of the number of scans in flight, for each core.
-const SCANS_PER_CORE: (usize, usize) = (2, 128);
+const SCANS_PER_CORE: (usize, usize) = (1, 128);
 
 /// Limits on the requests of one process.
 #[derive(Debug, Clone, Copy)]
@@ -90,14 +93,15 @@ impl Shed {
 
 pub(crate) struct Admission {
     requests: Arc<Pool>,
-    /// Requests that read many entries. Few of them use up the processor.
+    /// Requests that read many entries. Few of them use up the processor or the key-value store.
     scans: Arc<Pool>,
+    lag: LagMeter,
     user_rates: Rates,
     repository_rates: Rates,
 }
 
 impl Admission {
-    pub(crate) fn new(settings: LoadSettings) -> Self {
+    pub(crate) fn new(settings: LoadSettings, probe: Probe) -> Self {
         let (cores, most) =
             (std::thread::available_parallelism().map_or(1, usize::from), settings.max_requests);
         let [fewest_scans, most_scans] =
@@ -105,6 +109,7 @@ impl Admission {
         Self {
             requests: Arc::new(Pool::new(most..=most, most)),
             scans: Arc::new(Pool::new(fewest_scans..=most_scans, most)),
+            lag: LagMeter::new(probe),
             user_rates: Rates::new(settings.user_rate),
             repository_rates: Rates::new(settings.repository_rate),
         }
@@ -142,11 +147,13 @@ impl Admission {
         Some(slot)
     }
 
-    /// Fits the number of scans to how long tasks wait for the processor.
+    /// Fits the number of scans to the lag. A few scans cause no probe.
     async fn measure_lag(&self) {
-        let begun = Instant::now();
-        tokio::task::yield_now().await;
-        self.scans.adapt(begun.elapsed());
+        if self.scans.is_busy()
+            && let Some(is_lagging) = self.lag.is_lagging().await
+        {
+            self.scans.adapt(is_lagging);
+        }
     }
 
     /// Waits, for a limited time, until no request is queued.

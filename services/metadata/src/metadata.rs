@@ -16,7 +16,7 @@ use braid_wire::RequestIds;
 use ipnet::IpNet;
 
 use crate::address::Addresses;
-use crate::admission::{Admission, LoadSettings};
+use crate::admission::{Admission, LoadSettings, probe_of};
 use crate::audit::AuditSettings;
 use crate::backups::Schedule;
 use crate::change_metrics::ChangeMetrics;
@@ -168,6 +168,7 @@ impl Metadata {
             parts.keys.installation(),
         ));
         let audit = AuditLog::new(Arc::clone(&parts.kv), Arc::clone(&parts.clock), Arc::clone(&parts.random));
+        let admission = Admission::new(settings.load, probe_of(Arc::clone(&parts.kv)));
         let components = Components {
             kv: parts.kv,
             storage: namespaces.clone(),
@@ -183,7 +184,7 @@ impl Metadata {
         let catalog = catalog.with_hooks(vec![Arc::new(ChangeMetrics)]);
         let service = Service {
             keys: parts.keys,
-            admission: Arc::new(Admission::new(settings.load)),
+            admission: Arc::new(admission),
             audit: Arc::new(audit),
             issuers: Issuers::new(&settings.issuers, &parts.clock)?,
             imports: Imports::new(catalog.clone(), namespaces.clone()),

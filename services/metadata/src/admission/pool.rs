@@ -14,8 +14,6 @@ use super::{Shed, Tenant};
 /// A tenant's requests that have waited this long are refused, except for its newest `SHORT_QUEUE`.
 const TARGET_WAIT: Duration = Duration::from_secs(1);
 const SHORT_QUEUE: usize = 32;
-/// Time that a task may wait for the processor before the limit falls.
-const TARGET_LAG: Duration = Duration::from_millis(5);
 
 pub(super) struct Pool {
     bounds: RangeInclusive<usize>,
@@ -83,13 +81,19 @@ impl Pool {
         Ok(Err(granted))
     }
 
-    /// Lowers the limit if the processor is the bottleneck, and raises it if the limit is.
-    pub(super) fn adapt(self: &Arc<Self>, lag: Duration) {
+    /// Lowers the limit if other work lags, and raises it if it is the bottleneck.
+    pub(super) fn adapt(self: &Arc<Self>, is_lagging: bool) {
         let mut state = self.state.lock();
         let wanted =
-            if lag > TARGET_LAG { state.limit * 3 / 4 } else { state.limit + usize::from(state.waiting > 0) };
+            if is_lagging { state.limit * 3 / 4 } else { state.limit + usize::from(state.waiting > 0) };
         state.limit = wanted.clamp(*self.bounds.start(), *self.bounds.end());
         self.grant(&mut state);
+    }
+
+    /// Returns whether the limit matters: requests wait, or more run than the lowest limit allows.
+    pub(super) fn is_busy(&self) -> bool {
+        let state = self.state.lock();
+        state.waiting > 0 || state.running > *self.bounds.start()
     }
 
     pub(super) fn is_queueing(&self) -> bool {

@@ -7,8 +7,12 @@ use super::*;
 /// The time that a request takes.
 const WORK: Duration = Duration::from_millis(100);
 
+fn unlagged(settings: LoadSettings) -> Admission {
+    Admission::new(settings, Box::new(|| async {}.boxed()))
+}
+
 fn limited(max_requests: usize) -> Admission {
-    Admission::new(LoadSettings { max_requests, ..LoadSettings::default() })
+    unlagged(LoadSettings { max_requests, ..LoadSettings::default() })
 }
 
 /// Sends requests at a fixed rate for ten seconds. Returns how long each waited, and whether it ran.
@@ -78,12 +82,10 @@ async fn a_request_that_was_given_up_takes_no_slot_and_background_work_waits_for
 #[tokio::test(start_paused = true)]
 async fn rates_hold_for_each_user_and_each_repository() {
     let (user_rate, repository_rate) = (NonZeroU32::new(10), NonZeroU32::new(4));
-    let admission =
-        Admission::new(LoadSettings { user_rate, repository_rate: None, ..LoadSettings::default() });
+    let admission = unlagged(LoadSettings { user_rate, repository_rate: None, ..LoadSettings::default() });
     let (one, two) = tokio::join!(load(&admission, "one", "a", 50), load(&admission, "two", "a", 5));
     assert_eq!((answered(&one), answered(&two)), (109, 50));
-    let admission =
-        Admission::new(LoadSettings { user_rate: None, repository_rate, ..LoadSettings::default() });
+    let admission = unlagged(LoadSettings { user_rate: None, repository_rate, ..LoadSettings::default() });
     let (a, b) = tokio::join!(load(&admission, "one", "a", 50), load(&admission, "one", "b", 2));
     assert_eq!((answered(&a), answered(&b)), (43, 20));
 }
@@ -91,15 +93,48 @@ async fn rates_hold_for_each_user_and_each_repository() {
 #[tokio::test]
 async fn the_limit_follows_the_lag() {
     let (pool, tenant) = (Arc::new(Pool::new(2..=10, 100)), Tenant::new("ada", None));
-    let running = |lag, times| {
+    let running = |is_lagging, times| {
         let entered: Vec<_> = (0..20).map(|_| pool.enter(tenant, true).unwrap()).collect();
-        (0..times).for_each(|_| pool.adapt(Duration::from_millis(lag)));
+        (0..times).for_each(|_| pool.adapt(is_lagging));
         drop(entered);
         let again: Vec<_> = (0..20).map(|_| pool.enter(tenant, true).unwrap()).collect();
         again.iter().filter(|entered| entered.is_ok()).count()
     };
     assert_eq!(
-        [running(0, 0), running(50, 1), running(50, 9), running(0, 3), running(0, 9)],
+        [running(false, 0), running(true, 1), running(true, 9), running(false, 3), running(false, 9)],
         [8, 6, 2, 5, 10]
     );
+}
+
+/// Runs scans of 200 clients over a store that serves one read at a time. Returns the most that ran at once in the last round.
+async fn most_scans(in_store: Duration, elsewhere: Duration) -> usize {
+    let store = Arc::new(tokio::sync::Mutex::new(()));
+    let probed = Arc::clone(&store);
+    let probe = move || Arc::clone(&probed).lock_owned().map(drop).boxed();
+    let admission = Admission::new(LoadSettings::default(), Box::new(probe));
+    let (running, most) = (std::cell::Cell::new(0), std::cell::Cell::new(0));
+    let client = async |_| {
+        for round in 0..5 {
+            let _slot = admission.continue_scan(Tenant::new("ada", None)).await;
+            running.set(running.get() + 1);
+            if round == 4 {
+                most.set(most.get().max(running.get()));
+            }
+            if !in_store.is_zero() {
+                let _turn = store.lock().await;
+                sleep(in_store).await;
+            }
+            sleep(elsewhere).await;
+            running.set(running.get() - 1);
+        }
+    };
+    join_all((0..200).map(client)).await;
+    most.get()
+}
+
+#[tokio::test(start_paused = true)]
+async fn scans_that_queue_in_the_store_get_a_low_limit_and_those_that_wait_elsewhere_a_high_one() {
+    let cores = std::thread::available_parallelism().unwrap().get();
+    assert!(most_scans(Duration::from_millis(5), Duration::ZERO).await <= 2 * cores + 1);
+    assert!(most_scans(Duration::ZERO, WORK).await >= 100);
 }

@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::gc_guards::refuse_expired;
 use crate::graph::Commits;
 use crate::hooks::HookedChange;
+use crate::load::load_writable;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 use crate::view::Reads;
@@ -53,6 +54,25 @@ pub(crate) struct Sides {
 }
 
 impl Context {
+    /// Reads into memory what a merge of `source` is likely to need.
+    pub(crate) async fn warm_source(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryName,
+        source: &RefExpression,
+    ) -> Result<()> {
+        let repository = load_writable(reads, repository).await?;
+        let found = resolve(self, reads, &repository, source).await?;
+        let merged = self.load_commit(reads, &repository, &found.commit).await?;
+        // Data that it shares with its parent is usually in the base too.
+        let Some(parent) = merged.parents.first() else {
+            return Ok(());
+        };
+        let parent = self.load_commit(reads, &repository, parent).await?;
+        let ranges = self.ranges(&repository).await?;
+        Ok(braid_tree::warm(&*ranges, self.pool(), merged.metarange, parent.metarange).await?)
+    }
+
     /// Returns the tree of the merge base of two commits.
     pub(crate) async fn base_tree(
         &self,

@@ -132,13 +132,8 @@ impl Plan<'_> {
         tickets.iter().for_each(|ticket| txn.delete(ticket.key.clone()));
         let ended = finish(txn, &self.subject()).await?;
         self.updates.values().for_each(|update| self.context.tails.wake(&update.repository.id));
-        let hints = self.context.hints();
-        for (update, (record, _)) in self.updates.values().zip(&records) {
-            if ended.is_done() {
-                hints.note(&update.repository, &update.name, record);
-            } else if self.deferred_seal.is_some() {
-                hints.note_lost(&update.address(), self.context.now());
-            }
+        for (update, (record, _)) in self.updates.values().zip(&records).filter(|_| ended.is_done()) {
+            self.context.hints().note(&update.repository, &update.name, record);
         }
         Ok(match ended {
             Attempt::Done(()) => PublishOutcome::Published,

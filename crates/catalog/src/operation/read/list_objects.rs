@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_kv::Snapshot;
+use braid_kv::{Prefetch, Snapshot};
 use braid_tree::{Cursor, EntryView, ListQuery, Listed, ListedItems, list_page};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
@@ -176,8 +176,14 @@ impl Context {
         reference: &RefExpression,
         list: &ListRequest,
     ) -> Result<ObjectCursor> {
-        let repository = load_repository(&snapshot, repository).await?;
-        let view = self.view(&snapshot, &repository, reference).await?;
+        let mut refs = Arc::clone(&snapshot);
+        if refs.is_remote()
+            && let Some(keys) = self.hints().branch_keys(repository, reference)
+        {
+            refs = Prefetch::keys(keys).snapshot(refs).await?;
+        }
+        let repository = load_repository(&refs, repository).await?;
+        let view = self.view(&refs, &repository, reference).await?;
         let given = |text: &str| (!text.is_empty()).then(|| Bytes::copy_from_slice(text.as_bytes()));
         let query = ListQuery {
             prefix: Bytes::copy_from_slice(list.prefix.as_bytes()),

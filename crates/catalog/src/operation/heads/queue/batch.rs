@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use braid_kv::{Prefetch, Snapshot};
-use braid_types::{BranchName, Code, CommitId, Error, RefExpression, Result};
+use braid_types::{BranchName, Code, CommitId, Error, Result};
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
 use futures::{FutureExt, StreamExt, stream};
@@ -22,13 +22,11 @@ use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::hooks::Hooks;
 use crate::load::load_row;
-use crate::load::load_writable;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::heads::tree_files::Uploads;
 use crate::record::turn::{self, OwnerRecord};
 use crate::record::{self, staged};
-use crate::resolve::resolve;
 use crate::view::FIRST_PAGE;
 
 /// Number of merge sources prefetched concurrently.
@@ -238,14 +236,17 @@ impl Batch<'_> {
             self.requests.iter().zip(made).map(|(request, made)| request.completion(made)).collect();
         let mut has_lost = false;
         loop {
-            let lost = match plan.publish(&completions, has_lost).await {
+            let outcome = plan.publish(&completions, has_lost).await;
+            if let (Ok(PublishOutcome::Outdated(_) | PublishOutcome::Lost(_)), Some(_)) =
+                (&outcome, self.sealing.deferred())
+            {
+                let branches = self.steps().filter_map(Step::address);
+                branches.for_each(|at| self.context.hints().note_lost(&at, self.context.now()));
+            }
+            let lost = match outcome {
                 Ok(PublishOutcome::Published) => return Ok(true),
                 Ok(PublishOutcome::Dirty(at)) => return Err(self.requests[0].dirty(&at)),
-                Ok(PublishOutcome::Outdated(_)) if self.sealing.deferred().is_some() => {
-                    let branches = self.steps().filter_map(Step::address);
-                    branches.for_each(|at| self.context.hints().note_lost(&at, self.context.now()));
-                    return Ok(false);
-                }
+                Ok(PublishOutcome::Outdated(_)) if self.sealing.deferred().is_some() => return Ok(false),
                 Ok(PublishOutcome::Outdated(lost)) => {
                     if let Some(at) = &self.shared {
                         self.queues.claim(at, None).await?;
@@ -271,25 +272,14 @@ impl Batch<'_> {
     /// Errors are ignored here and recur during planning.
     async fn warm(&self, plan: &Plan<'_>) {
         let sources = self.steps().filter_map(|step| Some((step, step.update.source()?)));
-        let reads: Vec<BoxFuture<'_, Result<()>>> =
-            sources.map(|(step, source)| self.warm_source(plan, step, source).boxed()).collect();
+        let snapshot = plan.draft.snapshot();
+        let reads: Vec<BoxFuture<'_, Result<()>>> = sources
+            .map(|(step, source)| self.context.warm_source(snapshot, &step.repository, source).boxed())
+            .collect();
         if reads.len() > 1 {
             let mut reads = stream::iter(reads).buffer_unordered(AHEAD);
             while reads.next().await.is_some() {}
         }
-    }
-
-    async fn warm_source(&self, plan: &Plan<'_>, step: &Step, source: &RefExpression) -> Result<()> {
-        let repository = load_writable(&plan.draft, &step.repository).await?;
-        let found = resolve(self.context, &plan.draft, &repository, source).await?;
-        let merged = self.context.load_commit(&plan.draft, &repository, &found.commit).await?;
-        // Data that it shares with its parent is usually in the base too.
-        let Some(parent) = merged.parents.first() else {
-            return Ok(());
-        };
-        let parent = self.context.load_commit(&plan.draft, &repository, parent).await?;
-        let ranges = plan.ranges(&repository).await?;
-        Ok(braid_tree::warm(&*ranges, self.context.pool(), merged.metarange, parent.metarange).await?)
     }
 
     fn doubted(&self, error: Error) -> Error {

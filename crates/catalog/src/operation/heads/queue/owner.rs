@@ -143,6 +143,11 @@ impl BranchQueues {
     async fn merge(self, at: BranchAddress, ticket: TicketRow, stored: TicketMerge) -> Result<()> {
         let made = async {
             let (merge, by) = read_merge(&stored, &at.branch)?;
+            // Another process wrote the source. Reading it here delays no batch. An error recurs in the plan.
+            let _ = self
+                .context
+                .warm_source(&self.context.snapshot().await?, &at.repository, &merge.source)
+                .await;
             let (mut request, answer) = HeadRequest::of_one(&at.repository, merge, &by);
             request.ticket = Some(ticket.clone());
             self.submit(&at, request, answer).await
@@ -152,7 +157,7 @@ impl BranchQueues {
         }
         retry(&self.context, || async {
             let mut txn = self.context.begin().await?;
-            if txn.get(&ticket.key).await?.as_ref() == Some(&ticket.row) {
+            if ticket.is_in(&txn).await? {
                 txn.delete(ticket.key.clone());
             }
             repeatable(finish(txn, at.branch.as_str()).await)
