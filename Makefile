@@ -1,6 +1,6 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
+.PHONY: cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access test-clients-checks bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
@@ -19,6 +19,7 @@ help:
 	@echo "make test-zones     three zones in network namespaces: bytes between them, then one is cut off and lost; needs root and Python; takes BEFORE"
 	@echo "make test-clients   lakeFS's own clients, S3 clients and Spark against a started server; needs Python, apt, Java 17 and Maven"
 	@echo "make test-clients-access  rights, sign-in and TLS with published clients and an OIDC issuer; needs Python and npm"
+	@echo "make test-clients-checks  required checks and hooks, also beside lakeFS's server; needs Python and Go"
 	@echo "make test-clients-lakefs  lakeFS's Python clients alone"
 	@echo "make test-clients-lakectl  lakeFS's command line, built from its Go module; nothing without Go"
 	@echo "make test-clients-s3  the S3 clients alone, and memory; MIB=10 FILES=100 LARGE_MIB=64 makes a short run"
@@ -41,6 +42,7 @@ help:
 	@echo "make bench-race     Braid beside lakeFS, by REST, gRPC and S3, over one object store; needs Go; OBJECTS=5000 ROUNDS=1 makes a short run"
 	@echo "make bench-scale    clusters of 1, 2 and 4 nodes and workers on this machine; OBJECTS=5000 ROUNDS=1 makes a short run"
 	@echo "make bench-hot-branch  merges and puts into one branch from NODES='1 2 4' with WORKERS='0 1'; BEFORE=FILE also measures an older program"
+	@echo "make bench-checks   merges into one branch with a check of 200 ms, beside lakeFS; needs Go"
 	@echo "make bench-overload a node at three times its capacity, and a quiet user beside that; takes BEFORE"
 	@echo "make bench-cpu      the nodes' CPU time for a call, over the embedded store and over TiKV; takes BEFORE"
 	@echo "make bench-durability  lag of copies from S3 Express at RATE=300 commits a second, and after a crash; takes BEFORE"
@@ -121,6 +123,9 @@ test-tikv:
 	cargo test --workspace --test all -- process::cluster:: process::demo_on_nodes:: process::workers::
 	cargo test --workspace --lib -- --ignored keys_of_this_run_are_removed
 
+test-clients-checks:
+	tests/clients/checks/run.sh
+
 test-clients-access:
 	tests/clients/access/run.sh
 
@@ -136,7 +141,7 @@ test-clients-spark:
 # Clients run against BRAID, or else against a program built for them.
 BUILD_BRAID = $(if $(BRAID),@true,cargo build -p braid)
 
-test-clients: test-clients-access test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark
+test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark
 
 test-clients-lakefs:
 	$(BUILD_BRAID)
@@ -238,7 +243,7 @@ bench-scale:
 	cargo build --release -p braid -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server
 	benches/load/scale
 
-.PHONY: bench-hot-branch bench-overload bench-cpu bench-durability soak-cluster test-upgrade test-zones
+.PHONY: bench-checks bench-hot-branch bench-overload bench-cpu bench-durability soak-cluster test-upgrade test-zones
 
 # These build the programs, unless BRAID names one. The others are then in TIKV_TEST_SERVER and BRAID_BENCH.
 ON_CLUSTER = $(if $(BRAID),,cargo build --release -p braid -p braid-bench -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
@@ -246,6 +251,9 @@ ON_CLUSTER = $(if $(BRAID),,cargo build --release -p braid -p braid-bench -p bra
 
 bench-hot-branch:
 	$(ON_CLUSTER) benches/cluster/hot_branch.py
+
+bench-checks:
+	LAKEFS=$$(tests/clients/build.sh lakefs) && export LAKEFS && $(ON_CLUSTER) benches/cluster/checks.py
 
 bench-overload:
 	$(ON_CLUSTER) benches/cluster/overload.py

@@ -10,12 +10,13 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
 
-const CONTRACTS: [&str; 23] = [
+const CONTRACTS: [&str; 24] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
     "braid/v1/auth.proto",
     "braid/v1/backup.proto",
+    "braid/v1/check.proto",
     "braid/v1/cluster.proto",
     "braid/v1/commit.proto",
     "braid/v1/coordinator.proto",

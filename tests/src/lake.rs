@@ -144,3 +144,9 @@ pub(crate) async fn set_inline_limit(client: &Client, bytes: u64) {
     let options = RepositoryOptions { inline_limit: Some(bytes), event_retention_days: None };
     client.update_options(UpdateOptions { repository: lake(), options }).await.unwrap();
 }
+
+pub(crate) async fn turn_hooks_off(client: &Client) {
+    let mut request = braid_client::SetChecks::new(lake());
+    request.hooks = Some("off".to_owned());
+    client.set_checks(request).await.unwrap();
+}

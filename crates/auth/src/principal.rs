@@ -71,4 +71,9 @@ impl Principal {
     pub fn author(&self) -> Option<Author> {
         Some(Author { user: self.user.clone(), id: self.user_id?, expires: self.key_expires })
     }
+
+    /// Returns whether a token limits it to a part of its user's rights.
+    pub fn is_scoped(&self) -> bool {
+        !self.scopes.is_empty()
+    }
 }

@@ -6,8 +6,9 @@ mod objects;
 use std::ops::Deref;
 use std::sync::Arc;
 
+use crate::checker::Checker;
 use crate::context::{Components, Context, Settings};
-use crate::hooks::Hook;
+use crate::observer::Observer;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::staging::stage::GroupCommits;
 use crate::part_workers::PartWorkers;
@@ -33,12 +34,12 @@ impl Catalog {
     }
 
     fn of(context: Context) -> Self {
-        let heads = BranchQueues::new(context.clone(), Vec::new());
+        let heads = BranchQueues::new(context.clone(), None);
         let staging = GroupCommits::new(context.clone());
         Self { context, heads, staging }
     }
 
-    /// Sets the workers that help to build large trees. Call it before [`with_hooks`](Self::with_hooks).
+    /// Sets the workers that help to build large trees. Call it before [`with_observer`](Self::with_observer).
     #[must_use]
     pub fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
         Self::of(self.context.with_part_workers(workers))
@@ -53,10 +54,18 @@ impl Catalog {
         guarded
     }
 
-    /// Sets the hooks, which are called in the given order.
+    /// Returns a catalog whose changes are checked by `checker`. Without one, a change that has checks fails.
     #[must_use]
-    pub fn with_hooks(self, hooks: Vec<Arc<dyn Hook>>) -> Self {
-        Self { heads: BranchQueues::new(self.context.clone(), hooks), ..self }
+    pub fn checked_by(mut self, checker: Arc<dyn Checker>) -> Self {
+        self.context.checker = Some(Arc::clone(&checker));
+        self.heads.checker = Some(checker);
+        self
+    }
+
+    /// Sets the observer.
+    #[must_use]
+    pub fn with_observer(self, observer: Arc<dyn Observer>) -> Self {
+        Self { heads: BranchQueues::new(self.context.clone(), Some(observer)), ..self }
     }
 }
 

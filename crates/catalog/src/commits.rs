@@ -7,6 +7,8 @@ use braid_types::{Code, Commit, CommitId, Error, RepositoryId, Result};
 
 use crate::context::Context;
 use crate::graph::Commits;
+use crate::load::load_row;
+use crate::record::check::{CheckKey, PreparedCommit};
 use crate::record::commit;
 use crate::view::Reads;
 
@@ -30,11 +32,23 @@ impl Commits for RepositoryCommits<'_> {
         if let Some(commit) = cache.get(&(self.repository, *id)) {
             return Ok(commit);
         }
-        let Some(bytes) = self.reads.get(&commit::key(&self.repository, id)).await? else {
+        let mut found = self.reads.get(&commit::key(&self.repository, id)).await?;
+        if found.is_none() {
+            found = load_prepared(self.reads, &self.repository, id).await?.map(|prepared| prepared.row);
+        }
+        let Some(bytes) = found else {
             return Err(Error::new(Code::CommitNotFound, id.to_hex(), format!("there is no commit '{id}'")));
         };
         let commit = Arc::new(commit::decode(id, &bytes)?);
         cache.insert((self.repository, *id), Arc::clone(&commit));
         Ok(commit)
     }
+}
+
+pub(crate) async fn load_prepared(
+    reads: &dyn Reads,
+    repository: &RepositoryId,
+    id: &CommitId,
+) -> Result<Option<PreparedCommit>> {
+    load_row(reads, &CheckKey::Prepared.key(repository, &[id.as_bytes()])).await
 }

@@ -19,6 +19,7 @@ use moka::sync::Cache;
 use parking_lot::Mutex;
 
 use crate::branch_address::BranchAddress;
+use crate::checker::{CheckSettings, Checker};
 use crate::hints::Hints;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
@@ -169,6 +170,10 @@ pub struct Context {
     pub(crate) visible: PathFilter,
     /// Limits what a reset may discard.
     pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
+    /// Runs the checks of this context's changes.
+    pub(crate) checker: Option<Arc<dyn Checker>>,
+    /// The checks of repositories, by revision.
+    pub(crate) check_settings: Cache<(RepositoryId, u64), Arc<CheckSettings>>,
 }
 
 impl Context {
@@ -194,6 +199,8 @@ impl Context {
             part_workers: None,
             visible: PathFilter::ALL,
             guard: None,
+            checker: None,
+            check_settings: Cache::new(1_000),
             parts,
             settings: Arc::new(settings),
         }

@@ -1,6 +1,6 @@
-//! Files of lakeFS's hooks, which Braid stores but does not run.
+//! Files of lakeFS's hooks, in a repository whose hooks are off.
 //!
-//! Whoever writes, commits or restores such files is warned. An operation *notes* them in the log and in its
+//! Whoever writes, commits or restores such files there is warned. An operation *notes* them in the log and in its
 //! task, where [`noting_hook_files`] finds the note.
 
 use std::cell::Cell;
@@ -14,14 +14,14 @@ use futures::{StreamExt, stream};
 
 use crate::context::Context;
 use crate::load::{load_all_branches, load_repository};
-use crate::record::RepositoryRecord;
+use crate::record::{HookMode, RepositoryRecord};
 
 /// The directory from which lakeFS reads hooks.
 const DIRECTORY: &str = "_lakefs_actions/";
 
 /// The warning about hook files. It can be the value of a header.
-pub const HOOK_FILES_WARNING: &str =
-    "Braid does not run the hooks in _lakefs_actions/: they check no commit or merge, and notify nobody";
+pub const HOOK_FILES_WARNING: &str = "Braid does not run the hooks in _lakefs_actions/ of this repository until \
+    `braid check hooks REPOSITORY on`: they check no commit or merge, and notify nobody";
 
 /// Maximum number of trees that are searched after a restore.
 const RESTORED_TREES: usize = 1000;
@@ -42,27 +42,38 @@ pub(crate) fn is_hook_path(path: &str) -> bool {
     path.starts_with(DIRECTORY)
 }
 
-pub(crate) fn note_hook_files(repository: &RepositoryName) {
+fn note_hook_files(repository: &RepositoryName) {
     if IS_NOTED.try_with(|is_noted| is_noted.replace(true)) != Ok(true) {
         tracing::warn!(%repository, "{HOOK_FILES_WARNING}");
     }
 }
 
 impl Context {
+    /// Notes that hook files were written.
+    pub(crate) fn note_hook_files(&self, repository: &RepositoryName) {
+        if self.known_repository(repository).is_none_or(|known| known.checks.hooks == HookMode::Off) {
+            note_hook_files(repository);
+        }
+    }
+
     /// Notes the hook files of a tree that was just committed or imported. It never fails, since the change is made.
     pub async fn note_hook_files_in(&self, repository: &RepositoryName, tree: TreeId) {
         let found = async {
-            let ranges = match self.known_repository(repository) {
-                Some(known) => self.ranges(&known).await?,
-                None => self.ranges(&load_repository(&self.snapshot().await?, repository).await?).await?,
+            let known = match self.known_repository(repository) {
+                Some(known) => known,
+                None => Arc::new(load_repository(&self.snapshot().await?, repository).await?),
             };
-            has_hook_files(ranges, tree).await
+            Ok(known.checks.hooks == HookMode::Off
+                && has_hook_files(self.ranges(&known).await?, tree).await?)
         };
         note_search(repository, Box::pin(found).await);
     }
 
     /// Notes the hook files of a repository's branches after a restore. It never fails, since the change is made.
     pub async fn note_restored_hook_files(&self, repository: &RepositoryRecord) {
+        if repository.checks.hooks != HookMode::Off {
+            return;
+        }
         let found = async {
             let ranges = self.ranges(repository).await?;
             let mut branches = load_all_branches(&self.snapshot().await?, &repository.id).await?;
@@ -88,7 +99,7 @@ fn note_search(repository: &RepositoryName, found: Result<bool>) {
 }
 
 /// Reads from a range only if it has paths on both sides of the directory's start.
-async fn has_hook_files(ranges: Arc<dyn RangeStore>, tree: TreeId) -> Result<bool> {
+pub(crate) async fn has_hook_files(ranges: Arc<dyn RangeStore>, tree: TreeId) -> Result<bool> {
     let (directory, metarange) = (DIRECTORY.as_bytes(), open_tree(&*ranges, tree).await?);
     let Some(range) = metarange.ranges().get(metarange.position(directory)) else { return Ok(false) };
     if &range.min_key[..] >= directory {

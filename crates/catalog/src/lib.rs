@@ -9,6 +9,8 @@ mod backup_guards;
 mod branch_address;
 mod branch_state;
 mod catalog;
+mod checker;
+mod checks;
 mod choices;
 mod commit_text;
 mod commits;
@@ -18,9 +20,9 @@ mod gc_guards;
 mod graph;
 mod hints;
 mod hook_files;
-mod hooks;
 mod lease;
 mod load;
+mod observer;
 mod operation;
 mod packed;
 mod page;
@@ -52,11 +54,14 @@ pub use braid_tree::{DifferenceKind, FileId, Side as MergeSide, Strategy, Usage}
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use branch_address::BranchAddress;
 pub use catalog::Catalog;
+pub use checker::{Change, ChangeKind, CheckSettings, Checker, Phase, Verdict};
 pub use choices::Choices;
 pub use commit_text::CommitText;
 pub use context::{Components, Context, Settings};
 pub use hook_files::{HOOK_FILES_WARNING, noting_hook_files};
-pub use hooks::{Hook, HookEvent, HookedChange};
+pub use observer::{Observed, Observer};
+pub use operation::checks::runs::RunFilter;
+pub use operation::checks::trees::{CommitDiff, CommitFiles};
 pub use operation::exchange::dump::{Dump, DumpEvent, Dumped};
 pub use operation::exchange::import::{ImportRequest, ImportStore, Importable};
 pub use operation::exchange::restore::{CreateOver, Restore, RestoreEvent, RestoreRequest, Restored};
@@ -92,11 +97,15 @@ pub use operation::structure::move_objects::MoveDirectory;
 pub use page::{Names, Page, PageRequest};
 pub use part_workers::PartWorkers;
 pub use protection::{DirectChange, Protection};
+pub use record::check::{
+    Approval, CheckResult, CheckRun, CommitStatus, HookUser, RequiredChecks, new_run_id,
+};
 pub use record::setting::RetentionRules;
 pub use record::{
     BackupRecord, BranchRecord, CompletedUpload, ImportRecord, ImportSource, ImportState, Layer, OpenLayer,
     PullRecord, PullState, RepositoryRecord, RepositoryState, SealedLayer, UploadPlace, UploadRecord,
 };
+pub use record::{CheckState, HookMode};
 pub use refs_dump::RefsManifest;
 pub use request_context::RequestContext;
 pub use resolve::Resolved;

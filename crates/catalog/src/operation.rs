@@ -1,5 +1,6 @@
 //! The operations of the catalog. The submodules have no cyclic dependencies.
 
+pub(crate) mod checks;
 pub(crate) mod exchange;
 pub(crate) mod feed;
 pub(crate) mod gc;

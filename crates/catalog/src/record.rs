@@ -8,6 +8,7 @@
 //! | `B` | backup | [`backup`] |
 //! | `O` | what tells a restored installation from its original | [`backup`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
+//! | `H`, `K` | checks: prepared commits, runs, approvals, statuses | [`check`] |
 //! | `T` | the owner of a busy branch, and the requests to it | [`turn`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
@@ -39,6 +40,7 @@
 pub(crate) mod attributes;
 pub(crate) mod backup;
 pub(crate) mod branch;
+pub(crate) mod check;
 pub(crate) mod commit;
 pub(crate) mod feed;
 pub(crate) mod gc;
@@ -75,6 +77,6 @@ pub use branch::{BranchRecord, OpenLayer};
 pub use import::{ImportRecord, ImportSource, ImportState};
 pub use layer::{Layer, SealedLayer};
 pub use pull::{PullRecord, PullState};
-pub use repository::{RepositoryRecord, RepositoryState};
+pub use repository::{CheckState, HookMode, RepositoryRecord, RepositoryState};
 pub use upload::{CompletedUpload, UploadPlace, UploadRecord};
 pub(crate) use value::Row;

@@ -5,7 +5,7 @@ use braid_types::{
     BranchName, Code, CommitId, Error, Modifier, RefExpression, RefKind, Result, TagName, View as RefView,
 };
 
-use crate::commits::RepositoryCommits;
+use crate::commits::{RepositoryCommits, load_prepared};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::record::{self, BranchRecord, RepositoryRecord};
@@ -22,6 +22,8 @@ pub struct Resolved {
     pub view: RefView,
     /// The branch, if the expression is a branch without `~` and `^`.
     pub(crate) branch: Option<(BranchName, BranchRecord)>,
+    /// Whether the base is a commit that was prepared for checks.
+    is_prepared: bool,
 }
 
 impl Resolved {
@@ -32,6 +34,16 @@ impl Resolved {
             return Err(Error::new(Code::InvalidArgument, expression.text(), message));
         }
         Ok(self)
+    }
+
+    /// Like [`committed`](Self::committed), for a commit that a ref or another commit is to refer to.
+    pub(crate) fn published(self, expression: &RefExpression) -> Result<Self> {
+        if self.is_prepared {
+            let message =
+                format!("'{expression}' was prepared for checks and has not landed: it can only be read");
+            return Err(Error::new(Code::InvalidArgument, expression.text(), message));
+        }
+        self.committed(expression)
     }
 
     /// Returns the branch whose staged entries an object read sees.
@@ -52,7 +64,15 @@ pub(crate) async fn resolve(
     repository: &RepositoryRecord,
     expression: &RefExpression,
 ) -> Result<Resolved> {
-    let base = resolve_base(reads, repository, expression.base()).await?;
+    let mut base = resolve_base(reads, repository, expression.base()).await?;
+    let mut is_prepared = false;
+    if base.is_none()
+        && let Ok(id) = expression.base().parse::<CommitId>()
+        && let Some(prepared) = load_prepared(reads, &repository.id, &id).await?
+        && prepared.expires > context.now().seconds
+    {
+        (base, is_prepared) = (Some((RefKind::Commit, id, None)), true);
+    }
     let Some((kind, commit, branch)) = base else {
         return whole_tag(reads, repository, expression).await;
     };
@@ -66,7 +86,7 @@ pub(crate) async fn resolve(
         commit = step(&commits, commit, *modifier, expression).await?;
     }
     let branch = branch.filter(|_| expression.modifiers().is_empty());
-    Ok(Resolved { commit, kind, view: expression.view(), branch })
+    Ok(Resolved { commit, kind, view: expression.view(), branch, is_prepared })
 }
 
 type Base = (RefKind, CommitId, Option<(BranchName, BranchRecord)>);
@@ -74,9 +94,14 @@ type Base = (RefKind, CommitId, Option<(BranchName, BranchRecord)>);
 async fn resolve_base(reads: &dyn Reads, repository: &RepositoryRecord, base: &str) -> Result<Option<Base>> {
     if base.len() == 2 * size_of::<CommitId>()
         && let Ok(id) = base.parse::<CommitId>()
-        && reads.get(&record::commit::key(&repository.id, &id)).await?.is_some()
     {
-        return Ok(Some((RefKind::Commit, id, None)));
+        if reads.get(&record::commit::key(&repository.id, &id)).await?.is_some() {
+            return Ok(Some((RefKind::Commit, id, None)));
+        }
+        // No ref may take the place of a prepared commit, or checks could be shown something else.
+        if repository.checks.revision > 0 && load_prepared(reads, &repository.id, &id).await?.is_some() {
+            return Ok(None);
+        }
     }
     if let Ok(name) = BranchName::new(base)
         && let Some(bytes) = reads.get(&record::branch::key(&repository.id, &name)).await?
@@ -125,7 +150,13 @@ async fn whole_tag(
     if !expression.is_plain()
         && let Some(commit) = tag(reads, repository, expression.text()).await?
     {
-        return Ok(Resolved { commit, kind: RefKind::Tag, view: RefView::Unspecified, branch: None });
+        return Ok(Resolved {
+            commit,
+            kind: RefKind::Tag,
+            view: RefView::Unspecified,
+            branch: None,
+            is_prepared: false,
+        });
     }
     let message =
         format!("repository '{}' has no branch, tag or commit '{}'", repository.name, expression.base());

@@ -9,7 +9,7 @@ use crate::commands::find::{self};
 use crate::commands::watch::{self};
 use crate::commands::webhook::{self};
 use crate::commands::{
-    admin, apply, audit, blame, branch, can_i, cat, checkout, cherry_pick, clone, commit, commit_set,
+    admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
     completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, log, login, ls,
     merge, merge_base, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat, status,
     tag, token, user, warm, whoami,
@@ -102,6 +102,8 @@ pub enum Command {
     Webhook(webhook::Webhook),
     /// Merge a ref into a branch
     Merge(merge::Merge),
+    /// Set required checks and hooks, and show their runs
+    Check(check::Check),
     /// Show the common ancestor of two refs
     MergeBase(merge_base::MergeBase),
     /// Create, list, change and merge pull requests
@@ -192,6 +194,7 @@ impl Command {
             Self::Merge(command) => command.run(session).await,
             Self::MergeBase(command) => command.run(session).await,
             Self::Pr(command) => Box::pin(command.run(session)).await,
+            Self::Check(command) => Box::pin(command.run(session)).await,
             Self::Revert(command) => command.run(session).await,
             Self::CherryPick(command) => command.run(session).await,
             Self::Gc(command) => Box::pin(command.run(session)).await,

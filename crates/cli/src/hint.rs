@@ -55,7 +55,7 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
             return Some("sign in again with `braid login`, or get a new key or token".into());
         }
         Some(_) if error.code() == Code::Unauthenticated => return None,
-        Some(Reason::RightsChanged) => return None,
+        Some(Reason::RightsChanged | Reason::CheckFailed) => return None,
         _ => {}
     }
     by_code(error.code(), called).map(str::to_owned)

@@ -46,6 +46,11 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         let ended = command.run(root, &mut console).await;
         return finish(ended, &mut console, None).await;
     }
+    if let Command::Check(check) = &command
+        && let Some(ended) = check.run_without_server(&mut console).await
+    {
+        return finish(ended, &mut console, None).await;
+    }
     // These two must work also when the file of the session is damaged.
     let configured = match command {
         Command::Login(_) | Command::Logout(_) => config_and_session(&options, &environment),

@@ -44,6 +44,7 @@ mod auth;
 mod backups;
 mod call;
 mod channel;
+mod checks;
 mod client;
 mod cluster;
 mod commits;
@@ -82,36 +83,38 @@ pub use braid_types as types;
 pub use braid_types::PackProgress;
 pub use braid_wire::{
     Access, AccessDecision, AccessKey, AccessKeyInfo, AccessKeyInfos, AccessKeys, AccessMatch, AddGrant,
-    AddGroupMember, Apply, ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes, AttachPolicy,
-    AuditRecord, Backup, Backups, Blame, BlameLine, Branch, BranchProtection, BranchRetention, CheckAccess,
-    CherryPick, CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators, ClusterWorker,
-    ClusterWorkers, CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitTree, CompleteMultipartUpload,
+    AddGroupMember, Apply, ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes, Approval,
+    ApprovePullRequest, AttachPolicy, AuditRecord, Backup, Backups, Blame, BlameLine, Branch,
+    BranchProtection, BranchRetention, CheckAccess, CheckResult, CheckRun, Checks, CherryPick,
+    CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers,
+    CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitStatus, CommitTree, CompleteMultipartUpload,
     CompletedPart, ConflictChoice, CoordinatorRole, Copy, CopyObject, CreateBranch, CreateExpiringAccessKey,
     CreateGroup, CreateMultipartUpload, CreatePolicy, CreatePullRequest, CreateRepository, CreateTag,
     CreateToken, CreateUserWithGrants, CreateWebhook, DeleteBackup, DeleteConsumer, DeleteGroup,
     DeletePolicy, DeletePrefix, DeleteWebhook, DetachPolicy, DeviceLogin, DeviceLoginState, Diff, DiffBranch,
     DiffEntry, DiffItem, DiffKind, DiffMode, DiffSummary, DirectUpload, Download, DumpEvent, DumpRefs,
     DumpedRefs, EditAttributes, EditRefAttributes, EncodedListItem, Event, ExchangeToken, ExportGcRoots,
-    FaultSubject, Fsck, FsckEvent, FsckFault, FsckProgress, GcExport, GetAccess, GetGcStatus, GetGroup,
-    GetOptions, GetPolicy, GetRefAttributes, GetUsage, GetWebhookSecret, Grant, Group, Groups,
-    HardResetBranch, Identity, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus,
-    IssuedAccessKey, Limits, Link, LinkObject, ListAccessKeys, ListBranches, ListCommitsContaining,
-    ListConflicts, ListConsumers, ListDiff, ListGroupMembers, ListGroups, ListImports, ListItem,
-    ListItemEncoder, ListItemView, ListItems, ListMergeConflicts, ListMultipartUploads, ListObjects,
-    ListPage, ListParts, ListPolicies, ListPullRequests, ListRepositories, ListTags, ListUsers, ListWebhooks,
-    Log, Login, Merge, MergeBase, MergeConflict, MergePullRequest, MergePullRequestWithChoices, MergeSide,
-    MergeStrategy, MergeWithChoices, MoveDirectory, MoveObject, MultipartUpload, MultipartUploads,
-    NewAccessKey, Object, ObjectMetadata, ObjectSummary, ObjectView, Operation, Pack, Page, Part, PartTarget,
-    PartUpload, Parts, PauseGc, PickOptions, PlanGc, Policies, Policy, PollDeviceLogin, Precondition,
-    PrefixChanges, PrefixUsage, PullRequest, PullRequestFilter, PullRequestStatus, QueryCondition, ReadAudit,
-    ReadDeadLetters, RefKind, RefsManifest, RefsProgress, Removal, RemoveGrant, RemoveGroupMember,
-    Repository, RepositoryDataProgress, ResetScope, ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits,
-    RestoredRefs, Retention, RetryPolicy, Revert, RevertWithOptions, Rule, Search, SearchHit, SearchResults,
-    Secret, ServerInfo, SetBranchProtection, SetConsumer, SetMember, StartDeviceLogin, StartGc, StartImport,
-    StartImportWithOptions, StreamDownloads, StreamObjects, StreamUsage, Subject, SubjectGrant, Tag,
-    TemporaryCredentials, UndoGc, UpdateOptions, UpdatePolicy, UpdatePullRequest, UpdateRepositoryMetadata,
-    Upload, UploadAddress, UploadTarget, Usage, User, Users, Warm, Warmed, Watch, WebhookSecret,
-    WorkerFigures, WorkerState, cloud_event, gather_pages,
+    FaultSubject, Fsck, FsckEvent, FsckFault, FsckProgress, GcExport, GetAccess, GetCheckRun, GetChecks,
+    GetGcStatus, GetGroup, GetOptions, GetPolicy, GetRefAttributes, GetUsage, GetWebhookSecret, Grant, Group,
+    Groups, HardResetBranch, Identity, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus,
+    IssuedAccessKey, Limits, Link, LinkObject, ListAccessKeys, ListApprovals, ListBranches, ListCheckRuns,
+    ListCommitsContaining, ListConflicts, ListConsumers, ListDiff, ListGroupMembers, ListGroups, ListImports,
+    ListItem, ListItemEncoder, ListItemView, ListItems, ListMergeConflicts, ListMultipartUploads,
+    ListObjects, ListPage, ListParts, ListPolicies, ListPullRequests, ListRepositories, ListStatuses,
+    ListTags, ListUsers, ListWebhooks, Log, Login, Merge, MergeBase, MergeConflict, MergePullRequest,
+    MergePullRequestWithChoices, MergeSide, MergeStrategy, MergeWithChoices, MoveDirectory, MoveObject,
+    MultipartUpload, MultipartUploads, NewAccessKey, Object, ObjectMetadata, ObjectSummary, ObjectView,
+    Operation, Pack, Page, Part, PartTarget, PartUpload, Parts, PauseGc, PickOptions, PlanGc, Policies,
+    Policy, PollDeviceLogin, Precondition, PrefixChanges, PrefixUsage, PullRequest, PullRequestFilter,
+    PullRequestStatus, QueryCondition, ReadAudit, ReadDeadLetters, RefKind, RefsManifest, RefsProgress,
+    Removal, RemoveGrant, RemoveGroupMember, ReportStatus, Repository, RepositoryDataProgress, ResetScope,
+    ResolvedRef, RestoreEvent, RestoreRefs, RestoredCommits, RestoredRefs, Retention, RetryPolicy, Revert,
+    RevertWithOptions, Rule, Search, SearchHit, SearchResults, Secret, ServerInfo, SetBranchProtection,
+    SetChecks, SetConsumer, SetMember, StartDeviceLogin, StartGc, StartImport, StartImportWithOptions,
+    Statuses, StreamDownloads, StreamObjects, StreamUsage, Subject, SubjectGrant, Tag, TemporaryCredentials,
+    TryChecks, UndoGc, UpdateOptions, UpdatePolicy, UpdatePullRequest, UpdateRepositoryMetadata, Upload,
+    UploadAddress, UploadTarget, Usage, User, Users, Warm, Warmed, Watch, WebhookSecret, WorkerFigures,
+    WorkerState, cloud_event, gather_pages,
 };
 pub use call::Entries;
 pub use client::Client;

@@ -114,7 +114,7 @@ actions! {
     PrepareGarbageCollectionUncommitted in retention: Administration,
     /// Write a metarange. Only lakeFS asks for it.
     CreateMetaRange in fs: Administration,
-    /// Read the runs of hooks. Only lakeFS asks for it.
+    /// Read the runs of checks and hooks.
     ReadAction in ci: Read,
     /// List users.
     ListUsers in auth: Read,

@@ -65,6 +65,11 @@ impl PathPattern {
         &self.text
     }
 
+    /// Returns what every matching path begins with.
+    pub fn prefix(&self) -> &str {
+        &self.start
+    }
+
     /// Returns whether a path matches the pattern. This takes no more steps than the product of their
     /// lengths.
     pub fn matches(&self, path: &str) -> bool {

@@ -48,6 +48,8 @@ reasons! {
     HostNotAllowed = "host_not_allowed";
     /// The setting was changed after the revision that the request names.
     RevisionChanged = "revision_changed";
+    /// A required check or a hook has refused the change. The subject is the id of their run.
+    CheckFailed = "check_failed";
     /// A webhook of that name exists.
     WebhookExists = "webhook_exists";
     /// A garbage collection is running.

@@ -243,6 +243,25 @@ macro_rules! record {
         crate::field::message!($name = $proto { $($field $(: $kind)?),* });
     };
     ($(#[$meta:meta])* $name:ident = $proto:ident {
+        $($(#[$doc:meta])* $field:ident: $type:ty,)*
+    } $($mutation:ident)?, new($($given:ident: $given_type:ty),*) without $($empty:ident),*) => {
+        $(#[$meta])*
+        #[derive(Debug, Clone, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub struct $name {
+            $($(#[$doc])* pub $field: $type,)*
+        }
+
+        impl $name {
+            /// Creates it with nothing but these fields set.
+            pub fn new($($given: $given_type),*) -> Self {
+                Self { $($given,)* $($empty: Default::default(),)* }
+            }
+        }
+
+        crate::field::message!($name = $proto { $($field),* } $($mutation)?);
+    };
+    ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
     } with new) => {
         crate::field::record! { $(#[$meta])* $name = $proto { $($(#[$doc])* $field: $type $(as $kind)?,)* } }

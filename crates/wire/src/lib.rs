@@ -7,6 +7,7 @@ mod attributes;
 mod audit;
 mod auth;
 mod backup;
+mod check;
 mod cloud_event;
 mod cluster;
 mod commit;
@@ -74,6 +75,10 @@ pub use auth::{
 };
 pub use backup::{Backup, Backups, DeleteBackup};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
+pub use check::{
+    Approval, ApprovePullRequest, CheckResult, CheckRun, Checks, CommitStatus, GetCheckRun, GetChecks,
+    ListApprovals, ListCheckRuns, ListStatuses, ReportStatus, SetChecks, Statuses, TryChecks,
+};
 pub use cloud_event::{cloud_event, event_id};
 pub use cluster::{
     AddCoordinator, ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers, CoordinatorRole,

@@ -36,7 +36,7 @@ pub struct ServerConfig {
     pub gateway: bool,
     /// Domain of the gateway's S3 API; a direct subdomain names a bucket.
     pub s3_domain: Option<String>,
-    /// Hosts that webhooks may be sent to.
+    /// Hosts that webhooks and hooks may reach.
     pub webhook_hosts: Vec<String>,
     /// TLS identity of the gRPC port; without it, connections are not encrypted.
     pub tls: Option<ServerTls>,
@@ -67,6 +67,8 @@ pub struct ServerConfig {
 /// Limits on requests, and schedules.
 #[derive(Debug, Clone, Default)]
 pub struct OperationConfig {
+    /// Limits on hooks. By default no script runs.
+    pub hooks: braid_metadata::HookSettings,
     /// Limits on requests.
     pub load: LoadSettings,
     /// When backups and collections start by themselves.

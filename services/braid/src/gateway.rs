@@ -10,7 +10,8 @@ use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
 use crate::operation_options::OperationOptions;
 use crate::options::{
-    ClusterOptions, GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WorkerOptions, listed,
+    ClusterOptions, GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions,
+    WorkerOptions, listed,
 };
 use crate::tls_options::HttpOptions;
 use crate::{logging, serve};
@@ -42,6 +43,9 @@ pub struct GatewayNode {
 
     #[command(flatten)]
     cluster: ClusterOptions,
+
+    #[command(flatten)]
+    webhooks: WebhookOptions,
 
     #[command(flatten)]
     workers: WorkerOptions,
@@ -93,6 +97,7 @@ impl GatewayNode {
             http: self.http,
             gateway: true,
             mvcc_retention: self.cluster.retention(),
+            webhook_hosts: listed(&self.webhooks.webhook_hosts),
             workers: listed(&self.workers.workers),
             cluster_tls: self.workers.cluster.tls.given()?,
             coordinators: listed(&self.workers.cluster.coordinators),

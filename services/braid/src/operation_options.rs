@@ -1,11 +1,13 @@
-//! Options for limits on requests, and for schedules.
+//! Options for limits on requests and hooks, and for schedules.
 
-use std::num::NonZeroU32;
+use std::num::{NonZeroU16, NonZeroU32};
+use std::path::PathBuf;
 use std::time::Duration;
 
-use braid_metadata::{LoadSettings, Schedule};
+use braid_checks::VARIABLE_PREFIX;
+use braid_metadata::{HookSettings, LoadSettings, Schedule};
 use braid_objects::StorageUri;
-use braid_types::parse_duration;
+use braid_types::{parse_duration, parse_size};
 use clap::Args;
 
 use crate::config::OperationConfig;
@@ -24,6 +26,18 @@ pub(crate) struct OperationOptions {
     /// Maximum requests a second for each repository, to this process [default: no limit]
     #[arg(long, value_name = "N", env = "BRAID_REPOSITORY_RATE")]
     repository_rate: Option<NonZeroU32>,
+
+    /// Longest time of one hook, whatever its own timeout is
+    #[arg(long, value_name = "DURATION", env = "BRAID_HOOK_TIMEOUT", default_value = "10m", value_parser = hook_time)]
+    hook_timeout: Duration,
+
+    /// Memory of one Lua script
+    #[arg(long, value_name = "SIZE", env = "BRAID_HOOK_MEMORY", default_value = "256MiB", value_parser = hook_memory)]
+    hook_memory: usize,
+
+    /// Maximum number of Lua scripts that this process runs at once
+    #[arg(long, value_name = "N", env = "BRAID_HOOK_PROCESSES", default_value = "32")]
+    hook_processes: NonZeroU16,
 
     /// Where backups are written [default: _backups/ under --storage]
     #[arg(long, value_name = "URI", env = "BRAID_BACKUP_STORAGE")]
@@ -48,12 +62,38 @@ fn interval(text: &str) -> Result<Duration, &'static str> {
         .ok_or("it must be at least 1m, such as 1d")
 }
 
+/// A prepared commit can be read for two hours.
+fn hook_time(text: &str) -> Result<Duration, &'static str> {
+    parse_duration(text).filter(|time| (1..=3600).contains(&time.as_secs())).ok_or("it must be 1s to 1h")
+}
+
+fn hook_memory(text: &str) -> Result<usize, &'static str> {
+    let bytes = parse_size(text).filter(|bytes| (1 << 20..=1 << 40).contains(bytes));
+    bytes.and_then(|bytes| bytes.try_into().ok()).ok_or("it must be 1MiB to 1TiB")
+}
+
+/// Returns this program. On Linux that holds even after its file was replaced.
+fn own_program() -> Option<PathBuf> {
+    Some(PathBuf::from("/proc/self/exe"))
+        .filter(|link| link.exists())
+        .or_else(|| std::env::current_exe().ok())
+}
+
 impl OperationOptions {
     pub(crate) fn given(&self) -> OperationConfig {
         let Self {
             max_requests, user_rate, repository_rate, backup_interval, backup_keep, gc_interval, ..
         } = *self;
+        let variables = std::env::vars_os()
+            .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
         OperationConfig {
+            hooks: HookSettings {
+                timeout: self.hook_timeout,
+                memory: self.hook_memory,
+                processes: self.hook_processes.get().into(),
+                variables: variables.filter(|(name, _)| name.starts_with(VARIABLE_PREFIX)).collect(),
+                program: own_program(),
+            },
             load: LoadSettings { max_requests: max_requests as usize, user_rate, repository_rate },
             schedule: Schedule {
                 backup_storage: self.backup_storage.clone(),

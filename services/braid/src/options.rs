@@ -127,7 +127,7 @@ pub(crate) struct ClusterOptions {
 /// Allowed destinations of webhooks.
 #[derive(Debug, Args)]
 pub(crate) struct WebhookOptions {
-    /// Hosts that webhooks may be sent to, as in their URLs; none by default
+    /// Hosts that webhooks and hooks may reach, as in their URLs; none by default
     #[arg(long, value_name = "HOST[:PORT],…", env = "BRAID_WEBHOOK_HOSTS", value_delimiter = ',',
           value_parser = listed_host)]
     pub(crate) webhook_hosts: Vec<String>,

@@ -10,7 +10,7 @@ use braid_auth::{Keys, NewKey};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::Gateway;
 use braid_kv::Kv;
-use braid_metadata::{Cluster, Metadata, Parts, Service, Settings};
+use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
 use braid_objects::Stores;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -48,6 +48,7 @@ pub struct Server {
     tasks: Tasks,
     keys: Arc<Keys>,
     kv: Arc<dyn Kv>,
+    _script_api: Arc<dyn RestApi>,
     _bootstrap: Bootstrap,
 }
 
@@ -109,12 +110,15 @@ impl Server {
             if let Some(local) = &local_cluster {
                 local.jobs.compute_with(&metadata);
             }
+            let protocols = over(&metadata, parts, settings, &config);
+            let script_api = protocols.for_scripts();
+            metadata.set_rest_api(&script_api);
             if let Some(slot) = gateway {
-                slot.fill(&over(&metadata, parts, settings, &config));
+                slot.fill(&protocols);
             }
-            anyhow::Ok((keys, first_key, local_cluster, metadata))
+            anyhow::Ok((keys, first_key, local_cluster, metadata, script_api))
         };
-        let (keys, first_key, local_cluster, metadata) = match Box::pin(services).await {
+        let (keys, first_key, local_cluster, metadata, script_api) = match Box::pin(services).await {
             Ok(started) => started,
             Err(error) => {
                 // Earlier versions open the embedded store only if it was closed.
@@ -138,6 +142,7 @@ impl Server {
             tasks,
             keys,
             kv,
+            _script_api: script_api,
             _bootstrap: bootstrap,
         })
     }
@@ -257,10 +262,12 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         audit,
         default_storage_prefix: config.storage.default_prefix().to_string(),
         load: config.operation.load,
+        hooks: Some(config.operation.hooks.clone()),
         schedule: config.operation.schedule.clone(),
         storage_kind: config.storage.kind().to_owned(),
         tls: config.tls.clone(),
         webhook_hosts: config.webhook_hosts.clone(),
+        delivers_webhooks: config.grpc.is_some(),
         copy_interval: match config.storage.answers_from_express() {
             true => COPY_INTERVAL,
             false => Settings::default().copy_interval,

@@ -65,7 +65,7 @@ impl WorkerJobs {
         let workers = cluster.map(|cluster| Arc::clone(&cluster.workers));
         let parts = Parts { workers, ..parts(&bootstrap, &kv, stores, &keys) };
         watch(&parts);
-        let metadata = Metadata::new(parts, settings(&config))?;
+        let metadata = Metadata::new(parts, braid_metadata::Settings { hooks: None, ..settings(&config) })?;
         self.compute_with(&metadata);
         metadata.run_background_tasks(stop.cancelled_owned()).await;
         kv.close().await;

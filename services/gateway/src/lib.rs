@@ -9,6 +9,7 @@ mod gateway;
 mod http;
 mod rest;
 mod s3;
+mod scripts;
 mod shared;
 
 #[cfg(test)]

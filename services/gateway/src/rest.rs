@@ -4,6 +4,7 @@
 //! and converts its results into the responses that lakeFS's clients expect. lakeFS's API description
 //! defines those; where its server deviates, so does this one.
 
+mod actions;
 mod body;
 mod branches;
 mod commits;
@@ -32,6 +33,7 @@ mod search;
 mod settings;
 mod setup;
 mod statistics;
+mod statuses;
 mod tags;
 mod tasks;
 mod trees;
@@ -110,6 +112,8 @@ const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     objects::routes,
     search::routes,
     events::routes,
+    actions::routes,
+    statuses::routes,
 ];
 
 async fn no_endpoint() -> ApiError {

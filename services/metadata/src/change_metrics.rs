@@ -1,9 +1,8 @@
-//! A hook that logs and counts changes to branches.
+//! Logs and counts changes to branches.
 //!
 //! The log target is `braid::changes`; enable it with `BRAID_LOG=info,braid::changes=debug`.
 
-use async_trait::async_trait;
-use braid_catalog::{Hook, HookEvent};
+use braid_catalog::{Observed, Observer};
 use braid_types::CommitId;
 
 /// Requested commits, merges, reverts and cherry-picks, by `change`. Retries of completed requests are not
@@ -14,46 +13,20 @@ pub(crate) const MADE: &str = "braid_changes_made_total";
 
 const TARGET: &str = "braid::changes";
 
-/// A hook that counts and logs changes. It never refuses one.
 pub(crate) struct ChangeMetrics;
 
-#[async_trait]
-impl Hook for ChangeMetrics {
-    fn name(&self) -> &str {
-        "announce"
+impl Observer for ChangeMetrics {
+    fn asked(&self, &Observed { change, repository, branch, by, .. }: &Observed<'_>) {
+        let (change, principal, request) = (change.name(), &by.principal, by.request.as_str());
+        metrics::counter!(ASKED, "change" => change).increment(1);
+        tracing::debug!(target: TARGET, change, %repository, %branch, principal, request, "asked for");
     }
 
-    async fn before_commit(&self, event: &HookEvent<'_>) -> Result<(), String> {
-        asked(event);
-        Ok(())
+    fn made(&self, &Observed { change, repository, branch, by, .. }: &Observed<'_>, commit: CommitId) {
+        let (change, principal, request) = (change.name(), &by.principal, by.request.as_str());
+        metrics::counter!(MADE, "change" => change).increment(1);
+        tracing::debug!(target: TARGET, change, %repository, %branch, principal, request, %commit, "made");
     }
-
-    async fn after_commit(&self, event: &HookEvent<'_>, commit: CommitId) {
-        made(event, commit);
-    }
-
-    async fn before_merge(&self, event: &HookEvent<'_>) -> Result<(), String> {
-        asked(event);
-        Ok(())
-    }
-
-    async fn after_merge(&self, event: &HookEvent<'_>, commit: CommitId) {
-        made(event, commit);
-    }
-}
-
-fn asked(event: &HookEvent<'_>) {
-    let HookEvent { repository, branch, by, .. } = event;
-    let (change, principal, request) = (event.change.name(), &by.principal, by.request.as_str());
-    metrics::counter!(ASKED, "change" => change).increment(1);
-    tracing::debug!(target: TARGET, change, %repository, %branch, principal, request, "asked for");
-}
-
-fn made(event: &HookEvent<'_>, commit: CommitId) {
-    let HookEvent { repository, branch, by, .. } = event;
-    let (change, principal, request) = (event.change.name(), &by.principal, by.request.as_str());
-    metrics::counter!(MADE, "change" => change).increment(1);
-    tracing::debug!(target: TARGET, change, %repository, %branch, principal, request, %commit, "made");
 }
 
 #[cfg(test)]

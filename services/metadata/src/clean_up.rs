@@ -48,6 +48,9 @@ impl Task {
                 if let Err(error) = service.resume_webhooks().await {
                     tracing::warn!(%error, "cannot list webhooks; the next run tries again");
                 }
+                if let Err(error) = service.resume_hooks().await {
+                    tracing::warn!(%error, "cannot look for hooks that are due; the next run tries again");
+                }
             }
         }
     }

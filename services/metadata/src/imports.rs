@@ -20,14 +20,13 @@ const AT_ONCE: usize = 4;
 /// Runner of this node's imports.
 #[derive(Clone)]
 pub(crate) struct Imports {
-    catalog: Catalog,
     store: Arc<dyn ImportStore>,
     places: Arc<Semaphore>,
 }
 
 impl Imports {
-    pub(crate) fn new(catalog: Catalog, store: Arc<dyn ImportStore>) -> Self {
-        Self { catalog, store, places: Arc::new(Semaphore::new(AT_ONCE)) }
+    pub(crate) fn new(store: Arc<dyn ImportStore>) -> Self {
+        Self { store, places: Arc::new(Semaphore::new(AT_ONCE)) }
     }
 
     /// Returns the source of importable objects.
@@ -37,19 +36,25 @@ impl Imports {
 
     /// Runs an import in the background until `stop`, after which another node resumes it. Waits while this
     /// node is busy with others.
-    pub(crate) fn spawn(&self, repository: RepositoryName, id: ImportId, stop: CancellationToken) {
+    pub(crate) fn spawn(
+        &self,
+        catalog: Catalog,
+        repository: RepositoryName,
+        id: ImportId,
+        stop: CancellationToken,
+    ) {
         let imports = self.clone();
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}
-                () = imports.run(&repository, id) => {}
+                () = imports.run(&catalog, &repository, id) => {}
             }
         });
     }
 
-    async fn run(&self, repository: &RepositoryName, id: ImportId) {
+    async fn run(&self, catalog: &Catalog, repository: &RepositoryName, id: ImportId) {
         let _place = self.places.acquire().await;
-        match self.catalog.run_import(repository, id, &self.store).await {
+        match catalog.run_import(repository, id, &self.store).await {
             Ok(true) => tracing::info!(%repository, import = %id, "an import ended"),
             Ok(false) => {
                 tracing::debug!(%repository, import = %id, "an import has ended or belongs to another node");
@@ -71,7 +76,8 @@ pub(crate) async fn take_over(service: &Service) {
     match waiting {
         Ok(imports) => {
             for (repository, id) in imports.into_iter().take(AT_ONCE) {
-                service.imports.spawn(repository, id, service.shutdown.draining.clone());
+                let catalog = service.checks.catalog(service.catalog.clone(), None);
+                service.imports.spawn(catalog, repository, id, service.shutdown.draining.clone());
             }
         }
         Err(error) => tracing::warn!(%error, "cannot list imports; the next run tries again"),

@@ -7,6 +7,7 @@ use braid_audit::AuditLog;
 use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
 use braid_catalog::{Catalog, Components};
+use braid_checks::HookSettings;
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
 use braid_oidc::{IssuerConfig, Issuers};
@@ -20,6 +21,7 @@ use crate::admission::{Admission, LoadSettings, probe_of};
 use crate::audit::AuditSettings;
 use crate::backups::Schedule;
 use crate::change_metrics::ChangeMetrics;
+use crate::checks::{Checks, RestApi};
 use crate::cluster::Cluster;
 use crate::imports::Imports;
 use crate::inline_copies::InlineCopies;
@@ -88,6 +90,8 @@ pub struct Settings {
     pub webhook_interval: Duration,
     /// Hosts that webhooks may be sent to, each with its port unless that is the default.
     pub webhook_hosts: Vec<String>,
+    /// Whether this process sends the events of the feed to them. Hooks reach them in any case.
+    pub delivers_webhooks: bool,
     /// Grace period for calls after shutdown begins.
     pub drain: Duration,
     /// TLS of the gRPC port; without it, connections are not encrypted.
@@ -104,6 +108,8 @@ pub struct Settings {
     pub load: LoadSettings,
     /// When backups and collections start by themselves.
     pub schedule: Schedule,
+    /// Limits on hooks. Without them, this process runs no checks, and makes no change that has some.
+    pub hooks: Option<HookSettings>,
     /// Settings of the audit log.
     pub audit: AuditSettings,
     /// Settings of the catalog.
@@ -128,6 +134,7 @@ impl Default for Settings {
             event_interval: Duration::from_secs(60),
             webhook_interval: Duration::from_secs(10),
             webhook_hosts: Vec::new(),
+            delivers_webhooks: true,
             drain: Duration::from_secs(30),
             tls: None,
             default_full_access: true,
@@ -136,6 +143,7 @@ impl Default for Settings {
             trusted_proxies: Vec::new(),
             load: LoadSettings::default(),
             schedule: Schedule::default(),
+            hooks: Some(HookSettings::default()),
             audit: AuditSettings::default(),
             catalog: braid_catalog::Settings::default(),
         }
@@ -181,13 +189,15 @@ impl Metadata {
         if let Some(workers) = parts.workers {
             catalog = catalog.with_part_workers(Arc::new(RemoteParts(workers)));
         }
-        let catalog = catalog.with_hooks(vec![Arc::new(ChangeMetrics)]);
-        let service = Service {
+        let catalog = catalog.with_observer(Arc::new(ChangeMetrics));
+        let issuers = Issuers::new(&settings.issuers, &parts.clock)?;
+        let service = Arc::new_cyclic(|service| Service {
+            checks: Checks::new(service.clone(), settings.hooks.clone()),
             keys: parts.keys,
             admission: Arc::new(admission),
             audit: Arc::new(audit),
-            issuers: Issuers::new(&settings.issuers, &parts.clock)?,
-            imports: Imports::new(catalog.clone(), namespaces.clone()),
+            issuers,
+            imports: Imports::new(namespaces.clone()),
             cluster: parts.cluster,
             catalog,
             namespaces,
@@ -202,8 +212,13 @@ impl Metadata {
             clock: parts.clock,
             random: parts.random,
             settings,
-        };
-        Ok(Self { service: Arc::new(service) })
+        });
+        Ok(Self { service })
+    }
+
+    /// Gives scripts the REST API to call, for as long as the caller keeps it.
+    pub fn set_rest_api(&self, api: &Arc<dyn RestApi>) {
+        self.service.checks.api.get_or_init(|| Arc::downgrade(api));
     }
 
     /// Returns the service, for the protocols of this process.

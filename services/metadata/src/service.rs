@@ -10,6 +10,7 @@ mod auth;
 mod authentication;
 mod backups;
 pub(crate) mod call;
+mod checks;
 mod cluster;
 mod commits;
 mod data;
@@ -24,6 +25,7 @@ mod pulls;
 mod references;
 mod repositories;
 pub(crate) mod requests;
+mod reviews;
 mod search;
 mod server;
 mod settings;
@@ -46,6 +48,7 @@ pub use self::data::ListedDownload;
 pub use self::login::{BrowserLogin, BrowserRedirect};
 use crate::address::Addresses;
 use crate::admission::Admission;
+use crate::checks::Checks;
 use crate::cluster::Cluster;
 use crate::imports::Imports;
 use crate::inline_copies::InlineCopies;
@@ -65,6 +68,7 @@ pub struct Service {
     pub(crate) keys: Arc<Keys>,
     pub(crate) audit: Arc<AuditLog>,
     pub(crate) admission: Arc<Admission>,
+    pub(crate) checks: Checks,
     pub(crate) issuers: Issuers,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) imports: Imports,

@@ -14,7 +14,7 @@ use futures::{Stream, TryFutureExt};
 use self::delivery::Delivery;
 use crate::service::Service;
 
-pub(crate) use sender::WebhookSender;
+pub(crate) use sender::{WebhookSender, unanswered};
 
 impl Service {
     /// Delivers a webhook in the background, unless another process does, or this one may not reach its host.
@@ -40,7 +40,7 @@ impl Service {
 
     /// Resumes the webhooks that no process is delivering.
     pub(crate) async fn resume_webhooks(&self) -> Result<()> {
-        if self.settings.webhook_hosts.is_empty() {
+        if self.settings.webhook_hosts.is_empty() || !self.settings.delivers_webhooks {
             return Ok(());
         }
         for (repository, name) in self.catalog.idle_webhooks().await? {

@@ -27,19 +27,21 @@ def eventually(check, seconds=30):
 
 
 class Server:
-    def __init__(self, folder, *options, port=0, ca=None, **variables):
+    def __init__(self, folder, *options, port=0, ca=None, admin=None, **variables):
+        """`admin` is that of an earlier server in the folder."""
         self.folder, self.log, self.ca = folder, folder / "log", ca
         addresses = ["--grpc", "127.0.0.1:0", "--http", f"127.0.0.1:{port}"]
         command = [os.environ["BRAID"], "up", "--data", folder / "data", *addresses, *options]
         with self.log.open("w") as log:
             self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, text=True, env=variables)
         self.said = ""
-        while "BRAID_SECRET_ACCESS_KEY" not in self.said:
+        while ("HTTP " if admin else "BRAID_SECRET_ACCESS_KEY") not in self.said:
             line = self.process.stdout.readline()
             assert line, self.log.read_text()
             self.said += line
         self.url, self.grpc = self.after("HTTP +"), self.after("gRPC +")
-        self.admin = self.with_key(self.after("BRAID_ACCESS_KEY_ID="), self.after("BRAID_SECRET_ACCESS_KEY="))
+        labels = ["BRAID_ACCESS_KEY_ID=", "BRAID_SECRET_ACCESS_KEY="]
+        self.admin = self.with_key(*([admin.key, admin.secret] if admin else map(self.after, labels)))
 
     def after(self, label):
         return re.search(label + r"(\S+)", self.said).group(1)

@@ -5,7 +5,7 @@ use braid_types::PathPrefix;
 use futures::future::join_all;
 
 use super::server::Server;
-use crate::lake::{branch, create_lake, lake, listing, path, write};
+use crate::lake::{branch, create_lake, lake, listing, path, turn_hooks_off, write};
 
 const WARNING: &str = "does not run the hooks in _lakefs_actions/";
 
@@ -15,6 +15,7 @@ async fn commands_that_write_commit_or_restore_hook_files_say_once_that_they_are
     let (server, key) = Server::first(data.path()).await;
     let client = key.client(&server);
     create_lake(&client).await;
+    turn_hooks_off(&client).await;
     for name in ["a", "b", "c"] {
         std::fs::write(files.path().join(name), name).unwrap();
     }
@@ -58,6 +59,7 @@ async fn responses_of_grpc_and_rest_have_the_warning_in_a_header() {
     let ((server, key), warnings) = (Server::first(data.path()).await, Warnings::default());
     let client = key.client(&server).collecting_warnings(&warnings);
     create_lake(&client).await;
+    turn_hooks_off(&client).await;
     write(&client, "main", "a", "1").await;
     assert!(warnings.take().is_empty());
     let (repository, main, body, options) =

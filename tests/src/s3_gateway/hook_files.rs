@@ -6,6 +6,7 @@ use super::signed::Signed;
 #[tokio::test]
 async fn a_write_or_a_copy_of_a_hook_file_has_a_warning() {
     let lake = Lake::start().await;
+    crate::lake::turn_hooks_off(&lake.grpc).await;
     for (key, headers, is_warned) in [
         ("a", &[][..], false),
         ("_lakefs_actions/a", &[], true),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_types::{BranchName, CommitId, ImportId, RefExpression, RepositoryName, Result};
 
 use super::Catalog;
+use crate::checker::{Change, CheckSettings};
 use crate::operation::exchange::import::ImportStore;
 use crate::operation::heads::commit::CommitRequest;
 use crate::operation::heads::commit_paths::CommitPaths;
@@ -135,6 +136,40 @@ impl Catalog {
     /// [`Code::LimitExceeded`](braid_types::Code::LimitExceeded) for too many members.
     pub async fn commit_set(&self, members: &[SetMember], by: &RequestContext) -> Result<Vec<CommitId>> {
         self.heads.commit_set(members, by).await
+    }
+
+    /// Prepares a commit for a trial of checks, and changes no ref. Returns `None` if the branch has no checks.
+    pub async fn try_commit(
+        &self,
+        repository: &RepositoryName,
+        commit: &CommitRequest,
+        settings: &Arc<CheckSettings>,
+        by: &RequestContext,
+    ) -> Result<Option<Change>> {
+        Box::pin(self.heads.prepare_trial(repository, commit.clone(), settings, by)).await
+    }
+
+    /// The same for a merge.
+    pub async fn try_merge(
+        &self,
+        repository: &RepositoryName,
+        merge: &MergeRequest,
+        settings: &Arc<CheckSettings>,
+        by: &RequestContext,
+    ) -> Result<Option<Change>> {
+        Box::pin(self.heads.prepare_trial(repository, merge.clone(), settings, by)).await
+    }
+
+    /// The same for the merge of a pull request.
+    pub async fn try_merge_pull(
+        &self,
+        repository: &RepositoryName,
+        merge: &MergePull,
+        settings: &Arc<CheckSettings>,
+        by: &RequestContext,
+    ) -> Result<Option<Change>> {
+        let step = self.pull_step(repository, merge).await?;
+        Box::pin(self.heads.prepare_trial(repository, step, settings, by)).await
     }
 
     /// Runs an import, unless it has ended or another node is running it. Returns whether it ran. The outcome

@@ -3,7 +3,7 @@
 use braid_types::{BranchName, ObjectPath, RepositoryName, Result};
 
 use super::Catalog;
-use crate::hook_files::{is_hook_path, note_hook_files};
+use crate::hook_files::is_hook_path;
 use crate::operation::staging::apply::ApplyRequest;
 use crate::operation::staging::stage::{Applied, StagedChange, StagedOperation};
 use crate::record::RepositoryRecord;
@@ -23,7 +23,9 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<Vec<Applied>> {
         let applied = self.staging.stage(repository, None, branch, operations, by).await?;
-        note_writes(repository, operations);
+        if operations.iter().any(writes_hook_file) {
+            self.note_hook_files(repository);
+        }
         Ok(applied)
     }
 
@@ -42,7 +44,9 @@ impl Catalog {
     ) -> Result<Vec<Applied>> {
         let applied =
             self.staging.stage(&repository.name, Some(repository.id), branch, operations, by).await?;
-        note_writes(&repository.name, operations);
+        if operations.iter().any(writes_hook_file) {
+            self.note_hook_files(&repository.name);
+        }
         Ok(applied)
     }
 
@@ -55,7 +59,7 @@ impl Catalog {
             of_hooks.map(|(index, change)| (index, change.repository.name.clone())).collect();
         let ended = self.staging.stage_each(changes).await;
         for (_, repository) in of_hooks.iter().filter(|(index, _)| ended[*index].is_ok()) {
-            note_hook_files(repository);
+            self.note_hook_files(repository);
         }
         ended
     }
@@ -69,7 +73,7 @@ impl Catalog {
     pub async fn apply(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
         let applied = self.staging.run_job(request.job(by)?).await?;
         if let Some(write) = request.operations.iter().find(|write| writes_hook_file(&write.operation)) {
-            note_hook_files(&write.at.repository);
+            self.note_hook_files(&write.at.repository);
         }
         Ok(applied)
     }
@@ -90,12 +94,6 @@ impl Catalog {
     ) -> Result<()> {
         let operation = StagedOperation::Move { source, destination, overwrite };
         self.stage(repository, branch, &[operation], by).await.map(drop)
-    }
-}
-
-fn note_writes(repository: &RepositoryName, operations: &[StagedOperation]) {
-    if operations.iter().any(writes_hook_file) {
-        note_hook_files(repository);
     }
 }
 

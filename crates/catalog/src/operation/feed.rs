@@ -8,7 +8,7 @@ mod details;
 mod events;
 mod layer_ends;
 mod queues;
-mod read;
+pub(crate) mod read;
 mod seal;
 mod sequence;
 mod snapshot;

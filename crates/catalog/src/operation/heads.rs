@@ -11,6 +11,7 @@ mod limits;
 pub(crate) mod merge;
 pub(crate) mod pick;
 pub(crate) mod plan;
+mod prepared;
 pub(crate) mod publish;
 pub(crate) mod queue;
 mod relocations;

@@ -8,6 +8,8 @@ use bytes::{BufMut, Bytes, BytesMut};
 pub(super) enum Table {
     Backup = b'B',
     Visit = b'E',
+    CheckedRepository = b'H',
+    Check = b'K',
     UploadNote = b'M',
     Ownership = b'O',
     Turn = b'T',

@@ -19,6 +19,8 @@ const WHAT: &str = "repository record";
 /// Format for repositories that versions without garbage collection and options would damage. Those versions
 /// reject it as unsupported.
 const EXTENDED: u8 = 2;
+/// Format for repositories with checks, which earlier versions would leave out.
+const CHECKED: u8 = 3;
 
 /// The record of a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,6 +49,29 @@ pub struct RepositoryRecord {
     pub is_deleting_files: bool,
     /// Its options.
     pub options: RepositoryOptions,
+    /// Whether its changes are checked.
+    pub checks: CheckState,
+}
+
+/// What every change must know of a repository's checks.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct CheckState {
+    /// Differs after each change of the checks; 0 while there are no required checks, and hooks are not on.
+    pub revision: u64,
+    /// Whether the files in `_lakefs_actions/` run.
+    pub hooks: HookMode,
+}
+
+/// Whether a repository's hooks run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
+#[repr(i32)]
+pub enum HookMode {
+    /// They do not.
+    Off = 0,
+    /// It has had none. The first change that has one turns them on.
+    Auto = 1,
+    /// They do.
+    On = 2,
 }
 
 /// Whether a repository accepts writes.
@@ -88,6 +113,10 @@ struct StoredRepository {
     inline_limit: Option<u64>,
     #[prost(uint64, optional, tag = "13")]
     event_retention_days: Option<u64>,
+    #[prost(uint64, tag = "14")]
+    checks_revision: u64,
+    #[prost(enumeration = "HookMode", tag = "15")]
+    hooks: i32,
 }
 
 impl RepositoryRecord {
@@ -112,8 +141,12 @@ impl RepositoryRecord {
             is_deleting_files: self.is_deleting_files,
             inline_limit: self.options.inline_limit,
             event_retention_days: self.options.event_retention_days,
+            checks_revision: self.checks.revision,
+            hooks: self.checks.hooks.into(),
         };
-        if self.gc_epoch > 0 || self.options != RepositoryOptions::default() {
+        if self.checks.revision > 0 {
+            value::encode_as(CHECKED, &stored)
+        } else if self.gc_epoch > 0 || self.options != RepositoryOptions::default() {
             value::encode_as(EXTENDED, &stored)
         } else {
             value::encode(&stored)
@@ -121,9 +154,10 @@ impl RepositoryRecord {
     }
 
     pub(crate) fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
-        let stored: StoredRepository = value::decode_up_to(EXTENDED, bytes, WHAT)?;
+        let stored: StoredRepository = value::decode_up_to(CHECKED, bytes, WHAT)?;
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
         Ok(Self {
+            checks: CheckState { revision: stored.checks_revision, hooks: stored.hooks() },
             id: RepositoryId::from_slice(&stored.id)
                 .ok_or_else(|| value::corrupt(WHAT, "its id is not 16 bytes long"))?,
             name,

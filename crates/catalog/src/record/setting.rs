@@ -16,6 +16,8 @@ const WHAT: &str = "repository setting";
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Setting {
+    /// Required checks.
+    Checks = b'c',
     /// User-defined keys and values.
     Metadata = b'm',
     /// Retention rules for commits.

@@ -70,6 +70,7 @@ proptest! {
             fence_lanes: lanes,
             gc_epoch: u64::from(lanes % 3),
             is_deleting_files: lanes % 3 == 2,options: braid_types::RepositoryOptions { inline_limit: Some(lanes.into()), event_retention_days: None },
+            checks: CheckState { revision: u64::from(lanes % 2), hooks: HookMode::Auto },
             protection: Protection::new(vec!["main".into(), "release-*".into()]).unwrap(),
         };
         let name = repository::parse_key(&repository::key(&record.name)).unwrap();

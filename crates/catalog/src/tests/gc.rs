@@ -4,6 +4,7 @@ mod backups;
 mod beside;
 mod bucket;
 mod doubts;
+mod prepared;
 mod races;
 mod restores;
 mod roots;

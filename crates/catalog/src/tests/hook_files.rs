@@ -10,6 +10,7 @@ const HOOK: &str = "_lakefs_actions/check.yaml";
 #[tokio::test]
 async fn writes_of_hook_files_are_noted_and_other_changes_are_not() {
     let lake = Lake::with_layers().await;
+    lake.set_hooks(HookMode::Off).await;
     let copy = |to| StagedOperation::Copy {
         source: CopySource { reference: None, path: path("a") },
         path: path(to),
@@ -59,6 +60,7 @@ async fn a_tree_is_searched_without_the_key_value_store_and_mostly_without_its_r
         (&["A", HOOK, "a"], true, true),
     ] {
         let lake = Lake::new().await;
+        lake.set_hooks(HookMode::Off).await;
         lake.stage("main", &paths.iter().map(|at| put(at, "1")).collect::<Vec<_>>()).await.unwrap();
         let commit = lake.commit("main").await;
         let tree = lake.catalog.created_commit(&repo(), commit).await.unwrap().metarange;

@@ -10,6 +10,8 @@ pub(crate) mod blame;
 pub(crate) mod branch;
 pub(crate) mod can_i;
 pub(crate) mod cat;
+pub(crate) mod check;
+mod check_files;
 pub(crate) mod checkout;
 pub(crate) mod cherry_pick;
 pub(crate) mod clone;

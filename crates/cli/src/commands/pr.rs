@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use braid_client::{
-    CreatePullRequest, ListConflicts, Merge, MergePullRequest, MergePullRequestWithChoices, MergeWithChoices,
-    PullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
+    ApprovePullRequest, CreatePullRequest, ListApprovals, ListConflicts, Merge, MergePullRequest,
+    MergePullRequestWithChoices, MergeWithChoices, PullRequest, PullRequestFilter, PullRequestStatus,
+    UpdatePullRequest,
 };
 use braid_types::{BranchName, Code, RefExpression};
 use clap::{Args, Subcommand, ValueEnum};
@@ -13,11 +14,11 @@ use futures::StreamExt;
 use super::conflicts::{ConflictOptions, failed};
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
 use crate::address::{BranchAddress, PullAddress, RepositoryAddress};
-use crate::arguments::{Pair, map, pair};
+use crate::arguments::{Pair, map, pair, reference};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{PullLine, PullView};
+use crate::view::{ApprovalLine, PullLine, PullView};
 
 /// Arguments of `pr`.
 #[derive(Debug, Args)]
@@ -88,6 +89,19 @@ enum Action {
         /// braid://repository/id
         pull_request: PullAddress,
     },
+    /// Approve a pull request as it is now; a new commit voids that
+    #[command(after_help = "Example:
+  braid pr approve braid://lake/55nrd5vrpb7k5sac9p0g")]
+    Approve {
+        /// braid://repository/id
+        pull_request: PullAddress,
+        /// Fail unless the head of its source is the commit that you reviewed
+        #[arg(long, value_name = "ID", value_parser = reference)]
+        commit: Option<RefExpression>,
+        /// Withdraw your approval
+        #[arg(long, conflicts_with = "commit")]
+        withdraw: bool,
+    },
     /// Merge a pull request
     #[command(after_help = "Example:
   braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g -m 'Better numbers'
@@ -149,6 +163,9 @@ impl Pr {
                 let status = Some(PullRequestStatus::Open);
                 update(UpdatePullRequest { status, ..nothing(pull_request) }, session).await
             }
+            Action::Approve { pull_request, commit, withdraw } => {
+                approve(pull_request, commit, withdraw, session).await
+            }
             Action::Merge(merging) => merging.run(session).await,
         }
     }
@@ -178,7 +195,29 @@ async fn list(
 
 async fn show(at: &PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
     let found = session.client.get_pull_request(&at.repository, at.reference).await?;
-    session.console.show(&PullView::from(found)).await?;
+    let approvals =
+        match session.client.list_approvals(ListApprovals::new(at.repository.clone(), at.reference)).await {
+            Err(error) if error.code() == Code::Unimplemented => Vec::new(),
+            approvals => approvals?,
+        };
+    session.console.show(&PullView::from(found).with_approvals(approvals)).await?;
+    Ok(Exit::Done)
+}
+
+async fn approve(
+    at: PullAddress,
+    commit: Option<RefExpression>,
+    withdraw: bool,
+    session: Session<'_>,
+) -> Result<Exit, Failure> {
+    let mut request = ApprovePullRequest::new(at.repository, at.reference);
+    request.withdraw = withdraw;
+    if let Some(commit) = commit {
+        request.commit_id = Some(session.client.get_commit(&request.repository, &commit).await?.id);
+    }
+    for approval in session.client.approve_pull_request(request).await? {
+        session.console.report(&ApprovalLine::from(approval)).await?;
+    }
     Ok(Exit::Done)
 }
 

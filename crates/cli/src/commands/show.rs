@@ -1,8 +1,8 @@
 //! `show`: a commit and its changes.
 
 use braid_client::{
-    CommitInfo, Diff as DiffRequest, DiffEntry, DiffItem, DiffKind, DiffMode, Entries, ListItem,
-    StreamObjects,
+    CheckRun, CommitInfo, Diff as DiffRequest, DiffEntry, DiffItem, DiffKind, DiffMode, Entries,
+    ListCheckRuns, ListItem, StreamObjects,
 };
 use braid_types::{Code, CommitId, PathPrefix, RefExpression, RepositoryName};
 use clap::Args;
@@ -13,7 +13,7 @@ use crate::commands::diff::show_all;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::CommitView;
+use crate::view::{CommitView, RunView};
 
 /// Arguments of `show`.
 #[derive(Debug, Args)]
@@ -38,8 +38,28 @@ impl Show {
             Err(error) if error.code() == Code::Unimplemented => true,
             other => other?,
         };
-        session.console.show(&CommitView::from(commit).with_durability(is_durable)).await?;
+        let checks = checks(repository, id, &session).await?;
+        session
+            .console
+            .show(&CommitView::from(commit).with_durability(is_durable).with_checks(checks))
+            .await?;
         show_all(changes, session).await
+    }
+}
+
+/// Returns the runs that checked a commit as it was made, without those of the refs that were created on it.
+async fn checks(
+    repository: RepositoryName,
+    id: RefExpression,
+    session: &Session<'_>,
+) -> Result<Vec<RunView>, Failure> {
+    let mut request = ListCheckRuns::new(repository);
+    request.reference = Some(id);
+    let is_of_commit = |run: &CheckRun| !run.event.ends_with("-branch") && !run.event.ends_with("-tag");
+    let runs = session.client.check_runs(request).try_filter(|run| std::future::ready(is_of_commit(run)));
+    match runs.map_ok(RunView::from).try_collect().await {
+        Err(error) if matches!(error.code(), Code::Unimplemented | Code::PermissionDenied) => Ok(Vec::new()),
+        runs => Ok(runs?),
     }
 }
 

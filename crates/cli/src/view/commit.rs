@@ -6,6 +6,7 @@ use std::fmt;
 use braid_client::CommitInfo;
 use serde::Serialize;
 
+use super::RunView;
 use crate::text::Plain;
 
 /// A commit, in full.
@@ -23,9 +24,16 @@ pub(crate) struct CommitView {
     /// Present only if the commit's data is not durable yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     durable: Option<bool>,
+    /// The runs that checked it as it was made.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    checks: Vec<RunView>,
 }
 
 impl CommitView {
+    pub(crate) fn with_checks(self, checks: Vec<RunView>) -> Self {
+        Self { checks, ..self }
+    }
+
     pub(crate) fn with_durability(self, is_durable: bool) -> Self {
         Self { durable: (!is_durable).then_some(false), ..self }
     }
@@ -45,6 +53,7 @@ impl From<CommitInfo> for CommitView {
             generation: commit.generation,
             version: commit.version,
             durable: None,
+            checks: Vec::new(),
         }
     }
 }
@@ -59,6 +68,9 @@ impl fmt::Display for CommitView {
         writeln!(f, "date:      {}", self.created_at)?;
         for (key, value) in &self.metadata {
             writeln!(f, "metadata:  {} = {}", Plain(key), Plain(value))?;
+        }
+        for verdict in self.checks.iter().flat_map(RunView::verdicts) {
+            writeln!(f, "check:     {verdict}")?;
         }
         if self.durable == Some(false) {
             writeln!(

@@ -4,6 +4,7 @@ mod access;
 mod audit;
 mod backup;
 mod change;
+mod check;
 mod cluster;
 mod commit;
 mod conflict;
@@ -29,6 +30,7 @@ pub(crate) use access::{
 pub(crate) use audit::AuditLine;
 pub(crate) use backup::BackupLine;
 pub(crate) use change::{ChangeView, SummaryView};
+pub(crate) use check::{ApprovalLine, ChecksView, FileVerdict, RunLine, RunView, StatusLine};
 pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLine};
 pub(crate) use commit::{CommitLine, CommitView};
 pub(crate) use conflict::ConflictView;

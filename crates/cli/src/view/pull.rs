@@ -2,9 +2,10 @@
 
 use std::fmt;
 
-use braid_client::{PullRequest, PullRequestStatus};
+use braid_client::{Approval, PullRequest, PullRequestStatus};
 use serde::Serialize;
 
+use super::ApprovalLine;
 use crate::text::Plain;
 
 /// A pull request, in full.
@@ -22,6 +23,14 @@ pub(crate) struct PullView {
     closed_at: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     merged_commit_id: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    approvals: Vec<ApprovalLine>,
+}
+
+impl PullView {
+    pub(crate) fn with_approvals(self, approvals: Vec<Approval>) -> Self {
+        Self { approvals: approvals.into_iter().map(ApprovalLine::from).collect(), ..self }
+    }
 }
 
 impl From<PullRequest> for PullView {
@@ -41,6 +50,7 @@ impl From<PullRequest> for PullView {
             created_at: pull.created_at.to_string(),
             closed_at: pull.closed_at.map(|time| time.to_string()),
             merged_commit_id: pull.merged_commit_id.map(|id| id.to_hex()),
+            approvals: Vec::new(),
         }
     }
 }
@@ -58,6 +68,9 @@ impl fmt::Display for PullView {
         }
         if let Some(commit) = &self.merged_commit_id {
             write!(f, "\ncommit:  {commit}")?;
+        }
+        for approval in &self.approvals {
+            write!(f, "\nreview:  {approval}")?;
         }
         if !self.description.is_empty() {
             writeln!(f)?;

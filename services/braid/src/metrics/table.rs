@@ -119,6 +119,8 @@ pub const METRICS: &[Metric] = &[
         "Commits, merges, reverts and cherry-picks that were requested"),
     Metric::new("braid_changes_made_total", Counter, Count, &["change"],
         "Commits, merges, reverts and cherry-picks that succeeded"),
+    Metric::new("braid_check_runs_total", Counter, Count, &["event", "result"],
+        "Runs of required checks and hooks that ended, also those that were repeated on a new head"),
     Metric::new("braid_branch_updates_under_way", Gauge, Count, &[],
         "Commits, merges and other updates of branches that are queued or in progress"),
     Metric::new("braid_fold_seconds", Histogram, Seconds, &[],

@@ -12,6 +12,7 @@ use http::request::Parts;
 
 use super::App;
 use crate::bound_service::BoundService;
+use crate::scripts::ScriptUser;
 use crate::shared::Shared;
 
 /// The session cookie, named as in lakeFS.
@@ -24,8 +25,13 @@ pub(crate) async fn authenticate(
     warnings: &Warnings,
 ) -> Result<Request, Error> {
     let peer: Peer = request.extensions_mut().remove().unwrap_or_default();
-    let headers = request.headers();
-    let principal = app.parts.service.authenticate(headers, cookie(headers, SESSION_COOKIE), &peer).await?;
+    let principal = match request.extensions_mut().remove() {
+        Some(ScriptUser(principal)) => principal,
+        None => {
+            let headers = request.headers();
+            app.parts.service.authenticate(headers, cookie(headers, SESSION_COOKIE), &peer).await?
+        }
+    };
     request.extensions_mut().insert(app.service_for(principal, warnings));
     Ok(request)
 }

@@ -15,7 +15,6 @@ const PATHS: &[&str] = &[
     "/auth/users/{user}/external/principals",
     "/auth/users/{user}/external/principals/ls",
     "/auth/external/principals",
-    "/repositories/{repository}/actions/{*rest}",
     "/repositories/{repository}/refs/{ref}/symlink",
     "/repositories/{repository}/commits",
 ];

@@ -27,7 +27,7 @@ fn body(operation: &str) -> Value {
             "id": "name", "name": "name", "source": "main", "ref": "main", "message": "m", "title": "t",
             "storage_namespace": "s3://b/a", "physical_address": "s3://b/a", "staging": {"physical_address": "s3://b/a"},
             "checksum": "c", "size_bytes": 1, "paths": ["a"], "src_path": "a", "set": {}, "keys": [], "parts": [],
-            "copy_source": {"repository": "lake", "ref": "main", "path": "a"}, "pattern": "main",
+            "copy_source": {"repository": "lake", "ref": "main", "path": "a"}, "pattern": "main", "state": "success",
             "source_branch": "side", "destination_branch": "main", "default_retention_days": 1, "branches": [],
             "commits_meta_range_id": id, "branches_meta_range_id": id, "tags_meta_range_id": id,
         }),

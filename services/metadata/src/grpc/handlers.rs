@@ -26,6 +26,7 @@ pub(super) fn methods() -> impl Iterator<Item = Method> {
         pull_request_service(),
         server_service(),
         settings_service(),
+        check_service(),
         auth_service(),
         access_service(),
         login_services(),
@@ -279,6 +280,21 @@ fn access_service() -> Vec<Method> {
         unary(rpc::backup_service::LIST_BACKUPS, parse, Service::list_backups, message),
         unary(rpc::backup_service::DELETE_BACKUP, parse, Service::delete_backup, empty),
         unary(rpc::backup_service::TAKE_OVER, parse, Service::take_over, empty),
+    ]
+}
+
+fn check_service() -> Vec<Method> {
+    use rpc::check_service::*;
+    vec![
+        unary(GET_CHECKS, parse, Service::get_checks, message),
+        unary(SET_CHECKS, write, Service::set_checks, message),
+        unary(LIST_CHECK_RUNS, parse, Service::list_check_runs, message),
+        unary(GET_CHECK_RUN, parse, Service::get_check_run, message),
+        unary(TRY_CHECKS, parse, Service::try_checks, message),
+        unary(APPROVE_PULL_REQUEST, write, Service::approve_pull_request, message),
+        unary(LIST_APPROVALS, parse, Service::list_approvals, message),
+        unary(REPORT_STATUS, write, Service::report_status, message),
+        unary(LIST_STATUSES, parse, Service::list_statuses, message),
     ]
 }
 

@@ -168,6 +168,15 @@ fixed! {
     wire::ListImports => [ReadBranch: SomeRef(repository)];
     wire::CancelImport => [ImportCancel: SomeRef(repository)];
 
+    wire::GetChecks => [GetBranchProtectionRules: Repository(repository)];
+    wire::SetChecks => [SetBranchProtectionRules: Repository(repository)];
+    wire::ListCheckRuns => [ReadAction: Repository(repository)];
+    wire::GetCheckRun => [ReadAction: Repository(repository)];
+    wire::ApprovePullRequest => [WritePullRequest: Repository(repository)];
+    wire::ListApprovals => [ReadPullRequest: Repository(repository)];
+    wire::ReportStatus => [WriteRefAttributes: Ref(repository, reference)];
+    wire::ListStatuses => [ReadCommit: Ref(repository, reference)];
+
     wire::ListPullRequests => [ListPullRequests: Repository(repository)];
     wire::GetPullRequest => [ReadPullRequest: Repository(repository)];
     wire::CreatePullRequest => [WritePullRequest: Repository(repository)];
@@ -449,6 +458,19 @@ impl Permissions for SetMember {
             Self::HardReset(reset) => reset.permissions(),
             Self::Tag(tag) => tag.permissions(),
         }
+    }
+}
+
+impl Permissions for wire::TryChecks {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = match self.source.is_some() || self.pull_request_id.is_some() {
+            true => needs!(self; MergeBranch: Ref(repository, branch)),
+            false => needs!(self; CommitBranch: Ref(repository, branch)),
+        };
+        if self.document.is_some() || self.with_hooks {
+            needed.extend(needs!(self; SetBranchProtectionRules: Repository(repository)));
+        }
+        needed
     }
 }
 

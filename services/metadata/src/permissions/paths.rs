@@ -1,6 +1,5 @@
 //! Rights by path: what a caller sees of listings and events, and what its merges may change.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use braid_auth::Principal;
@@ -47,12 +46,13 @@ pub(crate) fn withhold(mut object: Object, is_readable: impl FnOnce(&str) -> boo
 }
 
 impl Service {
-    /// Returns the catalog in which a caller's merges, reverts, cherry-picks and resets are held to its paths.
-    pub(crate) fn guarded(&self, caller: &Caller) -> Cow<'_, Catalog> {
-        match caller.principal.rights.is_full() {
-            true => Cow::Borrowed(&self.catalog),
-            false => Cow::Owned(self.catalog.guarded(Arc::new(Changer(caller.principal.clone())))),
-        }
+    /// Returns the catalog for a caller's changes of refs. They are checked on its behalf, and held to its paths.
+    pub(crate) fn guarded(&self, caller: &Caller) -> Catalog {
+        let catalog = match caller.principal.rights.is_full() {
+            true => self.catalog.clone(),
+            false => self.catalog.guarded(Arc::new(Changer(caller.principal.clone()))),
+        };
+        self.checks.catalog(catalog, Some(&caller.principal))
     }
 }
 

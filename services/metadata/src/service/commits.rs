@@ -29,7 +29,8 @@ impl Service {
         let call = call!("grpc.commit.commit", request.repository).long();
         let handle = move |request: wire::CommitBranch, by: RequestContext| async move {
             let repository = request.repository.clone();
-            let id = self.catalog.commit(&repository, &convert::commit_request(request, &by), &by).await?;
+            let id =
+                self.guarded(caller).commit(&repository, &convert::commit_request(request, &by), &by).await?;
             self.made(&repository, id).await
         };
         self.write(caller, call, request, handle)

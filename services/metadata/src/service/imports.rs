@@ -31,7 +31,12 @@ impl Service {
             let store = self.imports.store();
             let id = self.catalog.start_import(&request.repository, &import, store, &by).await?;
             let stop = self.shutdown.draining.clone();
-            self.imports.spawn(request.repository.clone(), id, stop);
+            self.imports.spawn(
+                self.checks.catalog(self.catalog.clone(), Some(&caller.principal)),
+                request.repository.clone(),
+                id,
+                stop,
+            );
             Ok(shown(self.import(&request.repository, id).await?))
         };
         self.write(caller, call, request, handle)

@@ -19,11 +19,12 @@ impl Service {
         caller: &'a Caller,
         request: wire::CreateBranch,
     ) -> Reply<'a, wire::Branch> {
-        let call =
-            call!("grpc.ref.create_branch", request.repository).about(format!("from '{}'", request.source));
+        let call = call!("grpc.ref.create_branch", request.repository)
+            .long()
+            .about(format!("from '{}'", request.source));
         let handle = move |request: wire::CreateBranch, by: RequestContext| async move {
             let made = self
-                .catalog
+                .guarded(caller)
                 .make_branch(&request.repository, &request.name, &request.source, request.hidden, &by)
                 .await?;
             Ok(convert::branch(made))
@@ -65,9 +66,9 @@ impl Service {
 
     /// Deletes a branch.
     pub fn delete_branch<'a>(&'a self, caller: &'a Caller, request: wire::DeleteBranch) -> Reply<'a, ()> {
-        let call = call!("grpc.ref.delete_branch", request.repository);
+        let call = call!("grpc.ref.delete_branch", request.repository).long();
         let handle = move |request: wire::DeleteBranch, by: RequestContext| async move {
-            self.catalog.delete_branch(&request.repository, &request.branch, &by).await?;
+            self.guarded(caller).delete_branch(&request.repository, &request.branch, &by).await?;
             Ok(())
         };
         self.write(caller, call, request, handle)
@@ -110,11 +111,14 @@ impl Service {
 
     /// Creates a tag.
     pub fn create_tag<'a>(&'a self, caller: &'a Caller, request: wire::CreateTag) -> Reply<'a, wire::Tag> {
-        let call =
-            call!("grpc.ref.create_tag", request.repository).about(format!("at '{}'", request.reference));
+        let call = call!("grpc.ref.create_tag", request.repository)
+            .long()
+            .about(format!("at '{}'", request.reference));
         let handle = move |request: wire::CreateTag, by: RequestContext| async move {
-            let made =
-                self.catalog.create_tag(&request.repository, &request.name, &request.reference, &by).await?;
+            let made = self
+                .guarded(caller)
+                .create_tag(&request.repository, &request.name, &request.reference, &by)
+                .await?;
             Ok(convert::tag(made))
         };
         self.write(caller, call, request, handle)
@@ -152,9 +156,9 @@ impl Service {
 
     /// Deletes a tag.
     pub fn delete_tag<'a>(&'a self, caller: &'a Caller, request: wire::DeleteTag) -> Reply<'a, ()> {
-        let call = call!("grpc.ref.delete_tag", request.repository);
+        let call = call!("grpc.ref.delete_tag", request.repository).long();
         let handle = move |request: wire::DeleteTag, by: RequestContext| async move {
-            self.catalog.delete_tag(&request.repository, &request.tag, &by).await?;
+            self.guarded(caller).delete_tag(&request.repository, &request.tag, &by).await?;
             Ok(())
         };
         self.write(caller, call, request, handle)

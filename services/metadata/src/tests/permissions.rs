@@ -28,7 +28,8 @@ fn text(message: &str, field: &str) -> String {
     match field {
         "request_id" => String::new(),
         "id" if message.contains("Import") => "a".repeat(2 * size_of::<braid_types::ImportId>()),
-        "id" => "9m4e2mr0ui3e8a215n4g".to_owned(),
+        "commit_id" => "a".repeat(64),
+        "id" | "pull_request_id" => "9m4e2mr0ui3e8a215n4g".to_owned(),
         "from" => "earliest".to_owned(),
         "position" => "3ce9a815-1".to_owned(),
         _ if field == "after" || field.ends_with("range_id") => "a".repeat(64),

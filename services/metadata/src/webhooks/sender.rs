@@ -87,6 +87,11 @@ impl WebhookSender {
         WebhookSecret { secret: format!("whsec_{}", STANDARD.encode(key_of(self.keys.signing(), webhook))) }
     }
 
+    /// Returns the client for [allowed](Self::check) URLs. It has no time limit.
+    pub(crate) fn client(&self) -> Result<&Client, String> {
+        self.http.get_or_init(http_client).as_ref().map_err(String::clone)
+    }
+
     /// Posts an event.
     pub(super) async fn send(&self, handle: &WebhookHandle, id: &str, body: &str) -> Result<(), Failure> {
         let (url, time) =
@@ -99,17 +104,14 @@ impl WebhookSender {
         };
         let signatures: Vec<_> = self.keys.accepted().iter().map(sign).collect();
         let request = self
-            .http
-            .get_or_init(http_client)
-            .as_ref()
-            .map_err(String::clone)?
+            .client()?
             .post(url)
+            .timeout(TIMEOUT)
             .header("content-type", "application/cloudevents+json")
             .header("webhook-id", id)
             .header("webhook-timestamp", time)
             .header("webhook-signature", signatures.join(" "));
-        let answer =
-            request.body(body.to_owned()).send().await.map_err(|error| unanswered(&error.without_url()))?;
+        let answer = request.body(body.to_owned()).send().await.map_err(unanswered)?;
         let status = answer.status();
         if status.is_success() {
             return Ok(());
@@ -136,13 +138,12 @@ fn digest(key: &[u8; 32], text: &str) -> [u8; 32] {
 fn http_client() -> Result<Client, String> {
     // Fails only if there is a provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let builder =
-        || Client::builder().no_proxy().redirect(Policy::none()).timeout(TIMEOUT).user_agent("braid");
+    let builder = || Client::builder().no_proxy().redirect(Policy::none()).user_agent("braid");
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
 }
 
-fn unanswered(error: &reqwest::Error) -> String {
-    match root_cause(error) {
+pub(crate) fn unanswered(error: reqwest::Error) -> String {
+    match root_cause(&error.without_url()) {
         cause if cause.contains("UnknownIssuer") => {
             format!(
                 "{cause}: start the server with SSL_CERT_FILE, a PEM file that has the endpoint's authority"

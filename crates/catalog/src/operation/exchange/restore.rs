@@ -192,7 +192,9 @@ impl Context {
             event_retention_days: supplement.event_retention_days,
         };
         Ok(match replaces {
-            Some(empty) => RepositoryRecord { id, options, protection, ..empty.clone() },
+            Some(empty) => {
+                RepositoryRecord { id, options, protection, checks: supplement.checks(), ..empty.clone() }
+            }
             None => RepositoryRecord {
                 id,
                 name: request.repository.clone(),
@@ -206,6 +208,7 @@ impl Context {
                 is_deleting_files: false,
                 options,
                 protection,
+                checks: supplement.checks(),
             },
         })
     }

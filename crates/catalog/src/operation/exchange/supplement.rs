@@ -10,8 +10,9 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use prost::Message;
 
+use crate::record::check::{self, CheckedRepository};
 use crate::record::gc::{self, Expiry, GcKey};
-use crate::record::{RepositoryRecord, Row, attributes, setting};
+use crate::record::{CheckState, HookMode, RepositoryRecord, Row, attributes, setting};
 use crate::refs_dump::RefsManifest;
 use crate::view::{Reads, scan_all, scan_rows};
 
@@ -41,6 +42,10 @@ pub(super) struct Supplement {
     /// The times at which commits with earlier dates were made.
     #[prost(btree_map = "string, int64", tag = "9")]
     pub(super) made_at: BTreeMap<String, i64>,
+    #[prost(uint64, tag = "10")]
+    checks_revision: u64,
+    #[prost(enumeration = "HookMode", tag = "11")]
+    hooks: i32,
 }
 
 /// A row of the key-value store, with the part of its key that follows the repository's id.
@@ -77,6 +82,8 @@ impl Supplement {
             settings: scan_all(reads, setting::range(id), kept).await?,
             attributes: scan_all(reads, attributes::range(id), kept).await?,
             collected,
+            checks_revision: repository.checks.revision,
+            hooks: repository.checks.hooks.into(),
             ..Self::default()
         })
     }
@@ -87,20 +94,34 @@ impl Supplement {
         self.settings.extend(own.settings);
         self.inline_limit = own.inline_limit.or(self.inline_limit);
         self.event_retention_days = own.event_retention_days.or(self.event_retention_days);
+        self.checks_revision = self.checks_revision.max(own.checks_revision);
+        if own.hooks != i32::from(HookMode::Auto) {
+            self.hooks = own.hooks;
+        }
         self.default_branch = own.default_branch;
         if !own.protected.is_empty() {
             self.protected = own.protected;
         }
     }
 
+    pub(super) fn checks(&self) -> CheckState {
+        CheckState { revision: self.checks_revision, hooks: self.hooks() }
+    }
+
     /// Returns the rows of settings and attributes for a repository.
-    pub(super) fn rows(&self, id: &RepositoryId) -> Vec<(Bytes, Bytes)> {
+    pub(super) fn rows(&self, repository: &RepositoryRecord) -> Vec<(Bytes, Bytes)> {
+        let id = &repository.id;
         let tables = [(setting::range(id), &self.settings), (attributes::range(id), &self.attributes)];
         let mut rows = Vec::new();
         for (range, kept) in tables {
             rows.extend(
                 kept.iter().map(|row| ([&range.start[..], &row.key].concat().into(), row.value.clone())),
             );
+        }
+        if self.checks_revision > 0 {
+            let (name, runs_hooks) = (repository.name.to_string(), self.hooks() == HookMode::On);
+            let checked = CheckedRepository { name, runs_hooks, ..CheckedRepository::default() };
+            rows.push((check::checked_key(id), checked.to_row()));
         }
         rows
     }

@@ -16,7 +16,7 @@ use crate::view::Reads;
 pub(super) const BATCHES: usize = 64;
 
 /// Returns the offset of the oldest retained event.
-pub(super) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
+pub(crate) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
     if let Some(segment) = load_first::<SegmentRecord>(reads, &FeedKey::Segment.range(id)).await? {
         return Ok(segment.first);
     }
@@ -45,7 +45,7 @@ pub(super) async fn check_position(
 
 impl Context {
     /// Reads some events, at least one, from an offset before the feed's end.
-    pub(super) async fn read_events(&self, repository: &RepositoryRecord, offset: u64) -> Result<Vec<Event>> {
+    pub(crate) async fn read_events(&self, repository: &RepositoryRecord, offset: u64) -> Result<Vec<Event>> {
         let (id, snapshot) = (&repository.id, self.snapshot().await?);
         let mut events = Vec::new();
         for (_, row) in

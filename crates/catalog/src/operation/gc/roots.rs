@@ -14,6 +14,7 @@ use crate::context::Context;
 use crate::gc_guards::is_gone;
 use crate::load::load_pending_copies;
 use crate::load::{load_all_branches, no_repository};
+use crate::record::check::{CheckKey, PreparedCommit};
 use crate::record::gc::{self, Expiry, GcKey};
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::upload::UploadRecord;
@@ -30,6 +31,8 @@ pub(super) struct Roots {
     returned: HashSet<CommitId>,
     pub(super) imports: Vec<ImportRecord>,
     pending: HashSet<FileId>,
+    /// The trees of the commits that are prepared for checks.
+    prepared: Vec<MetarangeId>,
     branches: Vec<(BranchName, BranchRecord)>,
     id: RepositoryId,
 }
@@ -44,6 +47,15 @@ pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result
 /// Loads the files that are not durable yet. If they were deleted, copying them would fail forever.
 pub(super) async fn load_pending(reads: &dyn Reads, id: &RepositoryId) -> Result<HashSet<FileId>> {
     Ok(load_pending_copies(reads, id).await?.into_iter().flat_map(|(_, pending)| pending.files).collect())
+}
+
+async fn load_prepared_trees(reads: &dyn Reads, id: &RepositoryId, now: i64) -> Result<Vec<MetarangeId>> {
+    let trees = scan_all(reads, CheckKey::Prepared.range(id, &[]), |key, row| {
+        let PreparedCommit { row, expires } = PreparedCommit::from_row(row)?;
+        let commit = CommitId::from_bytes(key.last_chunk().copied().unwrap_or_default());
+        Ok(record::commit::decode(&commit, &row)?.metarange.filter(|_| expires > now))
+    });
+    Ok(trees.await?.into_iter().flatten().collect())
 }
 
 pub(super) async fn load_expired(reads: &dyn Reads, id: &RepositoryId) -> Result<HashMap<CommitId, Expiry>> {
@@ -92,7 +104,8 @@ impl Roots {
         let pending = load_pending(&snapshot, &id).await?;
         let returned = find_returned(context, &snapshot, repository, &expired).await?;
         expired.retain(|id, _| !returned.contains(id));
-        Ok(Self { snapshot, graph, expired, returned, imports, pending, branches, id })
+        let prepared = load_prepared_trees(&snapshot, &id, context.now().seconds).await?;
+        Ok(Self { snapshot, graph, expired, returned, imports, pending, prepared, branches, id })
     }
 
     /// Returns the commits that the rules keep at `now`: all if there are no rules.
@@ -167,6 +180,7 @@ impl Roots {
         });
         let mut trees: HashMap<_, _> = bases
             .chain(pending)
+            .chain(self.prepared.iter().copied())
             .chain(self.uncommitted_trees())
             .map(|tree| (tree, TreeState::Live))
             .collect();

@@ -5,8 +5,8 @@ use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RepositoryN
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
-use crate::hooks::HookedChange;
 use crate::protection::DirectChange;
 
 /// A request to commit a branch.
@@ -54,8 +54,8 @@ impl HeadUpdate for CommitRequest {
         plan.advance(step, &self.branch, made, ReaderView::Unchanged).await
     }
 
-    fn hooked(&self) -> Option<HookedChange> {
-        Some(HookedChange::Commit)
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Commit
     }
 
     fn text(&self) -> Option<&CommitText> {

@@ -17,8 +17,8 @@ use super::commit::CommitRequest;
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use super::take_paths::Addresses;
+use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
-use crate::hooks::HookedChange;
 use crate::operation::layers::flatten::whole;
 use crate::path_set::{PathSet, ends_after};
 use crate::protection::DirectChange;
@@ -87,8 +87,8 @@ impl HeadUpdate for CommitPaths {
         Ok(made)
     }
 
-    fn hooked(&self) -> Option<HookedChange> {
-        self.commit.hooked()
+    fn kind(&self) -> ChangeKind {
+        self.commit.kind()
     }
 
     fn text(&self) -> Option<&CommitText> {

@@ -6,9 +6,9 @@ use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, MetarangeId
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
 use crate::gc_guards::refuse_deleted_places;
-use crate::hooks::HookedChange;
 use crate::protection::DirectChange;
 
 /// A request to commit an existing tree.
@@ -63,8 +63,8 @@ impl HeadUpdate for CommitTree {
         plan.advance(step, &self.branch, made, ReaderView::Changed).await
     }
 
-    fn hooked(&self) -> Option<HookedChange> {
-        Some(HookedChange::Commit)
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Commit
     }
 
     fn text(&self) -> Option<&CommitText> {

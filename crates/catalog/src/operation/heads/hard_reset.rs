@@ -5,6 +5,7 @@ use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, Repositor
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
+use crate::checker::ChangeKind;
 use crate::protection::DirectChange;
 use crate::resolve::resolve;
 
@@ -32,11 +33,15 @@ impl HeadUpdate for HardReset {
         repository.protection.check(&repository.name, &self.branch, DirectChange::Write)?;
         plan.clean_branch(repository, &self.branch).await?;
         let found = resolve(plan.context, &plan.draft, repository, &self.to).await?;
-        let head = found.committed(&self.to)?.commit;
+        let head = found.published(&self.to)?.commit;
         let tree = plan.context.live_tree(&plan.draft, repository, &head).await?;
         plan.check_changes(step, &self.branch, tree).await?;
         plan.jump(step, &self.branch, head, tree);
         Ok(head)
+    }
+
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Reset
     }
 
     fn source(&self) -> Option<&RefExpression> {

@@ -4,12 +4,12 @@
 use std::fmt;
 
 use async_trait::async_trait;
-use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, RepositoryName, Result};
+use braid_types::{BranchName, CommitId, IdentityHasher, PullId, RefExpression, RepositoryName, Result};
 
 use super::merge::MergeRequest;
 use super::plan::{Plan, StepContext};
+use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
-use crate::hooks::HookedChange;
 
 /// An update of a ref, as a step of a plan.
 #[async_trait]
@@ -29,8 +29,11 @@ pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
     /// plan after a lost race.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId>;
 
-    /// Returns the kind of change reported to hooks; `None` if hooks do not run.
-    fn hooked(&self) -> Option<HookedChange> {
+    /// Returns the kind of change.
+    fn kind(&self) -> ChangeKind;
+
+    /// Returns the pull request that it merges.
+    fn pull(&self) -> Option<PullId> {
         None
     }
 

@@ -10,12 +10,12 @@ use super::limits::hidden_conflict;
 use super::plan::{Plan, ReaderView, StepContext};
 use super::tables::TableDecisions;
 use super::take_paths::Addresses;
+use crate::checker::ChangeKind;
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
 use crate::gc_guards::refuse_expired;
 use crate::graph::Commits;
-use crate::hooks::HookedChange;
 use crate::load::load_writable;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
@@ -113,7 +113,7 @@ impl HeadUpdate for MergeRequest {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let branch = plan.clean_branch(step.repository, &self.destination).await?;
         let source = resolve(plan.context, &plan.draft, step.repository, &self.source).await?;
-        let source = source.committed(&self.source)?;
+        let source = source.published(&self.source)?;
         // A branch's base has the content of its head, and the addresses of repairs since.
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
         refuse_expired(&plan.draft, step.repository, &source).await?;
@@ -133,15 +133,16 @@ impl HeadUpdate for MergeRequest {
         }
         let made = self.commit_text().commit(plan.context.now(), &parents, tree);
         let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
+        let logged = plan.log.last_mut().expect("the commit was planned");
+        logged.merged = Some(source);
         if self.squash {
-            let logged = plan.log.last_mut().expect("the commit was planned");
             logged.what.squashed = Some(self.source.text().to_owned());
         }
         Ok(made)
     }
 
-    fn hooked(&self) -> Option<HookedChange> {
-        Some(HookedChange::Merge)
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Merge
     }
 
     fn text(&self) -> Option<&CommitText> {

@@ -11,12 +11,12 @@ use braid_types::{
 use super::head_update::HeadUpdate;
 use super::merge::{Sides, strategy_name};
 use super::plan::{Plan, ReaderView, StepContext};
+use crate::checker::ChangeKind;
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
 use crate::gc_guards::refuse_expired;
 use crate::graph::Commits;
-use crate::hooks::HookedChange;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
 use crate::view::Reads;
@@ -129,11 +129,11 @@ impl HeadUpdate for Pick {
         plan.advance(step, &pick.branch, made, ReaderView::Changed).await
     }
 
-    fn hooked(&self) -> Option<HookedChange> {
-        Some(match self.direction {
-            Direction::Revert => HookedChange::Revert,
-            Direction::CherryPick => HookedChange::CherryPick,
-        })
+    fn kind(&self) -> ChangeKind {
+        match self.direction {
+            Direction::Revert => ChangeKind::Revert,
+            Direction::CherryPick => ChangeKind::CherryPick,
+        }
     }
 
     fn text(&self) -> Option<&CommitText> {

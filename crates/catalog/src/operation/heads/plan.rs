@@ -20,6 +20,7 @@ use bytes::Bytes;
 use super::tree_files::Uploads;
 use crate::branch_state::dirty;
 use crate::branch_state::is_clean;
+use crate::checker::Rows;
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::graph::{Commits, KnownAncestors};
@@ -44,7 +45,7 @@ pub(crate) struct Plan<'a> {
     cut: Cut,
     /// The seal of the plan's only branch.
     pub(super) deferred_seal: Option<DeferredSeal>,
-    uploads: &'a Uploads,
+    uploads: Uploads,
     /// Updates by branch key, which is also the lock order.
     pub(crate) updates: BTreeMap<Bytes, BranchUpdate>,
     /// Commits that the steps created, with their keys.
@@ -56,6 +57,8 @@ pub(crate) struct Plan<'a> {
     pub(crate) rows: BTreeMap<Bytes, PlannedRow>,
     /// Entries for the change log, in order.
     pub(crate) log: Vec<PlannedMove>,
+    /// What the checks of its steps leave behind.
+    pub(crate) verdicts: Rows,
 }
 
 /// The planned update of one branch.
@@ -113,6 +116,8 @@ pub(crate) struct PlannedMove {
     pub(crate) repository: RepositoryId,
     pub(crate) by: RequestContext,
     pub(crate) what: RefMove,
+    /// The commit that was merged.
+    pub(crate) merged: Option<CommitId>,
 }
 
 /// The request and the repository of a step.
@@ -134,7 +139,7 @@ pub(crate) enum ReaderView {
 
 impl<'a> Plan<'a> {
     /// Creates an empty plan on a snapshot.
-    pub(crate) fn new(context: &'a Context, snapshot: Arc<dyn Snapshot>, uploads: &'a Uploads) -> Self {
+    pub(crate) fn new(context: &'a Context, snapshot: Arc<dyn Snapshot>, uploads: &Uploads) -> Self {
         let draft = SnapshotOverlay::new(snapshot);
         let (updates, commits) = (BTreeMap::new(), Vec::new());
         Self {
@@ -142,13 +147,14 @@ impl<'a> Plan<'a> {
             draft,
             cut: Cut::default(),
             deferred_seal: None,
-            uploads,
+            uploads: uploads.clone(),
             updates,
             commits,
             tags: Vec::new(),
             known: None,
             rows: BTreeMap::new(),
             log: Vec::new(),
+            verdicts: Rows::new(),
         }
     }
 
@@ -161,6 +167,14 @@ impl<'a> Plan<'a> {
     /// Makes the plan, which must have one branch, see that branch as after `seal`.
     pub(crate) fn sealed_by(self, seal: Option<DeferredSeal>) -> Self {
         Self { deferred_seal: seal, ..self }
+    }
+
+    /// Returns the repositories of its steps, as they were read.
+    pub(crate) fn repositories(&self) -> impl Iterator<Item = &RepositoryRecord> {
+        self.updates
+            .values()
+            .map(|update| &update.repository)
+            .chain(self.tags.iter().map(|tag| &tag.repository))
     }
 
     /// Loads a repository for writing.
@@ -339,7 +353,12 @@ impl<'a> Plan<'a> {
             layer_number,
             ..RefMove::new(RefEvent::BranchMoved, name.as_str(), Some(before), Some(head))
         };
-        self.log.push(PlannedMove { repository: step.repository.id, by: step.by.clone(), what });
+        self.log.push(PlannedMove {
+            repository: step.repository.id,
+            by: step.by.clone(),
+            what,
+            merged: None,
+        });
     }
 
     /// Adds a tag.
@@ -347,7 +366,7 @@ impl<'a> Plan<'a> {
         let (repository, name) = (step.repository.clone(), name.clone());
         self.draft.put(record::tag::key(&repository.id, &name), record::tag::encode(&commit));
         let what = RefMove::new(RefEvent::TagCreated, name.as_str(), None, Some(commit));
-        self.log.push(PlannedMove { repository: repository.id, by: step.by.clone(), what });
+        self.log.push(PlannedMove { repository: repository.id, by: step.by.clone(), what, merged: None });
         self.tags.push(PlannedTag { repository, name, commit });
     }
 

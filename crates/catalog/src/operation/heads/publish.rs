@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_kv::{Held, LaneGuard, Prefetch, Transaction};
-use braid_types::{Code, Error, RepositoryId, Result};
+use braid_types::{Code, Error, MetarangeId, RepositoryId, Result};
 use bytes::Bytes;
 
 use super::plan::{BranchUpdate, Plan, PlannedTag};
@@ -11,6 +11,7 @@ use super::tags;
 use crate::attempt::{Attempt, finish, lost_race};
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, is_clean, take_folded};
+use crate::checker::write_rows;
 use crate::context::Context;
 use crate::gc_guards::Admission;
 use crate::load::load_writable;
@@ -18,7 +19,7 @@ use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::record::gc::GcKey;
 use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, SealedLayer, staged};
+use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer, staged};
 use crate::request::{Request, log_ref};
 use crate::view::Reads;
 
@@ -57,8 +58,20 @@ impl TicketRow {
     }
 }
 
-/// Lanes of the repositories in which tags are created; held until the transaction ends.
+/// Lanes of the fences of repositories; held until the transaction ends.
 type Lanes = BTreeMap<RepositoryId, LaneGuard>;
+
+/// Acquires lanes in order, to avoid deadlocks. Call it before the transaction begins, whose snapshot must include the lanes'
+/// last writes.
+pub(super) async fn acquire_lanes(context: &Context, repositories: Vec<&RepositoryRecord>) -> Lanes {
+    let fences: BTreeMap<RepositoryId, u16> =
+        repositories.into_iter().map(|repository| (repository.id, repository.fence_lanes)).collect();
+    let mut lanes = Lanes::new();
+    for (id, count) in fences {
+        lanes.insert(id, context.lanes(id.as_bytes(), count).acquire().await);
+    }
+    lanes
+}
 
 impl Plan<'_> {
     /// Publishes the plan atomically with the results of its requests.
@@ -74,7 +87,7 @@ impl Plan<'_> {
         has_lost: bool,
     ) -> Result<PublishOutcome> {
         self.finish_uploads().await?;
-        let lanes = self.tag_lanes().await;
+        let lanes = acquire_lanes(self.context, self.tags.iter().map(|tag| &tag.repository).collect()).await;
         let mut keys: Vec<Bytes> = completions.iter().map(|done| done.request.key()).collect();
         let tickets: Vec<&TicketRow> = completions.iter().filter_map(|done| done.ticket).collect();
         keys.extend(tickets.iter().map(|ticket| ticket.key.clone()));
@@ -114,6 +127,9 @@ impl Plan<'_> {
             return Ok(PublishOutcome::Outdated(lost_race("the request")));
         }
         for (update, repository) in self.updates.values().zip(repositories) {
+            if !update.has_checks_of(repository.as_ref())? {
+                return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str())));
+            }
             if let Admission::Outdated(deleted) =
                 update.admit(self.context, &mut *txn, repository.as_ref()).await?
             {
@@ -181,18 +197,6 @@ impl Plan<'_> {
         Ok(false)
     }
 
-    /// Acquires the lanes for tags, in order, to avoid deadlocks. Call it before the transaction begins,
-    /// whose snapshot must include the lanes' last writes.
-    async fn tag_lanes(&self) -> Lanes {
-        let fences: BTreeMap<RepositoryId, u16> =
-            self.tags.iter().map(|tag| (tag.repository.id, tag.repository.fence_lanes)).collect();
-        let mut lanes = Lanes::new();
-        for (id, count) in fences {
-            lanes.insert(id, self.context.lanes(id.as_bytes(), count).acquire().await);
-        }
-        lanes
-    }
-
     fn write(&self, txn: &mut dyn Transaction, records: &[(BranchRecord, Vec<SealedLayer>)]) {
         let now = self.context.now();
         for (key, commit) in &self.commits {
@@ -202,6 +206,7 @@ impl Plan<'_> {
             txn.put(key.clone(), record.encode());
             drop_layers(txn, key, folded, now);
         }
+        write_rows(txn, &self.verdicts);
         for pending in self.pending_copies() {
             txn.put(
                 record::pending_copy::queue_key(txn.timestamp(), self.context.random().bytes()),
@@ -275,9 +280,20 @@ impl BranchUpdate {
                 .iter()
                 .for_each(|(id, _)| txn.delete(GcKey::Expiry.key(&self.repository.id, id.as_bytes())));
         }
+        context.admit_trees(txn, &self.repository, repository, self.found.base, &self.trees()).await
+    }
+
+    /// Returns the trees that it brings.
+    pub(super) fn trees(&self) -> Vec<MetarangeId> {
         let kept = self.kept.as_ref().and_then(|kept| kept.layer.tree());
-        let trees: Vec<_> = self.made.iter().filter_map(|(_, tree)| *tree).chain(kept).collect();
-        context.admit_trees(txn, &self.repository, repository, self.found.base, &trees).await
+        self.made.iter().filter_map(|(_, tree)| *tree).chain(kept).collect()
+    }
+
+    /// Returns whether the repository's row has the checks that the update was planned under.
+    fn has_checks_of(&self, row: Option<&Bytes>) -> Result<bool> {
+        let current =
+            row.map(|row| RepositoryRecord::decode(self.repository.name.clone(), row)).transpose()?;
+        Ok(current.is_none_or(|current| current.checks == self.repository.checks))
     }
 
     fn address(&self) -> BranchAddress {
@@ -314,7 +330,8 @@ impl PlannedTag {
     async fn enter(&self, lanes: &Lanes, txn: &mut Box<dyn Transaction>) -> Result<bool> {
         let repository = match load_writable(txn, &self.repository.name).await {
             Ok(repository)
-                if (repository.id, repository.gc_epoch) == (self.repository.id, self.repository.gc_epoch) =>
+                if (repository.id, repository.gc_epoch, repository.checks)
+                    == (self.repository.id, self.repository.gc_epoch, self.repository.checks) =>
             {
                 repository
             }

@@ -12,13 +12,17 @@
 //! that cannot be planned fails alone and leaves the batch. A set is a batch of its own and is published
 //! atomically. A cancelled request leaves the queue, unless its batch is already being published.
 //!
+//! A request that has checks leaves the queue, and is published by the branch's [check stage](checking).
+//!
 //! The queue only keeps the requests of one process from invalidating each other's work, and an [`owner`] those of several.
 //! Correctness comes from the comparison at publish time.
 
 mod batch;
 mod branch_queue;
+mod checking;
 mod forwarding;
 mod owner;
+mod prefetch;
 mod request;
 mod sealing;
 mod ticket;
@@ -39,8 +43,9 @@ use under_way::InFlight;
 
 use super::head_update::HeadUpdate;
 use crate::branch_address::BranchAddress;
+use crate::checker::Checker;
 use crate::context::Context;
-use crate::hooks::{Hook, Hooks};
+use crate::observer::Observer;
 use crate::request_context::RequestContext;
 use crate::restriction::ChangeGuard;
 
@@ -49,16 +54,18 @@ use crate::restriction::ChangeGuard;
 pub(crate) struct BranchQueues {
     context: Context,
     queues: Cache<BranchAddress, Arc<BranchQueue>>,
-    hooks: Hooks,
+    observer: Option<Arc<dyn Observer>>,
     /// Goes with the requests that enter through this clone.
     pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
+    /// The same.
+    pub(crate) checker: Option<Arc<dyn Checker>>,
 }
 
 impl BranchQueues {
-    pub(crate) fn new(context: Context, hooks: Vec<Arc<dyn Hook>>) -> Self {
+    pub(crate) fn new(context: Context, observer: Option<Arc<dyn Observer>>) -> Self {
         let idle = Duration::from_secs(600);
         let queues = Cache::builder().max_capacity(10_000).time_to_idle(idle).build();
-        Self { context, queues, hooks: Hooks::new(hooks), guard: None }
+        Self { context, queues, observer, guard: None, checker: None }
     }
 
     fn of(&self, branch: &BranchAddress) -> Arc<BranchQueue> {
@@ -79,7 +86,7 @@ impl BranchQueues {
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
         let (mut request, answer) = HeadRequest::of_one(repository, update, by);
-        request.guard.clone_from(&self.guard);
+        (request.guard, request.checker) = (self.guard.clone(), self.checker.clone());
         self.submit(&at, request, answer).await
     }
 
@@ -112,11 +119,19 @@ impl BranchQueues {
     ) -> Result<Vec<CommitId>> {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
         let _under_way = InFlight::begin();
-        let _slots = self.reserve(&branches).await?;
+        let slots = self.reserve(&branches).await?;
         let (mut set, answer) = HeadRequest::of_set(steps, by, identity);
-        set.guard.clone_from(&self.guard);
+        (set.guard, set.checker) = (self.guard.clone(), self.checker.clone());
         self.run_batch(None, vec![set]).await;
-        answer.await.expect("a batch that has run has answered its requests")
+        // A set that has checks waits for them without its slots.
+        drop(slots);
+        answer.await.unwrap_or_else(|_| {
+            Err(Error::new(
+                Code::OutcomeUnknown,
+                "members",
+                "outcome unknown: the checks stopped unexpectedly",
+            ))
+        })
     }
 
     /// Reserves a slot in the queue of each branch, in order, to avoid deadlocks.

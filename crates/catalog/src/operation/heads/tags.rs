@@ -8,7 +8,9 @@ use braid_types::{
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
-use crate::attempt::{Attempt, finish, lost_race, retry};
+use crate::attempt::{Attempt, finish, lost_race};
+use crate::checker::ChangeKind;
+use crate::checks::RefGate;
 use crate::context::Context;
 use crate::gc_guards::refuse_expired;
 use crate::load::{load_repository, load_writable};
@@ -41,7 +43,8 @@ impl Context {
         by: &RequestContext,
     ) -> Result<TagInfo> {
         let request = by.of("create tag", &[repository.as_str(), name.as_str(), target.text()]);
-        let commit = retry(self, || self.try_create_tag(repository, name, target, &request)).await?;
+        let gate = RefGate::new(self, ChangeKind::CreateTag, [name.as_str(), target.text()], by);
+        let commit = gate.retry(|| self.try_create_tag(repository, name, target, &request, &gate)).await?;
         Ok(TagInfo { name: name.clone(), commit })
     }
 
@@ -51,6 +54,7 @@ impl Context {
         name: &TagName,
         target: &RefExpression,
         request: &Request<'_>,
+        gate: &RefGate<'_>,
     ) -> Result<Attempt<CommitId>> {
         let expected = load_repository(&self.snapshot().await?, repository).await?;
         let lane = self.lanes(expected.id.as_bytes(), expected.fence_lanes).acquire().await;
@@ -63,9 +67,13 @@ impl Context {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
-        let commit = resolve(self, &txn, &repository, target).await?.committed(target)?.commit;
+        let commit = resolve(self, &txn, &repository, target).await?.published(target)?.commit;
+        let commit = gate.passed_commit().unwrap_or(commit);
         refuse_expired(&txn, &repository, &commit).await?;
         refuse_taken_name(&txn, &repository, name).await?;
+        if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(commit)]).await? {
+            return Ok(Attempt::LostRace(unchecked));
+        }
         keep_from_branches(&mut *txn, &repository, name);
         txn.insert(record::tag::key(&repository.id, name), record::tag::encode(&commit));
         let what = RefMove::new(RefEvent::TagCreated, name.as_str(), None, Some(commit));
@@ -110,7 +118,8 @@ impl Context {
         by: &RequestContext,
     ) -> Result<()> {
         let request = by.of("delete tag", &[repository.as_str(), name.as_str()]);
-        retry(self, || async {
+        let gate = RefGate::new(self, ChangeKind::DeleteTag, [name.as_str(), ""], by);
+        gate.retry(|| async {
             let mut txn = self.begin().await?;
             if request.replay(self, &*txn).await?.is_some() {
                 return Ok(Attempt::Done(()));
@@ -120,6 +129,11 @@ impl Context {
             let found = txn.get(&key).await?.ok_or_else(|| no_tag(&repository, name))?;
             txn.delete(key);
             let commit = record::tag::decode(&found)?;
+            if let Attempt::LostRace(unchecked) =
+                gate.admit(&mut txn, &repository, [Some(commit), None]).await?
+            {
+                return Ok(Attempt::LostRace(unchecked));
+            }
             let what = RefMove::new(RefEvent::TagDeleted, name.as_str(), Some(commit), None);
             request.log(self, &mut *txn, &repository.id, what);
             request.record(self, &mut *txn, Answer::Done);
@@ -142,6 +156,10 @@ impl HeadUpdate for NewTag {
         None
     }
 
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::CreateTag
+    }
+
     fn identity(&self, repository: &RepositoryName) -> IdentityHasher {
         let names = ["tag", self.name.as_str(), self.reference.text(), repository.as_str()];
         IdentityHasher::new().strings(&names)
@@ -149,7 +167,7 @@ impl HeadUpdate for NewTag {
 
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let found = resolve(plan.context, &plan.draft, step.repository, &self.reference).await?;
-        let commit = found.committed(&self.reference)?.commit;
+        let commit = found.published(&self.reference)?.commit;
         refuse_expired(&plan.draft, step.repository, &commit).await?;
         refuse_taken_name(&plan.draft, step.repository, &self.name).await?;
         plan.add_tag(step, &self.name, commit);

@@ -34,11 +34,13 @@ const UNIT: usize = 4 << 10;
 /// Maximum number of files published before they are durable: their names share one row.
 const MOST_PENDING: usize = 4096;
 
-/// The files that an operation writes to repository storage, over all its attempts.
-#[derive(Default)]
+type Stores = HashMap<(RepositoryId, u64), Arc<UploadStore>>;
+
+/// The files that an operation writes to repository storage, over all its attempts. Clones share them.
+#[derive(Clone, Default)]
 pub(crate) struct Uploads {
     /// By repository and epoch: files written in an earlier epoch may have been collected since.
-    stores: Mutex<HashMap<(RepositoryId, u64), Arc<UploadStore>>>,
+    stores: Arc<Mutex<Stores>>,
 }
 
 impl Uploads {

@@ -10,6 +10,7 @@
 //! writer must find the token sealed.
 
 mod change_log;
+mod checks;
 mod requests;
 
 use braid_kv::{KeyRange, ScanOptions, Transaction};
@@ -85,6 +86,7 @@ impl Context {
         }
         run.lease.keep(self).await?;
         report.requests = run.expire_requests().await?;
+        run.expire_checks().await?;
         unreachable.map_or(Ok(report), Err)
     }
 }
@@ -179,6 +181,8 @@ impl Run<'_> {
             record::pull::range(id, ""),
             record::attributes::range(id),
             record::webhook::range(Some(id)),
+            record::check::range(id),
+            KeyRange::prefix(&record::check::checked_key(id)),
             record::ref_change::range(id),
             record::pending_changes::range(id),
             record::feed::range(id),

@@ -9,9 +9,11 @@ use braid_types::{
 use bytes::Bytes;
 
 use super::repositories::refuse_default_branch;
-use crate::attempt::{Attempt, finish, lost_race, retry};
+use crate::attempt::{Attempt, finish, lost_race};
 use crate::branch_state::drop_tokens;
 use crate::branch_state::lock_branch;
+use crate::checker::ChangeKind;
+use crate::checks::RefGate;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository, load_writable};
 use crate::page::page_of;
@@ -58,7 +60,9 @@ impl Context {
     ) -> Result<BranchInfo> {
         let what = if hidden { "create hidden branch" } else { "create branch" };
         let request = by.of(what, &[repository.as_str(), name.as_str(), source.text()]);
-        let head = retry(self, || self.try_create_branch(repository, name, source, hidden, &request)).await?;
+        let gate = RefGate::new(self, ChangeKind::CreateBranch, [name.as_str(), source.text()], by);
+        let head =
+            gate.retry(|| self.try_create_branch(repository, name, source, hidden, &request, &gate)).await?;
         Ok(BranchInfo { name: name.clone(), head })
     }
 
@@ -69,6 +73,7 @@ impl Context {
         source: &RefExpression,
         hidden: bool,
         request: &Request<'_>,
+        gate: &RefGate<'_>,
     ) -> Result<Attempt<CommitId>> {
         let expected = match self.known_repository(repository) {
             Some(known) => known,
@@ -94,14 +99,17 @@ impl Context {
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
         // The commit needs no lock: deleting it, or its data, requires the fence.
-        let source = resolve(self, &txn, &repository, source).await?.committed(source)?;
-        let head = source.commit;
+        let source = resolve(self, &txn, &repository, source).await?.published(source)?;
+        let head = gate.passed_commit().unwrap_or(source.commit);
         if let Some((name, record)) = &source.branch {
             self.hints().note(&repository, name, record);
         }
         refuse_taken_name(&txn, &repository, name).await?;
         // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.
         let record = BranchRecord { hidden, ..self.new_branch(&txn, &repository, head).await? };
+        if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(head)]).await? {
+            return Ok(Attempt::LostRace(unchecked));
+        }
         txn.insert(record::branch::key(&repository.id, name), record.encode());
         let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
         request.log(self, &mut *txn, &repository.id, what);
@@ -165,7 +173,8 @@ impl Context {
         by: &RequestContext,
     ) -> Result<()> {
         let request = by.of("delete branch", &[repository.as_str(), name.as_str()]);
-        retry(self, || async {
+        let gate = RefGate::new(self, ChangeKind::DeleteBranch, [name.as_str(), ""], by);
+        gate.retry(|| async {
             let mut txn = self.begin_exclusive().await?;
             if request.replay(self, &*txn).await?.is_some() {
                 return Ok(Attempt::Done(()));
@@ -175,7 +184,13 @@ impl Context {
             let branch = lock_branch(self, &mut *txn, &repository, name).await?;
             let held = branch.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
-            refuse_default_branch(&load_writable(&txn, &repository.name).await?, name)?;
+            let current = load_writable(&txn, &repository.name).await?;
+            refuse_default_branch(&current, name)?;
+            if let Attempt::LostRace(unchecked) =
+                gate.admit(&mut txn, &current, [Some(branch.head), None]).await?
+            {
+                return Ok(Attempt::LostRace(unchecked));
+            }
             held.seal(&mut *txn);
             let key = record::branch::key(&repository.id, name);
             drop_tokens(&mut *txn, &key, branch.tokens(), self.now());

@@ -254,7 +254,11 @@ impl PullFilter {
     }
 }
 
-async fn load_pull(reads: &dyn Reads, repository: &RepositoryRecord, id: PullId) -> Result<PullRecord> {
+pub(crate) async fn load_pull(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    id: PullId,
+) -> Result<PullRecord> {
     let row = reads.get(&pull::key(&repository.id, id)).await?;
     PullRecord::decode(id, &row.ok_or_else(|| no_pull(repository, id))?)
 }
@@ -278,7 +282,7 @@ fn no_pull(repository: &RepositoryRecord, id: PullId) -> Error {
 }
 
 /// Returns the error for a pull request that must be open, or at least not merged.
-fn not_open(found: &PullRecord) -> Error {
+pub(crate) fn not_open(found: &PullRecord) -> Error {
     let id = found.id;
     let message = match found.state {
         PullState::Merged { commit, .. } => {

@@ -105,6 +105,7 @@ impl Context {
             is_deleting_files: false,
             options: RepositoryOptions::default(),
             protection: Protection::default(),
+            checks: record::CheckState { revision: 0, hooks: record::HookMode::Auto },
         };
         let first = Commit {
             parents: Vec::new(),

@@ -11,7 +11,7 @@ use futures::join;
 use super::restructure::{BranchSnapshot, Decision, StructuralChange};
 use super::small_directory::Contents;
 use crate::context::Context;
-use crate::hook_files::{is_hook_path, note_hook_files};
+use crate::hook_files::is_hook_path;
 use crate::operation::parts::check_moved_path;
 use crate::record::Layer;
 use crate::request_context::RequestContext;
@@ -51,7 +51,7 @@ impl Context {
         let request = by.of("move directory", &arguments);
         self.restructure(repository, &what.branch, &request, what).await?;
         if is_hook_path(destination) {
-            note_hook_files(repository);
+            self.note_hook_files(repository);
         }
         Ok(())
     }

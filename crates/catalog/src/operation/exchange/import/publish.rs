@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 
 use super::run::Claim;
+use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
@@ -134,6 +135,10 @@ impl HeadUpdate for ImportStep {
         };
         plan.rows.insert(self.claim.key().clone(), PlannedRow::new(self.claim.subject(), end));
         Ok(commit)
+    }
+
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Import
     }
 
     fn text(&self) -> Option<&CommitText> {

@@ -86,7 +86,7 @@ impl Restore {
     /// Writes the settings, and the attributes of refs.
     pub(super) async fn restore_settings(&self) -> Result<()> {
         let (mut rows, mut bytes) = (Vec::new(), 0);
-        for row in self.supplement.rows(&self.hidden.repository.id) {
+        for row in self.supplement.rows(&self.hidden.repository) {
             bytes += row.1.len();
             rows.push(row);
             if rows.len() == BATCH_RECORDS || bytes >= BATCH_BYTES {

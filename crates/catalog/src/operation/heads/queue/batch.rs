@@ -3,40 +3,31 @@
 //! A publish that lost a race is retried unchanged. The batch is replanned only if a branch has changed, and
 //! trees that were already written are not written again.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use braid_kv::{Prefetch, Snapshot};
-use braid_types::{BranchName, Code, CommitId, Error, Result};
+use braid_kv::Snapshot;
+use braid_types::{Code, CommitId, Error, Result};
 use bytes::Bytes;
-use futures::future::{BoxFuture, join_all};
-use futures::{FutureExt, StreamExt, stream};
 
-use super::BranchQueues;
 use super::branch_queue::BranchQueue;
+use super::checking::Gate;
 use super::request::{HeadRequest, Step};
 use super::sealing::Sealing;
+use super::{BranchQueues, prefetch};
 use crate::attempt::{Attempts, lost_race};
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
-use crate::hooks::Hooks;
 use crate::load::load_row;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::PublishOutcome;
 use crate::operation::heads::tree_files::Uploads;
 use crate::record::turn::{self, OwnerRecord};
-use crate::record::{self, staged};
-use crate::view::FIRST_PAGE;
-
-/// Number of merge sources prefetched concurrently.
-const AHEAD: usize = 16;
 
 /// Requests that are published together.
 struct Batch<'a> {
     queues: &'a BranchQueues,
     context: &'a Context,
-    hooks: &'a Hooks,
     /// The branch, if it can have an owner.
     shared: Option<BranchAddress>,
     /// Whether it has asked that owner for a turn. A batch asks once.
@@ -53,13 +44,12 @@ struct Batch<'a> {
 impl BranchQueues {
     /// Completes all of these requests, which belong to one branch or one set.
     pub(super) async fn run_batch(&self, queue: Option<&Arc<BranchQueue>>, requests: Vec<HeadRequest>) {
-        let Self { context, hooks, .. } = self;
+        let context = &self.context;
         let is_shared = queue.is_some() && context.settings.has_owners && context.parts.kv.is_remote();
         let shared = requests[0].steps.first().and_then(Step::address).filter(|_| is_shared);
         let mut batch = Batch {
             queues: self,
             context,
-            hooks,
             shared,
             has_asked: false,
             queue,
@@ -86,12 +76,15 @@ impl Batch<'_> {
     /// Plans and publishes the requests. Those that remain must be replanned.
     async fn go_on(&mut self, uploads: &Uploads, attempts: &mut Attempts) -> Result<()> {
         let context = self.context;
-        let snapshot = self.read().await?;
+        let owner = self.shared.as_ref().map(turn::owner_key);
+        let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests), owner).await?;
         self.answer_done(&snapshot).await?;
+        let gate = self.pass_on_checked(&snapshot).await?;
         if self.wait_for_owner(&snapshot).await? {
             return Ok(());
         }
-        self.ask_hooks().await;
+        let observer = self.queues.observer.as_deref();
+        self.requests.iter_mut().for_each(|request| request.observe(observer));
         if self.requests.is_empty() {
             return Ok(());
         }
@@ -101,14 +94,17 @@ impl Batch<'_> {
         let plan = Plan::new(context, snapshot, uploads).cut_at(self.sealing.cut());
         let mut plan = plan.sealed_by(self.sealing.deferred().cloned());
         let Some(made) = self.plan(&mut plan).await else { return Ok(()) };
-        if self.requests.is_empty() || !self.publish(&plan, &made, attempts).await? {
+        if self.requests.is_empty() || !gate.holds_for(&plan) || Box::pin(plan.turn_hooks_on()).await? {
+            return Ok(());
+        }
+        if !self.publish(&plan, &made, attempts).await? {
             return Ok(());
         }
         if let Some(queue) = self.queue {
             queue.remember(plan.take_known_ancestors());
         }
         for (request, made) in self.requests.drain(..).zip(made) {
-            request.tell_hooks(self.hooks, &made).await;
+            request.observe_made(observer, &made);
             request.answer(Ok(made));
         }
         Ok(())
@@ -135,24 +131,22 @@ impl Batch<'_> {
         Ok(true)
     }
 
-    /// Returns a snapshot, with the keys that the batch is expected to need prefetched.
-    async fn read(&self) -> Result<Arc<dyn Snapshot>> {
-        let mut keys: BTreeSet<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
-        keys.extend(self.shared.as_ref().map(turn::owner_key));
-        keys.extend(self.requests.iter().filter_map(|request| Some(request.ticket.as_ref()?.key.clone())));
-        for step in self.steps() {
-            keys.insert(record::repository::key(&step.repository));
-            if let Some(repository) = self.context.known_repository(&step.repository) {
-                let source = step.update.source().and_then(|source| BranchName::new(source.base()).ok());
-                let branches = step.update.branch().into_iter().chain(&source);
-                keys.extend(branches.map(|name| record::branch::key(&repository.id, name)));
+    /// Passes the requests that have checks to the check stage.
+    async fn pass_on_checked(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<Gate> {
+        let mut gate = Gate::default();
+        let mut have_checks = Vec::with_capacity(self.requests.len());
+        for request in &self.requests {
+            have_checks.push(gate.has_checks(self.context, snapshot, request).await?);
+        }
+        for (request, has_checks) in std::mem::take(&mut self.requests).into_iter().zip(have_checks) {
+            match has_checks {
+                false => self.requests.push(request),
+                // Only the process that has its caller can run them.
+                true if request.ticket.is_some() => request.answer(Err(lost_race("the ticket"))),
+                true => self.queues.check(request, self.in_doubt),
             }
         }
-        let first = self.steps().next().and_then(|step| {
-            let hint = self.context.hints().of(&step.repository, step.update.branch()?)?;
-            Some(staged::start(&hint.open, if step.update.can_defer_seal() { FIRST_PAGE } else { 1 }))
-        });
-        Ok(Prefetch::keys(keys).scans(first).snapshot(self.context.snapshot().await?).await?)
+        Ok(gate)
     }
 
     fn steps(&self) -> impl Iterator<Item = &Step> {
@@ -178,33 +172,18 @@ impl Batch<'_> {
             };
             // Applied by this batch, or by another process that received the same request.
             if let (Ok(made), true) = (&result, self.in_doubt) {
-                request.tell_hooks(self.hooks, made).await;
+                request.observe_made(self.queues.observer.as_deref(), made);
             }
             request.answer(result);
         }
         Ok(())
     }
 
-    /// Runs the hooks. A rejected request fails and leaves the batch.
-    async fn ask_hooks(&mut self) {
-        let hooks = self.hooks;
-        let asked = std::mem::take(&mut self.requests).into_iter().map(async |mut request: HeadRequest| {
-            let refused = request.ask_hooks(hooks).await.err();
-            (request, refused)
-        });
-        for (request, refused) in join_all(asked).await {
-            match refused {
-                None => self.requests.push(request),
-                Some(error) => request.answer(Err(error)),
-            }
-        }
-    }
-
     /// Plans the requests in order and returns the commits of each. Failed and cancelled requests leave the
     /// batch. Returns `None` for a commit that failed before its seal: only sealed layers that change nothing can be dropped.
     async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<Vec<Vec<CommitId>>> {
         plan.set_known_ancestors(self.queue.and_then(|queue| queue.take_remembered()));
-        self.warm(plan).await;
+        prefetch::warm(self.context, plan.draft.snapshot(), &Vec::from_iter(&self.requests)).await;
         let mut all = Vec::with_capacity(self.requests.len());
         for mut request in std::mem::take(&mut self.requests) {
             match request.plan(plan).await {
@@ -265,20 +244,6 @@ impl Batch<'_> {
                 Err(error) => return Err(error),
             };
             attempts.again(self.context, lost).await?;
-        }
-    }
-
-    /// Prefetches the sources of merges concurrently, since sequential planning would wait for each in turn.
-    /// Errors are ignored here and recur during planning.
-    async fn warm(&self, plan: &Plan<'_>) {
-        let sources = self.steps().filter_map(|step| Some((step, step.update.source()?)));
-        let snapshot = plan.draft.snapshot();
-        let reads: Vec<BoxFuture<'_, Result<()>>> = sources
-            .map(|(step, source)| self.context.warm_source(snapshot, &step.repository, source).boxed())
-            .collect();
-        if reads.len() > 1 {
-            let mut reads = stream::iter(reads).buffer_unordered(AHEAD);
-            while reads.next().await.is_some() {}
         }
     }
 

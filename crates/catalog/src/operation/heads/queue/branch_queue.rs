@@ -13,13 +13,14 @@ use tokio::time::Instant;
 use tracing::Instrument;
 
 use super::BranchQueues;
+use super::checking::Inbox;
 use super::forwarding::Outbox;
 use super::request::HeadRequest;
 use crate::branch_address::BranchAddress;
 use crate::graph::KnownAncestors;
 
 /// Maximum number of requests and slots waiting for one branch; further ones are rejected.
-const WAITING: usize = 1024;
+pub(super) const WAITING: usize = 1024;
 /// Maximum number of requests in a batch.
 const BATCH_REQUESTS: usize = 64;
 /// Maximum total size of the commit texts in a batch of several requests, in bytes.
@@ -45,6 +46,7 @@ pub(crate) struct BranchQueue {
     /// The term in which this process [owns](super::owner) the branch; otherwise 0.
     pub(super) term: AtomicU64,
     pub(super) outbox: Outbox,
+    pub(super) unchecked: Inbox,
 }
 
 #[derive(Debug, Default)]
@@ -258,7 +260,7 @@ impl Drop for TaskGuard {
     }
 }
 
-fn too_many(at: &BranchAddress) -> Error {
+pub(super) fn too_many(at: &BranchAddress) -> Error {
     let message = format!(
         "{WAITING} requests are already waiting for branch '{}' of repository '{}': try again",
         at.branch, at.repository

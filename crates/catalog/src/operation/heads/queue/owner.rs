@@ -89,7 +89,7 @@ impl BranchQueues {
     }
 
     fn spawn_owner(&self, queue: Arc<BranchQueue>, at: BranchAddress, term: u64) {
-        let queues = Self { guard: None, ..self.clone() };
+        let queues = Self { guard: None, checker: None, ..self.clone() };
         tokio::spawn(async move {
             if let Err(error) = queues.own(&at, term).await {
                 tracing::debug!(branch = %at.branch, %error, "no longer the owner");

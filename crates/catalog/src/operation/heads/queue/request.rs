@@ -9,9 +9,10 @@ use tracing::Span;
 
 use crate::branch_address::BranchAddress;
 use crate::branch_state::dirty;
+use crate::checker::{ChangeKind, Checker};
 use crate::commit_text::CommitText;
 use crate::context::Context;
-use crate::hooks::{HookEvent, Hooks};
+use crate::observer::{Observed, Observer};
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
 use crate::operation::heads::publish::{Completion, TicketRow};
@@ -30,11 +31,12 @@ pub(super) struct HeadRequest {
     /// Whether its steps are the members of a set. The result of a set of one is stored differently from that
     /// of a single update.
     pub(super) is_set: bool,
-    by: RequestContext,
+    pub(super) by: RequestContext,
     pub(super) guard: Option<Arc<dyn ChangeGuard>>,
+    pub(super) checker: Option<Arc<dyn Checker>>,
     fingerprint: [u8; 32],
     answer: oneshot::Sender<RequestResult>,
-    hooks_asked: bool,
+    is_observed: bool,
     /// The ticket by which another process forwarded it.
     pub(super) ticket: Option<TicketRow>,
     /// Whether it came back from the branch's owner.
@@ -80,9 +82,21 @@ impl HeadRequest {
         let (answer, answered) = oneshot::channel();
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
-        let (guard, ticket, hooks_asked, is_returned) = (None, None, false, false);
+        let (guard, checker, ticket, is_observed, is_returned) = Default::default();
         (
-            Self { steps, is_set, by, guard, fingerprint, answer, hooks_asked, ticket, is_returned, span },
+            Self {
+                steps,
+                is_set,
+                by,
+                guard,
+                checker,
+                fingerprint,
+                answer,
+                is_observed,
+                ticket,
+                is_returned,
+                span,
+            },
             answered,
         )
     }
@@ -148,27 +162,21 @@ impl HeadRequest {
         }
     }
 
-    /// Runs the hooks before its steps, at most once.
-    ///
-    /// # Errors
-    /// The error of the first hook that rejects a step.
-    pub(super) async fn ask_hooks(&mut self, hooks: &Hooks) -> Result<()> {
-        if std::mem::replace(&mut self.hooks_asked, true) {
-            return Ok(());
+    /// Tells the observer of its steps, at most once.
+    pub(super) fn observe(&mut self, observer: Option<&dyn Observer>) {
+        if let Some(observer) = observer.filter(|_| !std::mem::replace(&mut self.is_observed, true)) {
+            self.steps
+                .iter()
+                .filter_map(|step| step.observed(&self.by))
+                .for_each(|step| observer.asked(&step));
         }
-        for step in &self.steps {
-            if let Some(event) = step.event(&self.by) {
-                hooks.ask(&event).await.map_err(|error| step.failed(error))?;
-            }
-        }
-        Ok(())
     }
 
-    /// Notifies the hooks of the commits of the steps that they checked.
-    pub(super) async fn tell_hooks(&self, hooks: &Hooks, made: &[CommitId]) {
-        for (step, made) in self.steps.iter().zip(made).filter(|_| self.hooks_asked) {
-            if let Some(event) = step.event(&self.by) {
-                hooks.tell(&event, *made).await;
+    /// Tells the observer of the commits of the steps that it has seen.
+    pub(super) fn observe_made(&self, observer: Option<&dyn Observer>, made: &[CommitId]) {
+        for (step, made) in self.steps.iter().zip(made).filter(|_| self.is_observed) {
+            if let (Some(observer), Some(step)) = (observer, step.observed(&self.by)) {
+                observer.made(&step, *made);
             }
         }
     }
@@ -210,10 +218,9 @@ impl Step {
         self.update.plan(plan, StepContext { repository: &repository, by, guard }).await
     }
 
-    /// Returns the event for hooks.
-    fn event<'a>(&'a self, by: &'a RequestContext) -> Option<HookEvent<'a>> {
-        let update = &self.update;
-        let (change, branch, text) = (update.hooked()?, update.branch()?, update.text()?);
-        Some(HookEvent { change, repository: &self.repository, branch, source: update.source(), by, text })
+    fn observed<'a>(&'a self, by: &'a RequestContext) -> Option<Observed<'a>> {
+        let (change, branch, source) = (self.update.kind(), self.update.branch()?, self.update.source());
+        let is_observed = change.makes_commit() && change != ChangeKind::Import;
+        is_observed.then_some(Observed { change, repository: &self.repository, branch, source, by })
     }
 }

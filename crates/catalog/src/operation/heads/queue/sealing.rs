@@ -19,6 +19,8 @@ pub(super) enum Sealing {
     /// Nothing.
     #[default]
     Nothing,
+    /// Nothing, and the seal cannot be left to the publish.
+    Due,
     /// Nothing yet: the publish seals. Only the first plan does that.
     Deferred(Box<DeferredSeal>),
     /// The open layer of its branch. Every write acknowledged before the commit request is then in a sealed
@@ -48,7 +50,7 @@ impl Sealing {
             (_, [set]) if set.is_set => {
                 Ok(self.seal_set(context, &snapshot, set, attempts).await?.then_some(snapshot))
             }
-            (Self::Nothing | Self::Deferred(_), [commit]) if commit.commits_layers() => {
+            (Self::Nothing | Self::Due | Self::Deferred(_), [commit]) if commit.commits_layers() => {
                 let (mut keys, mut sealed) = (Vec::new(), None);
                 for at in commit.steps.iter().filter_map(Step::address) {
                     let repository = load_writable(&snapshot, &at.repository).await?;
@@ -71,7 +73,7 @@ impl Sealing {
     pub(super) fn cut(&self) -> Cut {
         match self {
             Self::Set(cut) => cut.clone(),
-            Self::Nothing | Self::Deferred(_) | Self::Branch => Cut::default(),
+            Self::Nothing | Self::Due | Self::Deferred(_) | Self::Branch => Cut::default(),
         }
     }
 
@@ -79,7 +81,7 @@ impl Sealing {
     pub(super) fn deferred(&self) -> Option<&DeferredSeal> {
         match self {
             Self::Deferred(seal) => Some(seal),
-            Self::Nothing | Self::Branch | Self::Set(_) => None,
+            Self::Nothing | Self::Due | Self::Branch | Self::Set(_) => None,
         }
     }
 

@@ -6,10 +6,10 @@ use braid_tree::Strategy;
 use braid_types::{BranchName, CommitId, IdentityHasher, PullId, RefExpression, RepositoryName, Result};
 
 use super::{load_pull, no_pull, not_open};
+use crate::checker::ChangeKind;
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
-use crate::hooks::HookedChange;
 use crate::load::{load_branch, load_repository};
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::{MergeRequest, strategy_name};
@@ -113,8 +113,12 @@ impl HeadUpdate for PullStep {
         Ok(commit)
     }
 
-    fn hooked(&self) -> Option<HookedChange> {
-        Some(HookedChange::Merge)
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Merge
+    }
+
+    fn pull(&self) -> Option<PullId> {
+        Some(self.merge.id)
     }
 
     fn text(&self) -> Option<&CommitText> {

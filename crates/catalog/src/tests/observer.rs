@@ -1,8 +1,7 @@
-//! Hooks: called once before a commit and once after it, however often its publish is retried.
+//! The observer: called once before a commit and once after it, however often its publish is retried.
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
 use braid_tree::Strategy;
 use braid_types::{Code, CommitId};
 use parking_lot::Mutex;
@@ -10,60 +9,37 @@ use parking_lot::Mutex;
 use super::lake::*;
 use crate::*;
 
-/// A hook that records its calls, and rejects the changes that it is set to reject.
 #[derive(Default)]
 struct Recorder {
     calls: Mutex<Vec<String>>,
-    refused_message: Mutex<String>,
 }
 
 impl Recorder {
-    fn asked(&self, event: &HookEvent<'_>) -> Result<(), String> {
-        let source = event.source.map(|source| format!(" of {source}")).unwrap_or_default();
-        let asked = format!("? {}{source} to {}/{}", event.change.name(), event.repository, event.branch);
-        self.calls.lock().push(asked);
-        let refused = self.refused_message.lock();
-        if !refused.is_empty() && event.text.message == *refused { Err("not now".to_owned()) } else { Ok(()) }
-    }
-
-    fn told(&self, event: &HookEvent<'_>, commit: CommitId) {
-        self.calls.lock().push(format!("! {} {}", event.change.name(), commit.to_hex()));
-    }
-
     fn take(&self) -> Vec<String> {
         std::mem::take(&mut *self.calls.lock())
     }
 }
 
-#[async_trait]
-impl Hook for Recorder {
-    fn name(&self) -> &str {
-        "recorder"
+impl Observer for Recorder {
+    fn asked(&self, event: &Observed<'_>) {
+        let source = event.source.map(|source| format!(" of {source}")).unwrap_or_default();
+        self.calls.lock().push(format!(
+            "? {}{source} to {}/{}",
+            event.change.name(),
+            event.repository,
+            event.branch
+        ));
     }
 
-    async fn before_commit(&self, event: &HookEvent<'_>) -> Result<(), String> {
-        assert_ne!(event.change, HookedChange::Merge);
-        self.asked(event)
-    }
-
-    async fn after_commit(&self, event: &HookEvent<'_>, commit: CommitId) {
-        self.told(event, commit);
-    }
-
-    async fn before_merge(&self, event: &HookEvent<'_>) -> Result<(), String> {
-        assert_eq!(event.change, HookedChange::Merge);
-        self.asked(event)
-    }
-
-    async fn after_merge(&self, event: &HookEvent<'_>, commit: CommitId) {
-        self.told(event, commit);
+    fn made(&self, event: &Observed<'_>, commit: CommitId) {
+        self.calls.lock().push(told(event.change.name(), commit));
     }
 }
 
 impl Lake {
     async fn with_recorder() -> (Self, Arc<Recorder>) {
         let (mut lake, recorder) = (Self::new().await, Arc::new(Recorder::default()));
-        lake.catalog = lake.catalog.with_hooks(vec![recorder.clone()]);
+        lake.catalog = lake.catalog.with_observer(recorder.clone());
         (lake, recorder)
     }
 }
@@ -111,41 +87,10 @@ async fn a_change_whose_reply_was_lost_is_told_of_once_and_a_repeated_request_no
     assert_eq!(lake.catalog.merge(&repo(), &request, &by).await.unwrap(), made);
     assert!(recorder.take().is_empty());
 
-    // A failed commit runs only the hook before it.
+    // A failed commit is only asked about.
     let empty = lake.try_commit("main").await.unwrap_err();
     assert_eq!(empty.code(), Code::NothingToCommit);
     assert_eq!(recorder.take(), ["? commit to lake/main"]);
-}
-
-#[tokio::test]
-async fn a_refusal_names_the_hook_and_leaves_the_others_of_its_chain_alone() {
-    let (lake, recorder) = Lake::with_recorder().await;
-    let sides = lake.sides(3).await;
-    *recorder.refused_message.lock() = "no".to_owned();
-    let merges = sides.iter().map(|side| {
-        let message = if side == "s1" { "no" } else { "yes" };
-        let request = MergeRequest {
-            text: CommitText::new("tester", message),
-            ..lake.merge_request(side, "main", Strategy::Refuse)
-        };
-        let (catalog, by) = (lake.catalog.clone(), lake.by());
-        async move { catalog.merge(&repo(), &request, &by).await }
-    });
-    let merged = tokio::task::unconstrained(futures::future::join_all(merges)).await;
-    let refused = merged[1].as_ref().unwrap_err();
-    assert_eq!((refused.code(), refused.subject()), (Code::PreconditionFailed, "recorder"));
-    let expected = "hook 'recorder' refuses the merge to branch 'main' of 'lake': not now";
-    assert_eq!(refused.message(), expected);
-    assert!(merged[0].is_ok() && merged[2].is_ok());
-    assert_eq!(lake.content("main").await, content([("s0", "1"), ("s2", "1")]));
-
-    // A rejected commit leaves the staged changes in place.
-    lake.put("main", "a", "1").await;
-    let commit = lake.commit_request("main", "no");
-    let refused = lake.catalog.commit(&repo(), &commit, &lake.by()).await.unwrap_err();
-    assert_eq!(refused.subject(), "recorder");
-    assert_eq!(lake.uncommitted("main").await, ["+a"]);
-    assert!(lake.record_of("main").await.sealed.is_empty(), "it was asked first");
 }
 
 #[tokio::test]
@@ -179,13 +124,6 @@ async fn the_members_of_a_commit_set_are_asked_about_and_told_of_once() {
         let action = SetAction::Merge(MergeRequest { text: CommitText::new("tester", message), ..request });
         SetMember { repository: repo(), action }
     };
-    *recorder.refused_message.lock() = "no".to_owned();
-    let members = [merge("s0", "main", "yes"), merge("s1", "dev", "no")];
-    let refused = lake.catalog.commit_set(&members, &lake.by()).await.unwrap_err();
-    assert!(refused.message().starts_with("member 2 (merge of 's1' into 'lake/dev'): "), "{refused}");
-    assert_eq!((refused.subject(), lake.content("main").await.len()), ("recorder", 0));
-    recorder.take();
-
     let other = lake.restarted();
     lake.world.interrupt_begin(move || async move {
         other.merge("s2", "main").await;

@@ -1,0 +1,185 @@
+"""Merges into one branch whose pre-merge webhook takes 200 ms, and without it, by REST on Braid and on lakeFS.
+
+All servers use the local S3. Braid runs as `braid up`, and as two gateways over TiKV; lakeFS with its local database.
+
+Variables, besides those of cluster.py:
+    BRAID, LAKEFS  the programs
+    CLIENTS        32
+    SECONDS_EACH   longest time for the merges: 15
+    MERGES         branches that each client has to merge: 15. The measurement ends when one client has no more.
+"""
+
+import base64
+import http.client
+import itertools
+import json
+import threading
+import time
+from collections.abc import Callable
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+from client import at_once
+from cluster import BUCKET, LOOPBACK, Cluster, Failure, Key, counts, figure, program, quantile, run, setting
+
+CHECK_SECONDS = 0.2
+HOSTS = ("--webhook-hosts", LOOPBACK)
+
+# The addresses of a server's REST API, and a key.
+Api = tuple[list[str], Key]
+
+
+class Check(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    calls = 0
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        Check.calls += 1
+        time.sleep(CHECK_SECONDS)
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+
+
+class Endpoint(ThreadingHTTPServer):
+    request_queue_size = 256
+
+    def handle_error(self, *_: object) -> None:
+        """A server may hang up on a check whose plan is outdated."""
+
+
+class Rest:
+    """One connection to a repository."""
+
+    def __init__(self, address: str, key: Key, repository: str) -> None:
+        self.connection = http.client.HTTPConnection(address, timeout=300)
+        self.login = "Basic " + base64.b64encode(f"{key.id}:{key.secret}".encode()).decode()
+        self.repository = f"/{repository}"
+
+    def send(self, path: str, body: bytes | dict[str, str] | None) -> tuple[int, bytes]:
+        """Posts a body, or gets, below `/repositories`."""
+        kind = "application/octet-stream" if isinstance(body, bytes) else "application/json"
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        headers = {"Authorization": self.login, "Content-Type": kind}
+        self.connection.request("GET" if body is None else "POST", f"/api/v1/repositories{path}", data, headers)
+        response = self.connection.getresponse()
+        return response.status, response.read()
+
+    def call(self, path: str, body: bytes | dict[str, str] | None = None) -> bytes:
+        status, answer = self.send(f"{self.repository}/{path}", body)
+        if status >= 300:
+            raise Failure(f"{path}: {status} {answer!r}")
+        return answer
+
+    def commit(self, branch: str, path: str, data: bytes) -> None:
+        self.call(f"branches/{branch}/objects?path={path}", data)
+        self.call(f"branches/{branch}/commits", {"message": path})
+
+
+def braid_up(cluster: Cluster) -> Api:
+    node = cluster.node(*HOSTS)
+    node.wait_until("prints its key", lambda: "BRAID_SECRET_ACCESS_KEY" in node.log.read_text())
+    return [node.http], Key.printed_in(node.log.read_text())
+
+
+def braid_on_tikv(cluster: Cluster) -> Api:
+    cluster.tikv()
+    key = cluster.create_key()
+    return [cluster.server("gateway", *HOSTS).http for _ in range(2)], key
+
+
+def lakefs(cluster: Cluster) -> Api:
+    address, key, folder = cluster.address(), Key("AKIAJLAKEFSREFEREEQQ", "referee"), cluster.folder
+    s3 = {"endpoint": f"http://{cluster.s3_address}", "force_path_style": True, "discover_bucket_region": False}
+    settings: dict[str, Any] = {
+        "listen_address": address,
+        "database": {"type": "local", "local": {"path": f"{folder}/kv"}},
+        "blockstore": {"type": "s3", "s3": s3},
+        "committed": {"local_cache": {"dir": f"{folder}/cache"}},
+        "auth": {"encrypt": {"secret_key": "referee"}},
+        "logging": {"level": "ERROR"},
+        "stats": {"enabled": False},
+        "usage_report": {"enabled": False},
+        "security": {"check_latest_version": False, "audit_check_url": f"http://{address}/"},
+    }
+    (folder / "lakefs.yaml").write_text(json.dumps(settings))
+    command = [program("LAKEFS"), "--config", f"{folder}/lakefs.yaml"]
+    cluster.execute(
+        [*command, "setup", "--user-name", "admin", "--access-key-id", key.id, "--secret-access-key", key.secret]
+    )
+    cluster.start("lakefs", [*command, "run"], address)
+    return [address], key
+
+
+def prepare(api: Api, repository: str, url: str | None) -> list[Rest]:
+    """Makes a repository with its hook, and the branches of each client."""
+    homes = itertools.islice(itertools.cycle(api[0]), counts("CLIENTS", "32")[0])
+    clients = [Rest(address, api[1], repository) for address in homes]
+    clients[0].send("", {"name": repository, "storage_namespace": f"s3://{BUCKET}/braid/{repository}"})
+    hook = {"id": "check", "type": "webhook", "properties": {"url": url}}
+    action = json.dumps({"name": "check", "on": {"pre-merge": None}, "hooks": [hook]})
+    clients[0].commit("main", "_lakefs_actions/check.yaml" if url else "seed", action.encode())
+
+    def make_branches(number: int) -> None:
+        for name in (f"source-{number}-{branch}" for branch in range(counts("MERGES", "15")[0])):
+            clients[number].call("branches", {"name": name, "source": "main"})
+            clients[number].commit(name, f"merges/{name}", b"1")
+
+    at_once(make_branches, range(len(clients)))
+    return clients
+
+
+def measure(name: str, clients: list[Rest]) -> float:
+    """Has each client merge, and repeat a merge that fails. Returns the merges a second."""
+    over, started, Check.calls = threading.Event(), time.monotonic(), 0
+    until = started + setting("SECONDS_EACH", 15)
+    waits: list[float] = []
+    ends: list[float] = []
+    failures: list[int] = []
+
+    def drive(number: int) -> float:
+        client = clients[number]
+        client.connection.close()
+        for branch in range(counts("MERGES", "15")[0]):
+            begun = time.monotonic()
+            while not over.is_set() and time.monotonic() < until:
+                status, _ = client.send(f"{client.repository}/refs/source-{number}-{branch}/merge/main", {})
+                if status == 200:
+                    ends.append(time.monotonic())
+                    waits.append(ends[-1] - begun)
+                    break
+                failures.append(status)
+        over.set()
+        return time.monotonic()
+
+    # The rate counts only while all clients work.
+    ended = min(at_once(drive, range(len(clients))))
+    clients[0].connection.close()
+    listed = json.loads(clients[0].call("refs/main/objects/ls?prefix=merges/&amount=1000"))["results"]
+    if len(listed) != min(len(ends), 1000):
+        raise Failure(f"{len(ends)} merges were acknowledged, but the branch has {len(listed)}")
+    rate = sum(end <= ended for end in ends) / (ended - started)
+    figure(f"{name}.rate", rate, "1/s")
+    figure(f"{name}.p99", quantile(waits, 0.99) * 1000, "ms")
+    figure(f"{name}.failed", len(failures), "calls")
+    figure(f"{name}.checks_per_merge", Check.calls / len(ends), "calls")
+    return rate
+
+
+def main() -> None:
+    endpoint = Endpoint((LOOPBACK, 0), Check)
+    threading.Thread(target=endpoint.serve_forever, daemon=True).start()
+    servers: dict[str, Callable[[Cluster], Api]] = {"lakefs": lakefs, "up": braid_up, "tikv": braid_on_tikv}
+    rates: dict[str, float] = {}
+    for name, start in servers.items():
+        with Cluster(program("BRAID")) as cluster:
+            cluster.s3()
+            api = start(cluster)
+            measure(f"checks.{name}.none", prepare(api, "plain", None))
+            checked = prepare(api, "checked", f"http://{LOOPBACK}:{endpoint.server_port}/")
+            rates[name] = measure(f"checks.{name}.webhook", checked)
+        if name != "lakefs":
+            figure(f"checks.{name}.webhook.rate_to_lakefs", rates[name] / rates["lakefs"], "x")
+
+
+if __name__ == "__main__":
+    run(main)

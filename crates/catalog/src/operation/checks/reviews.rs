@@ -1,0 +1,127 @@
+//! What others say of a change: approvals of pull requests, and statuses of commits. Each user writes rows of its own.
+
+use braid_kv::KeyRange;
+use braid_types::{Code, CommitId, Error, PullId, RefExpression, RepositoryName, Result};
+use bytes::Bytes;
+
+use crate::attempt::{Attempt, finish, retry};
+use crate::context::Context;
+use crate::load::{load_branch, load_repository, load_writable};
+use crate::operation::refs::pulls::{load_pull, not_open};
+use crate::record::check::{Approval, CheckKey, CommitStatus};
+use crate::record::request::Answer;
+use crate::record::{PullState, Row};
+use crate::request_context::RequestContext;
+use crate::resolve::resolve;
+use crate::view::{Reads, scan_all};
+
+/// Maximum number of approvals of a pull request, and of statuses of a commit.
+const MOST: usize = 1_000;
+
+impl Context {
+    /// Approves the head of a pull request's source, which must be `expected` if that is given. Or withdraws the approval.
+    pub async fn approve_pull(
+        &self,
+        name: &RepositoryName,
+        id: PullId,
+        (expected, withdraws): (Option<CommitId>, bool),
+        by: &RequestContext,
+    ) -> Result<()> {
+        let request =
+            by.of("approve", &[name.as_str(), &id.to_string(), &format!("{expected:?} {withdraws}")]);
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            let repository = load_writable(&txn, name).await?;
+            let pull = load_pull(&txn, &repository, id).await?;
+            if pull.state != PullState::Open {
+                return Err(not_open(&pull));
+            }
+            let key = CheckKey::Approval.key(&repository.id, &[id.as_bytes(), by.principal.as_bytes()]);
+            if withdraws {
+                txn.delete(key);
+            } else {
+                let refused =
+                    |message: String| Err(Error::new(Code::InvalidArgument, id.to_string(), message));
+                let head = load_branch(&txn, &repository, &pull.source).await?.head;
+                if pull.author == by.principal {
+                    return refused(format!(
+                        "'{}' opened pull request {id}, so someone else must approve it",
+                        pull.author
+                    ));
+                }
+                if let Some(expected) = expected.filter(|expected| *expected != head) {
+                    return refused(format!(
+                        "branch '{}' has moved from {expected} to {head}: review it again",
+                        pull.source
+                    ));
+                }
+                check_room(&txn, CheckKey::Approval.range(&repository.id, &[id.as_bytes()]), &key).await?;
+                txn.put(
+                    key,
+                    Approval { user: by.principal.clone(), commit: head.to_hex(), time: self.now().seconds }
+                        .to_row(),
+                );
+            }
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// Returns the approvals of a pull request by user, also those of earlier commits.
+    pub async fn approvals(&self, name: &RepositoryName, id: PullId) -> Result<Vec<Approval>> {
+        let snapshot = self.snapshot().await?;
+        let range = CheckKey::Approval.range(&load_repository(&snapshot, name).await?.id, &[id.as_bytes()]);
+        scan_all(&snapshot, range, |_, row| Approval::from_row(row)).await
+    }
+
+    /// Sets the caller's status of this name on a commit, and returns that commit.
+    pub async fn report_status(
+        &self,
+        name: &RepositoryName,
+        reference: &RefExpression,
+        [status, state, description]: [&str; 3],
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        let request = by.of("report status", &[name.as_str(), reference.text(), status, state, description]);
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if let Some(Answer::Commit(commit)) = request.replay(self, &*txn).await? {
+                return Ok(Attempt::Done(commit));
+            }
+            let repository = load_writable(&txn, name).await?;
+            let commit = resolve(self, &txn, &repository, reference).await?.published(reference)?.commit;
+            let fields = [commit.as_bytes(), status.as_bytes(), &[0], by.principal.as_bytes()];
+            let key = CheckKey::Status.key(&repository.id, &fields);
+            check_room(&txn, CheckKey::Status.range(&repository.id, &fields[..1]), &key).await?;
+            let [name, state, description, user] =
+                [status, state, description, &by.principal].map(str::to_owned);
+            txn.put(key, CommitStatus { name, state, description, user, time: self.now().seconds }.to_row());
+            request.record(self, &mut *txn, Answer::Commit(commit));
+            Ok(finish(txn, status).await?.map(|()| commit))
+        })
+        .await
+    }
+
+    /// Returns the statuses of a commit, by name and user.
+    pub async fn statuses(&self, name: &RepositoryName, commit: CommitId) -> Result<Vec<CommitStatus>> {
+        let snapshot = self.snapshot().await?;
+        let range = CheckKey::Status.range(&load_repository(&snapshot, name).await?.id, &[commit.as_bytes()]);
+        scan_all(&snapshot, range, |_, row| CommitStatus::from_row(row)).await
+    }
+}
+
+async fn check_room(reads: &dyn Reads, range: KeyRange, key: &Bytes) -> Result<()> {
+    let keys = scan_all(reads, range, |key, _| Ok(key.clone())).await?;
+    if keys.len() < MOST || keys.contains(key) {
+        return Ok(());
+    }
+    Err(Error::new(
+        Code::LimitExceeded,
+        "",
+        format!("there are {MOST} approvals or statuses already, which is the limit"),
+    ))
+}

@@ -1,0 +1,60 @@
+//! Reading together what several requests would read one after the other.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use braid_kv::{Prefetch, Snapshot};
+use braid_types::{BranchName, Result};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use futures::{FutureExt, StreamExt, stream};
+
+use super::request::HeadRequest;
+use crate::context::Context;
+use crate::record::{self, staged};
+use crate::view::FIRST_PAGE;
+
+/// Number of merge sources prefetched concurrently.
+const AHEAD: usize = 16;
+
+/// Returns a snapshot, with the keys that the requests are expected to need prefetched, and one more.
+pub(super) async fn read(
+    context: &Context,
+    requests: &[&HeadRequest],
+    more: Option<Bytes>,
+) -> Result<Arc<dyn Snapshot>> {
+    let mut keys: BTreeSet<Bytes> = more.into_iter().collect();
+    for request in requests {
+        keys.insert(request.key());
+        keys.extend(request.ticket.as_ref().map(|ticket| ticket.key.clone()));
+        for step in &request.steps {
+            keys.insert(record::repository::key(&step.repository));
+            if let Some(repository) = context.known_repository(&step.repository) {
+                let source = step.update.source().and_then(|source| BranchName::new(source.base()).ok());
+                let branches = step.update.branch().into_iter().chain(&source);
+                keys.extend(branches.map(|name| record::branch::key(&repository.id, name)));
+            }
+        }
+    }
+    let first = requests.first().and_then(|request| request.steps.first()).and_then(|step| {
+        let hint = context.hints().of(&step.repository, step.update.branch()?)?;
+        Some(staged::start(&hint.open, if step.update.can_defer_seal() { FIRST_PAGE } else { 1 }))
+    });
+    Ok(Prefetch::keys(keys).scans(first).snapshot(context.snapshot().await?).await?)
+}
+
+/// Reads the trees of the requests' sources. Errors are ignored here and recur during planning.
+pub(super) async fn warm(context: &Context, snapshot: &Arc<dyn Snapshot>, requests: &[&HeadRequest]) {
+    let mut reads: Vec<BoxFuture<'_, Result<()>>> = Vec::new();
+    for step in requests.iter().flat_map(|request| &request.steps) {
+        reads.extend(
+            step.update
+                .source()
+                .map(|source| context.warm_source(snapshot, &step.repository, source).boxed()),
+        );
+    }
+    if reads.len() > 1 {
+        let mut reads = stream::iter(reads).buffer_unordered(AHEAD);
+        while reads.next().await.is_some() {}
+    }
+}

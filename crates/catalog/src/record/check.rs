@@ -1,0 +1,286 @@
+//! Checks: `H | repository id` → a repository that has or had checks; `K | repository id | kind | fields` → their records.
+
+use braid_kv::KeyRange;
+use braid_types::{CommitId, IdentityHasher, Random, RepositoryId, Time, xid};
+use bytes::Bytes;
+use prost::Message;
+
+use super::key::{self, Table};
+use super::value::Row;
+
+/// A kind of record, with the fields of its key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum CheckKey {
+    /// `pull request id | user` → [`Approval`].
+    Approval = b'a',
+    /// `branch | 0 | run id` → nothing.
+    BranchRun = b'b',
+    /// `commit id | run id` → nothing.
+    CommitRun = b'c',
+    /// `run id` → [`RunLogs`].
+    Logs = b'l',
+    /// [`due_key`] → [`DueHooks`].
+    DueHooks = b'n',
+    /// `commit id` → [`PreparedCommit`].
+    Prepared = b'p',
+    /// `run id` → [`CheckRun`].
+    Run = b'r',
+    /// `commit id | name | 0 | user` → [`CommitStatus`].
+    Status = b's',
+    /// `branch` → [`CheckTurns`].
+    Turns = b't',
+}
+
+impl CheckKey {
+    pub(crate) fn key(self, repository: &RepositoryId, fields: &[&[u8]]) -> Bytes {
+        key::key(Table::Check, &[repository.as_bytes(), &[self as u8], &fields.concat()])
+    }
+
+    /// Returns the range of the keys that begin with these fields.
+    pub(crate) fn range(self, repository: &RepositoryId, fields: &[&[u8]]) -> KeyRange {
+        KeyRange::prefix(&self.key(repository, fields))
+    }
+}
+
+/// Returns the range of all of a repository's records.
+pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
+    KeyRange::prefix(&key::key(Table::Check, &[repository.as_bytes()]))
+}
+
+pub(crate) fn checked_key(repository: &RepositoryId) -> Bytes {
+    key::key(Table::CheckedRepository, &[repository.as_bytes()])
+}
+
+pub(crate) fn checked_range() -> KeyRange {
+    KeyRange::prefix(&key::key(Table::CheckedRepository, &[]))
+}
+
+/// Returns the key of the hooks after a change, from what the feed says of it: its user, request id and ref, and both commits.
+pub(crate) fn due_key(repository: &RepositoryId, names: [&str; 3], commits: [Option<CommitId>; 2]) -> Bytes {
+    let commits = commits.map(|commit| commit.map(|id| id.to_hex()).unwrap_or_default());
+    CheckKey::DueHooks.key(repository, &[&IdentityHasher::new().strings(&names).strings(&commits).finish()])
+}
+
+/// Length of a run's id.
+pub(crate) const RUN_ID_BYTES: usize = 20;
+
+/// Returns the id of a run. Later runs have lower ids.
+pub fn new_run_id(now: Time, random: &dyn Random) -> String {
+    run_id_at(now, random.bytes())
+}
+
+pub(crate) fn run_id_at(time: Time, random: [u8; 6]) -> String {
+    let millis = time.since(Time::default()).as_millis() as u64;
+    let mut id = [0; 12];
+    id[..6].copy_from_slice(&(!millis).to_be_bytes()[2..]);
+    id[6..].copy_from_slice(&random);
+    xid::encode(id)
+}
+
+/// A repository's required checks, as one of its settings.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct RequiredChecks {
+    /// The document that describes them. The catalog does not read it.
+    #[prost(string, tag = "1")]
+    pub document: String,
+    /// The patterns of all branches that they guard.
+    #[prost(string, repeated, tag = "2")]
+    pub branches: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct CheckedRepository {
+    #[prost(string, tag = "1")]
+    pub(crate) name: String,
+    /// The offset in the feed before which all hooks have run.
+    #[prost(uint64, tag = "2")]
+    pub(crate) offset: u64,
+    /// The run that has the lease of those hooks.
+    #[prost(fixed64, tag = "3")]
+    pub(crate) holder: u64,
+    /// In Unix seconds, like the next.
+    #[prost(int64, tag = "4")]
+    pub(crate) leased_until: i64,
+    #[prost(int64, tag = "5")]
+    pub(crate) next_clean_up: i64,
+    /// Whether hooks are on.
+    #[prost(bool, tag = "6")]
+    pub(crate) runs_hooks: bool,
+}
+
+/// A commit that is stored for its checks, and is on no branch.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct PreparedCommit {
+    /// The row that it gets when it is published.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub(crate) row: Bytes,
+    /// In Unix seconds.
+    #[prost(int64, tag = "2")]
+    pub(crate) expires: i64,
+}
+
+/// All checks of one event.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct CheckRun {
+    /// From [`new_run_id`].
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// The event, such as `pre-merge`.
+    #[prost(string, tag = "2")]
+    pub event: String,
+    /// The branch; empty for a tag.
+    #[prost(string, tag = "3")]
+    pub branch: String,
+    /// The tag.
+    #[prost(string, tag = "4")]
+    pub tag: String,
+    /// The commit that was checked, in hexadecimal.
+    #[prost(string, tag = "5")]
+    pub commit: String,
+    /// The user who asked for the change.
+    #[prost(string, tag = "6")]
+    pub user: String,
+    /// In Unix milliseconds.
+    #[prost(int64, tag = "7")]
+    pub started: i64,
+    /// In Unix milliseconds.
+    #[prost(int64, tag = "8")]
+    pub ended: i64,
+    /// The result of each check.
+    #[prost(message, repeated, tag = "9")]
+    pub results: Vec<CheckResult>,
+    /// Whether it let a commit land. Such a run does not expire.
+    #[prost(bool, tag = "10")]
+    pub has_landed: bool,
+}
+
+/// The result of one required check or hook.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct CheckResult {
+    /// Its id in the run, such as `0000_0001`.
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// The action of a hook; empty for a required check.
+    #[prost(string, tag = "2")]
+    pub action: String,
+    /// The name of the check, or the id of the hook.
+    #[prost(string, tag = "3")]
+    pub name: String,
+    /// Why it failed.
+    #[prost(string, optional, tag = "4")]
+    pub failure: Option<String>,
+    /// Whether its condition kept it from running.
+    #[prost(bool, tag = "5")]
+    pub is_skipped: bool,
+    /// In Unix milliseconds.
+    #[prost(int64, tag = "6")]
+    pub started: i64,
+    /// In Unix milliseconds.
+    #[prost(int64, tag = "7")]
+    pub ended: i64,
+    /// Its output. It is stored apart from the run.
+    #[prost(string, tag = "8")]
+    pub log: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct RunLogs {
+    #[prost(string, repeated, tag = "1")]
+    pub(crate) logs: Vec<String>,
+}
+
+/// On whose behalf the hooks after a change run.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct HookUser {
+    /// Tells the user from others that had the name; `None` if the hooks get no rights.
+    #[prost(fixed64, optional, tag = "1")]
+    pub id: Option<u64>,
+    /// The number of hooks that caused each other, up to this change.
+    #[prost(uint32, tag = "2")]
+    pub depth: u32,
+    /// The run before the change.
+    #[prost(string, tag = "3")]
+    pub pre_run: String,
+}
+
+/// What the hooks after a change need besides its event. It is deleted when they have run.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct DueHooks {
+    #[prost(string, tag = "1")]
+    pub(crate) kind: String,
+    #[prost(string, tag = "2")]
+    pub(crate) source: String,
+    #[prost(message, optional, tag = "3")]
+    pub(crate) user: Option<HookUser>,
+}
+
+/// A user's approval of a pull request.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Approval {
+    /// The user.
+    #[prost(string, tag = "1")]
+    pub user: String,
+    /// The head of the source branch that was approved, in hexadecimal.
+    #[prost(string, tag = "2")]
+    pub commit: String,
+    /// In Unix seconds.
+    #[prost(int64, tag = "3")]
+    pub time: i64,
+}
+
+/// What a user, such as a CI system, reports about a commit.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct CommitStatus {
+    /// What was tested.
+    #[prost(string, tag = "1")]
+    pub name: String,
+    /// `pending`, `success` or `failure`.
+    #[prost(string, tag = "2")]
+    pub state: String,
+    /// Details, such as a link.
+    #[prost(string, tag = "3")]
+    pub description: String,
+    /// The user.
+    #[prost(string, tag = "4")]
+    pub user: String,
+    /// In Unix seconds.
+    #[prost(int64, tag = "5")]
+    pub time: i64,
+}
+
+/// The processes that have changes of one branch to check. It is the turn of the first.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct CheckTurns {
+    #[prost(message, repeated, tag = "1")]
+    pub(crate) waiters: Vec<Waiter>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Waiter {
+    #[prost(fixed64, tag = "1")]
+    pub(crate) id: u64,
+    /// In Unix seconds.
+    #[prost(int64, tag = "2")]
+    pub(crate) expires: i64,
+}
+
+macro_rules! rows {
+    ($($row:ident: $what:literal,)*) => {$(
+        impl Row for $row {
+            const WHAT: &str = $what;
+        }
+    )*};
+}
+
+rows! {
+    RequiredChecks: "setting of required checks",
+    CheckedRepository: "record of a repository with checks",
+    PreparedCommit: "prepared commit",
+    CheckRun: "run of checks",
+    RunLogs: "logs of checks",
+    DueHooks: "record of due hooks",
+    Approval: "approval",
+    CommitStatus: "status of a commit",
+    CheckTurns: "record of turns for checks",
+}

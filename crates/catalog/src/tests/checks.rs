@@ -1,0 +1,220 @@
+//! The check stage: what checks see, what lands, and what they cost.
+
+mod history;
+mod hooks;
+mod judge;
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use braid_tree::Strategy;
+use braid_types::{Code, Reason, TagName};
+use futures::future::join;
+
+use self::judge::Judge;
+use super::lake::*;
+use crate::*;
+
+#[tokio::test]
+async fn a_refused_change_moves_nothing_and_leaves_its_run() {
+    let (lake, _) = Lake::guarded().await;
+    lake.side("side", "bad").await;
+    let head = lake.branch_head("main").await;
+    let refusal = lake.try_merge("side", "main", Strategy::Refuse).await.unwrap_err();
+    assert_eq!((refusal.code(), refusal.reason()), (Code::PreconditionFailed, Some(Reason::CheckFailed)));
+    assert!(refusal.message().contains("check 'judge' failed: bad"), "{refusal}");
+    assert_eq!(lake.branch_head("main").await, head);
+    let run = lake.catalog.check_run(&repo(), refusal.subject()).await.unwrap();
+    assert_eq!((run.has_landed, run.results[0].log.as_str()), (false, "bad"));
+
+    // What was refused can be read, but no ref can get it.
+    assert_eq!(lake.content(&run.commit).await, content([("bad", "1")]));
+    lake.catalog.create_branch(&repo(), &branch("way"), &expr(&run.commit), &lake.by()).await.unwrap_err();
+    let tag = TagName::new("way").unwrap();
+    lake.catalog.create_tag(&repo(), &tag, &expr(&run.commit), &lake.by()).await.unwrap_err();
+    lake.catalog.hard_reset(&repo(), &branch("side"), &expr(&run.commit), &lake.by()).await.unwrap_err();
+    lake.try_merge(&run.commit, "side", Strategy::Refuse).await.unwrap_err();
+
+    lake.world.clock.advance(Duration::from_secs(3 * 3600));
+    lake.clean_up().await;
+    lake.restarted().try_content(&run.commit).await.unwrap_err();
+    lake.world.clock.advance(Duration::from_secs(91 * 24 * 3600));
+    lake.clean_up().await;
+    lake.catalog.check_run(&repo(), &run.id).await.unwrap_err();
+}
+
+#[tokio::test]
+async fn a_commit_has_the_tree_that_was_checked_and_later_writes_stay_staged() {
+    let (lake, judge) = Lake::guarded().await;
+    lake.put("main", "slow", "1").await;
+    let write = async {
+        judge.until_waiting(1).await;
+        lake.put("main", "bad", "1").await;
+        judge.release();
+    };
+    let (commit, ()) = join(lake.commit("main"), write).await;
+    assert_eq!(lake.content(&commit.to_hex()).await, content([("slow", "1")]));
+    assert_eq!(lake.uncommitted("main").await, ["+bad"]);
+    assert_eq!(lake.try_commit("main").await.unwrap_err().reason(), Some(Reason::CheckFailed));
+    assert_eq!(lake.uncommitted("main").await, ["+bad"], "a refusal loses nothing");
+    lake.delete("main", "bad").await;
+    lake.put("main", "good", "1").await;
+    lake.commit("main").await;
+    lake.assert_all_checked(1).await;
+
+    lake.world.clock.advance(Duration::from_secs(91 * 24 * 3600));
+    lake.clean_up().await;
+    lake.assert_all_checked(1).await;
+}
+
+#[tokio::test]
+async fn every_way_to_move_a_guarded_branch_is_checked() {
+    let (lake, judge) = Lake::guarded().await;
+    lake.side("side", "bad").await;
+    let (repo, main, catalog) = (repo(), branch("main"), &lake.catalog);
+    let merge = SetAction::Merge(lake.merge_request("side", "main", Strategy::Refuse));
+    let refusals = [
+        catalog.cherry_pick(&repo, &lake.pick_request("main", "side"), &lake.by()).await.unwrap_err(),
+        catalog.hard_reset(&repo, &main, &expr("side"), &lake.by()).await.unwrap_err(),
+        catalog
+            .commit_set(&[SetMember { repository: repo.clone(), action: merge }], &lake.by())
+            .await
+            .unwrap_err(),
+        catalog.create_branch(&repo, &branch("main-2"), &expr("side"), &lake.by()).await.unwrap_err(),
+    ];
+    assert!(refusals.iter().all(|refusal| refusal.reason() == Some(Reason::CheckFailed)), "{refusals:?}");
+    lake.put("main", "a", "1").await;
+    lake.commit("main").await;
+    catalog.revert(&repo, &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
+    lake.branch("main-2", "main").await;
+    catalog.delete_branch(&repo, &branch("main-2"), &lake.by()).await.unwrap();
+    let kinds = [
+        "cherry-pick",
+        "reset",
+        "merge",
+        "create-branch",
+        "commit",
+        "revert",
+        "create-branch",
+        "delete-branch",
+    ];
+    assert_eq!(judge.seen(), kinds.map(|kind| format!("pre-{kind}")));
+}
+
+#[tokio::test]
+async fn a_process_without_a_checker_changes_no_guarded_branch() {
+    let (lake, _) = Lake::guarded().await;
+    lake.side("side", "a").await;
+    let refusal = lake.restarted().try_merge("side", "main", Strategy::Refuse).await.unwrap_err();
+    assert_eq!(refusal.code(), Code::Unavailable);
+    assert!(lake.content("main").await.is_empty());
+}
+
+#[tokio::test]
+async fn queued_merges_are_checked_side_by_side_and_once_each() {
+    let (lake, judge) = Lake::guarded().await;
+    let names = lake.named_sides((0..12).map(|number| format!("slow-{number}"))).await;
+    let release = async {
+        judge.until_waiting(12).await;
+        judge.release();
+    };
+    let (merged, ()) = join(lake.merge_at_once(&names), release).await;
+    assert!(merged.iter().all(Result::is_ok), "{merged:?}");
+    assert_eq!((judge.seen().len(), lake.content("main").await.len()), (12, 12));
+    lake.assert_all_checked(1).await;
+}
+
+#[tokio::test]
+async fn merges_that_pass_alone_do_not_land_together_and_a_refusal_fails_no_other() {
+    let (lake, _) = Lake::guarded().await;
+    let names = lake.named_sides(["left", "bad", "a", "right", "b"].map(str::to_owned)).await;
+    let passed: Vec<_> = lake.merge_at_once(&names).await.iter().map(Result::is_ok).collect();
+    assert_eq!(passed, [true, false, true, false, true]);
+    assert_eq!(lake.content("main").await, content([("a", "1"), ("b", "1"), ("left", "1")]));
+    lake.assert_all_checked(1).await;
+}
+
+#[tokio::test]
+async fn a_slow_check_delays_only_its_own_request_which_is_checked_again() {
+    let (lake, judge) = Lake::guarded().await;
+    lake.named_sides(["slow", "a", "b"].map(str::to_owned)).await;
+    let others = async {
+        judge.until_waiting(1).await;
+        lake.merge("a", "main").await;
+        lake.merge("b", "main").await;
+        assert_eq!(lake.content("main").await, content([("a", "1"), ("b", "1")]));
+        judge.release();
+    };
+    join(lake.merge("slow", "main"), others).await;
+    assert_eq!(lake.content("main").await.len(), 3);
+    lake.assert_all_checked(1).await;
+}
+
+#[tokio::test]
+async fn a_verdict_does_not_outlive_the_head_that_another_process_moves() {
+    let (lake, judge) = Lake::guarded().await;
+    lake.named_sides(["left", "right"].map(str::to_owned)).await;
+    lake.put("left", "slow", "1").await;
+    lake.commit("left").await;
+    let other = async {
+        judge.until_waiting(1).await;
+        Judge::of(lake.restarted()).0.merge("right", "main").await;
+        judge.release();
+    };
+    let (merged, ()) = join(lake.try_merge("left", "main", Strategy::Refuse), other).await;
+    assert_eq!(merged.unwrap_err().reason(), Some(Reason::CheckFailed));
+    assert_eq!(lake.content("main").await, content([("right", "1")]));
+}
+
+#[tokio::test]
+async fn a_change_that_was_planned_before_checks_were_set_does_not_land_without_them() {
+    let (lake, _) = Judge::of(Lake::new().await);
+    lake.side("side", "bad").await;
+    let other = lake.restarted();
+    lake.world.interrupt_begin(move || async move { other.guard().await });
+    let refusal = lake.try_merge("side", "main", Strategy::Refuse).await.unwrap_err();
+    assert_eq!(refusal.reason(), Some(Reason::CheckFailed));
+}
+
+#[tokio::test]
+async fn a_merge_without_checks_costs_the_same_beside_a_guarded_branch() {
+    let mut costs = Vec::new();
+    for is_guarded in [false, true] {
+        let (lake, judge) = Judge::of(Lake::new().await);
+        if is_guarded {
+            lake.guard().await;
+        }
+        lake.branch("dev", "main").await;
+        lake.sides(2).await;
+        lake.merge("s0", "dev").await;
+        let counters = &lake.world.counters;
+        let all = [&counters.gets, &counters.scans, &counters.commits, &counters.mutations, &counters.puts];
+        let cost = || all.map(|counter| counter.swap(0, Ordering::Relaxed));
+        cost();
+        lake.merge("s1", "dev").await;
+        costs.push(cost());
+        assert!(judge.seen().is_empty());
+    }
+    assert_eq!(costs[0], costs[1]);
+}
+
+#[tokio::test]
+async fn what_required_checks_read_follows_the_diff_and_not_the_tree() {
+    for objects in [200, 2_000] {
+        let lake = Lake::new().await;
+        lake.fill("main", "data/", objects).await;
+        let before = lake.commit("main").await;
+        lake.delete("main", "data/50").await;
+        let after = lake.commit("main").await;
+        let (lake, repository) = (lake.restarted(), lake.catalog.repository(&repo()).await.unwrap());
+        let files = async |commit| lake.catalog.commit_files(&repository, Some(commit)).await.unwrap();
+        lake.world.counters.ranges.store(0, Ordering::Relaxed);
+        let (before, after) = (files(before).await, files(after).await);
+        let mut diff = before.diff(&after, "data/");
+        assert!(matches!(diff.next().await.unwrap(), Some([Some(_), None])));
+        assert!(diff.next().await.unwrap().is_none());
+        assert_eq!(before.usage("data/").await.unwrap().entries, objects as u64);
+        let read = lake.world.counters.ranges.load(Ordering::Relaxed);
+        assert!((1..=8).contains(&read), "{read} ranges for {objects} objects");
+    }
+}

@@ -1,0 +1,65 @@
+//! When hooks are on, and the hooks after changes.
+
+use std::time::Duration;
+
+use braid_types::TagName;
+
+use super::judge::Judge;
+use crate::tests::lake::*;
+use crate::*;
+
+const HOOK: &str = "_lakefs_actions/check.yaml";
+
+impl Lake {
+    pub(in crate::tests) async fn set_hooks(&self, hooks: HookMode) {
+        self.catalog.set_checks(&repo(), (Some(hooks), None), None, &self.by()).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn the_first_hook_file_turns_hooks_on_unless_they_are_off() {
+    for is_off in [false, true] {
+        let (lake, judge) = Judge::of(Lake::new().await);
+        if is_off {
+            lake.set_hooks(HookMode::Off).await;
+        }
+        lake.side("side", "a").await;
+        assert!(judge.seen().is_empty());
+        lake.put("main", HOOK, "1").await;
+        lake.commit("main").await;
+        let expected: &[_] = if is_off { &[] } else { &["prepare-commit", "pre-commit"] };
+        assert_eq!(judge.seen(), expected);
+        assert_eq!(lake.catalog.checks(&repo()).await.unwrap().hooks == HookMode::Off, is_off);
+    }
+}
+
+#[tokio::test]
+async fn a_crash_at_any_step_loses_no_hook_after_a_change_and_runs_none_without_it() {
+    for steps in 1.. {
+        let (lake, judge) = Judge::of(Lake::new().await);
+        lake.side("side", "a").await;
+        lake.set_hooks(HookMode::On).await;
+        lake.world.fuse.set(steps);
+        let tag = TagName::new("v1").unwrap();
+        drop(lake.try_merge("side", "main", Strategy::Refuse).await);
+        drop(lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await);
+        drop(lake.catalog.run_due_hooks(&repo(), &*judge).await);
+        let has_crashed = lake.world.fuse.is_burnt();
+
+        let (lake, judge) = Judge::of(lake.restarted());
+        lake.world.clock.advance(Duration::from_secs(60));
+        assert_eq!(lake.catalog.repositories_with_hooks().await.unwrap(), [repo()]);
+        assert!(lake.catalog.run_due_hooks(&repo(), &*judge).await.unwrap());
+        let mut events: Vec<_> = lake.runs(RunFilter::All).await.into_iter().map(|run| run.event).collect();
+        events.retain(|event| event.starts_with("post-"));
+        events.sort();
+        let is_tagged = lake.catalog.commit_at(&repo(), &expr("v1")).await.is_ok();
+        let made = [("post-create-tag", is_tagged), ("post-merge", lake.get("main", "a").await.is_some())];
+        let expected: Vec<_> =
+            made.into_iter().filter_map(|(event, is_made)| is_made.then_some(event)).collect();
+        assert_eq!(events, expected, "at step {steps}");
+        if !has_crashed {
+            return assert_eq!((events.len(), judge.seen().len()), (2, 0));
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! The port through which hooks reach the world.
+
+use std::time::Duration;
+
+use async_trait::async_trait;
+use braid_types::{Clock, Random};
+use bytes::Bytes;
+use futures::TryStreamExt;
+use futures::stream::BoxStream;
+
+/// Maximum size of a response that is not passed to a script.
+const RESPONSE_BYTES: usize = 16 << 20;
+
+/// An HTTP request.
+#[derive(Debug, Clone, Default)]
+pub struct Request {
+    /// Such as `GET`.
+    pub method: String,
+    /// For the REST API, only its path and query.
+    pub url: String,
+    /// The headers.
+    pub headers: Vec<(String, String)>,
+    /// The body.
+    pub body: Bytes,
+}
+
+/// An HTTP response.
+pub struct Response {
+    /// Its status.
+    pub status: u16,
+    /// The status in words.
+    pub reason: String,
+    /// The headers.
+    pub headers: Vec<(String, String)>,
+    /// The body, which may never end.
+    pub body: BoxStream<'static, Result<Bytes, String>>,
+}
+
+/// The server that runs a hook for one user.
+#[async_trait]
+pub trait Host: Send + Sync {
+    /// Sends a request to a host that the operator allows.
+    async fn send(&self, request: Request) -> Result<Response, String>;
+
+    /// Calls lakeFS's REST API with the user's rights.
+    async fn call_api(&self, request: Request) -> Result<Response, String>;
+
+    /// Returns the clock.
+    fn clock(&self) -> &dyn Clock;
+
+    /// Returns randomness.
+    fn random(&self) -> &dyn Random;
+}
+
+impl Response {
+    /// Reads the body, and returns its start.
+    pub(crate) async fn start_of_body(&mut self, kept: usize) -> Result<Vec<u8>, String> {
+        let (mut start, mut length) = (Vec::new(), 0);
+        while let Some(chunk) = self.body.try_next().await? {
+            start.extend(&chunk[..chunk.len().min(kept - start.len())]);
+            length += chunk.len();
+            if length > RESPONSE_BYTES {
+                return Err(format!("its answer is longer than {} MiB", RESPONSE_BYTES >> 20));
+            }
+        }
+        Ok(start)
+    }
+}
+
+/// Ends work that takes longer than `time`.
+pub(crate) async fn within<T>(
+    time: Duration,
+    work: impl Future<Output = Result<T, String>>,
+) -> Result<T, String> {
+    tokio::time::timeout(time, work).await.unwrap_or_else(|_| Err(format!("it did not end within {time:?}")))
+}

@@ -1,0 +1,30 @@
+//! Required checks and lakeFS's actions: what their files say, and running their hooks.
+//!
+//! Errors are sentences for the author of a file. Hooks reach the world only through a [`Host`].
+
+mod action;
+mod condition;
+mod event;
+mod hook;
+mod host;
+mod log;
+mod parquet;
+mod required;
+mod runner;
+mod script;
+#[cfg(test)]
+mod tests;
+mod web;
+mod yaml;
+
+pub use action::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, ActionHook, refuse_repeated_names};
+pub use event::Event;
+pub use hook::{Hook, Source};
+pub use host::{Host, Request, Response};
+pub use log::Log;
+pub use parquet::{FOOTER_END_BYTES, Schema, footer_bytes};
+pub use required::{
+    DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
+};
+pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
+pub use script::{SCRIPT_ARGUMENT, check_syntax, serve_script};

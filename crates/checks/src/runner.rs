@@ -1,0 +1,166 @@
+//! Running one hook within the operator's limits.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde_json::Value;
+use tokio::sync::Semaphore;
+
+use crate::event::Event;
+use crate::hook::{Hook, Kind, Source};
+use crate::host::{Host, within};
+use crate::log::Log;
+use crate::{script, web};
+
+/// The beginning of the names of the variables that hooks may use.
+pub const VARIABLE_PREFIX: &str = "LAKEFSACTION_";
+/// Maximum size of the reason for a failure.
+const FAILURE_BYTES: usize = 1000;
+/// Shorter values of variables are not masked.
+const SHORTEST_SECRET: usize = 4;
+
+/// The operator's limits on hooks.
+#[derive(Clone)]
+pub struct HookSettings {
+    /// The longest time of one hook.
+    pub timeout: Duration,
+    /// The memory of one script, in bytes.
+    pub memory: usize,
+    /// Number of scripts that run at once.
+    pub processes: usize,
+    /// The values of `{{ ENV.NAME }}`.
+    pub variables: BTreeMap<String, String>,
+    /// The program that [serves a script](crate::serve_script) when it gets [`SCRIPT_ARGUMENT`](crate::SCRIPT_ARGUMENT).
+    pub program: Option<PathBuf>,
+}
+
+impl Default for HookSettings {
+    fn default() -> Self {
+        let (variables, program) = Default::default();
+        Self { timeout: Duration::from_secs(600), memory: 256 << 20, processes: 32, variables, program }
+    }
+}
+
+impl fmt::Debug for HookSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("HookSettings").field("variables", &self.variables.keys()).finish_non_exhaustive()
+    }
+}
+
+/// How a hook has ended. The values of variables are masked.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Outcome {
+    /// Why it failed.
+    pub failure: Option<String>,
+    /// Its output.
+    pub log: String,
+}
+
+/// Runs the hooks of one process.
+#[derive(Debug)]
+pub struct Runner {
+    settings: HookSettings,
+    processes: Semaphore,
+}
+
+/// One run of one hook.
+pub(crate) struct Job<'a> {
+    pub(crate) settings: &'a HookSettings,
+    pub(crate) host: &'a dyn Host,
+    pub(crate) event: &'a Event,
+    /// The action's name and the hook's id.
+    pub(crate) names: [&'a str; 2],
+    pub(crate) log: Log,
+}
+
+impl Runner {
+    /// Creates a runner.
+    pub fn new(settings: HookSettings) -> Self {
+        Self { processes: Semaphore::new(settings.processes), settings }
+    }
+
+    /// Runs a hook, whose action and id are `names`. One that `is_nested` in another does not wait for a process, since that
+    /// one holds its place. Dropping the future ends the hook.
+    pub async fn run(
+        &self,
+        hook: &Hook,
+        names: [&str; 2],
+        event: &Event,
+        host: &dyn Host,
+        is_nested: bool,
+    ) -> Outcome {
+        let mut job = Job { settings: &self.settings, host, event, names, log: Log::default() };
+        let time = Some(hook.timeout)
+            .filter(|time| !time.is_zero())
+            .unwrap_or(Duration::MAX)
+            .min(self.settings.timeout);
+        let ended = match &hook.kind {
+            Kind::Webhook(webhook) => within(time, web::call_webhook(&mut job, webhook)).await,
+            Kind::Airflow(airflow) => within(time, web::run_dag(&mut job, airflow)).await,
+            Kind::Lua { source: Source::Path(path), .. } => Err(format!("the script '{path}' was not read")),
+            Kind::Lua { source: Source::Text(text), arguments } => {
+                let _place = if is_nested { None } else { self.processes.acquire().await.ok() };
+                within(time, Box::pin(script::run(&mut job, text, Value::Object(arguments.clone()), time)))
+                    .await
+            }
+        };
+        let mut outcome = Outcome {
+            failure: ended.err().map(|failure| self.masked(failure)),
+            log: self.masked(job.log.finish()),
+        };
+        if let Some(failure) = &mut outcome.failure {
+            failure.truncate(failure.floor_char_boundary(FAILURE_BYTES));
+            outcome.log += &format!("Error: {failure}\n");
+        }
+        outcome
+    }
+
+    fn masked(&self, mut text: String) -> String {
+        for secret in self.settings.variables.values().filter(|value| value.len() >= SHORTEST_SECRET) {
+            let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
+            text = text.replace(secret, "*******").replace(&encoded, "*******");
+        }
+        text
+    }
+}
+
+impl Job<'_> {
+    /// Replaces each `{{ ENV.NAME }}`. As in lakeFS, a name without the prefix is empty.
+    pub(crate) fn expand(&mut self, mut text: &str) -> Result<String, String> {
+        let mut expanded = String::new();
+        while let Some((before, rest)) = text.split_once("{{") {
+            expanded += before;
+            let variable =
+                rest.trim_start_matches(' ').strip_prefix("ENV.").and_then(|rest| rest.split_once("}}"));
+            let Some((name, after)) = variable.map(|(name, after)| (name.trim(), after)) else {
+                (expanded, text) = (expanded + "{{", rest);
+                continue;
+            };
+            text = after;
+            if !name.starts_with(VARIABLE_PREFIX) {
+                self.log.line(format_args!(
+                    "ENV.{name} is empty, because it does not begin with {VARIABLE_PREFIX}"
+                ));
+                continue;
+            }
+            expanded += self
+                .settings
+                .variables
+                .get(name)
+                .ok_or_else(|| format!("the server has no variable {name}"))?;
+        }
+        Ok(expanded + text)
+    }
+
+    pub(crate) fn expand_all(&mut self, value: &mut Value) -> Result<(), String> {
+        match value {
+            Value::String(text) => *text = self.expand(text)?,
+            Value::Array(items) => items.iter_mut().try_for_each(|item| self.expand_all(item))?,
+            Value::Object(fields) => fields.values_mut().try_for_each(|field| self.expand_all(field))?,
+            _ => {}
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,167 @@
+//! What the server does for a script.
+
+use bytes::Bytes;
+use futures::stream::{self, BoxStream};
+use serde_json::{Map, Value, json};
+
+use super::frames::Returned;
+use super::time;
+use crate::event::Event;
+use crate::host::{Host, Request};
+use crate::web::segment;
+
+pub(super) type Body = BoxStream<'static, Result<Bytes, String>>;
+
+pub(super) fn no_body() -> Body {
+    Box::pin(stream::empty())
+}
+
+/// The arguments of a call, counted from 0.
+#[derive(Clone, Copy)]
+pub(super) struct Arguments<'a>(pub(super) &'a [Value]);
+
+impl Arguments<'_> {
+    pub(super) fn optional(self, index: usize) -> Option<String> {
+        match self.0.get(index)? {
+            Value::String(text) => Some(text.clone()),
+            Value::Null => None,
+            other => Some(other.to_string()),
+        }
+    }
+
+    pub(super) fn text(self, index: usize) -> Result<String, String> {
+        self.optional(index).ok_or_else(|| format!("argument {} is missing", index + 1))
+    }
+
+    pub(super) fn integer(self, index: usize) -> Result<i64, String> {
+        let number =
+            self.0.get(index).and_then(|value| value.as_i64().or(value.as_f64().map(|number| number as i64)));
+        number.ok_or_else(|| format!("argument {} must be a number", index + 1))
+    }
+}
+
+pub(super) async fn call(
+    host: &dyn Host,
+    event: &Event,
+    function: &str,
+    arguments: &[Value],
+    body: Vec<u8>,
+) -> Result<(Vec<Returned>, Body), String> {
+    let arguments = Arguments(arguments);
+    let value = match function.split_once('.').unwrap_or_default() {
+        ("lakefs", name) => {
+            let (request, returned) = api_request(event, name, arguments)?;
+            if event.is_trial && request.method != "GET" {
+                let refusal = json!({"message": "a trial changes nothing"});
+                return Ok((vec![Returned::Value(403.into()), Returned::Value(refusal)], no_body()));
+            }
+            let response = host.call_api(request).await?;
+            return Ok((vec![Returned::Value(response.status.into()), returned], response.body));
+        }
+        ("net/http", _) => return http(host, arguments, body).await,
+        ("time", name) => time::call(name, arguments, host.clock()).await?,
+        ("uuid", _) => uuid(host.random().bytes()).into(),
+        _ => return Err("there is no such function".to_owned()),
+    };
+    Ok((vec![Returned::Value(value)], no_body()))
+}
+
+/// Returns the request for a function of the module `lakefs`, and how its response is returned.
+fn api_request(event: &Event, name: &str, arguments: Arguments<'_>) -> Result<(Request, Returned), String> {
+    let (repository, second) = (arguments.text(0)?, arguments.text(1)?);
+    let shown = |reference: &str| segment(&event.shown_ref(&repository, reference));
+    let prepared = event.prepared.filter(|_| repository == event.repository && second == event.branch);
+    // The method, the path, the first argument that is a parameter, their names, and the body.
+    let (method, path, first, parameters, body) = match name {
+        "list_objects" => (
+            "GET",
+            format!("refs/{}/objects/ls?", shown(&second)),
+            2,
+            "after prefix delimiter amount user_metadata",
+            None,
+        ),
+        "get_object" => ("GET", format!("refs/{}/objects?", shown(&second)), 2, "path", None),
+        "stat_object" => {
+            ("GET", format!("refs/{}/objects/stat?", shown(&second)), 2, "path user_metadata", None)
+        }
+        "diff_refs" => {
+            let path = format!("refs/{}/diff/{}?", shown(&second), shown(&arguments.text(2)?));
+            ("GET", path, 3, "after prefix delimiter amount", None)
+        }
+        "diff_branch" => {
+            let path = match prepared {
+                Some([base, prepared]) => format!("refs/{base}/diff/{prepared}?type=two_dot&"),
+                None => format!("branches/{}/diff?", segment(&second)),
+            };
+            ("GET", path, 2, "after amount prefix delimiter", None)
+        }
+        "create_tag" => {
+            ("POST", "tags?".to_owned(), 0, "", Some(json!({"ref": second, "id": arguments.text(2)?})))
+        }
+        "update_object_user_metadata" => {
+            let given = arguments.0.get(3).and_then(Value::as_object).ok_or("argument 4 must be a table")?;
+            let text = |value| Arguments(std::slice::from_ref(value)).optional(0);
+            let set: Map<_, _> = given.iter().map(|(key, value)| (key.clone(), text(value).into())).collect();
+            (
+                "PUT",
+                format!("branches/{}/objects/stat/user_metadata?", segment(&second)),
+                2,
+                "path",
+                Some(json!({"set": set})),
+            )
+        }
+        _ => return Err("there is no such function".to_owned()),
+    };
+    let given = (first..)
+        .zip(parameters.split_whitespace())
+        .filter_map(|(at, name)| Some((name, arguments.optional(at)?)));
+    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish();
+    let request = Request {
+        method: method.to_owned(),
+        url: format!("/api/v1/repositories/{}/{path}{query}", segment(&repository)),
+        headers: vec![("content-type".to_owned(), "application/json".to_owned())],
+        body: body.map(|body| body.to_string()).unwrap_or_default().into(),
+    };
+    Ok((
+        request,
+        if matches!(name, "get_object" | "stat_object") { Returned::Body } else { Returned::JsonBody },
+    ))
+}
+
+/// The arguments are the method, the URL and the headers.
+async fn http(
+    host: &dyn Host,
+    arguments: Arguments<'_>,
+    body: Vec<u8>,
+) -> Result<(Vec<Returned>, Body), String> {
+    let mut headers = Vec::new();
+    for (name, values) in arguments.0.get(2).and_then(Value::as_object).into_iter().flatten() {
+        let values = values.as_array().map_or(std::slice::from_ref(values), Vec::as_slice);
+        headers
+            .extend((0..values.len()).filter_map(|at| Some((name.clone(), Arguments(values).optional(at)?))));
+    }
+    let response = host
+        .send(Request { method: arguments.text(0)?, url: arguments.text(1)?, headers, body: body.into() })
+        .await?;
+    let mut headers = Map::new();
+    for (name, value) in response.headers {
+        let words: Vec<_> = name
+            .split('-')
+            .map(|word| word[..word.len().min(1)].to_uppercase() + word.get(1..).unwrap_or(""))
+            .collect();
+        let all = headers.entry(words.join("-")).or_insert(Value::Null);
+        *all = match all.take() {
+            Value::Null => value.into(),
+            earlier => crate::yaml::list(earlier).into_iter().chain([value.into()]).collect(),
+        };
+    }
+    let status = format!("{} {}", response.status, response.reason);
+    let [code, headers, status] =
+        [response.status.into(), headers.into(), status.into()].map(Returned::Value);
+    Ok((vec![code, Returned::Body, headers, status], response.body))
+}
+
+fn uuid(mut bytes: [u8; 16]) -> String {
+    (bytes[6], bytes[8]) = (bytes[6] & 0x0f | 0x40, bytes[8] & 0x3f | 0x80);
+    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| hex::encode(&bytes[part])).join("-")
+}

@@ -1,0 +1,264 @@
+//! `check`: required checks and hooks, their runs, and the statuses of commits.
+
+use std::path::PathBuf;
+
+use braid_client::{GetCheckRun, GetChecks, ListCheckRuns, ListStatuses, ReportStatus, SetChecks, TryChecks};
+use braid_types::{BranchName, PullId, RefExpression, parse_switch};
+use clap::{Args, Subcommand};
+use futures::{StreamExt, TryStreamExt};
+
+use super::check_files::validate;
+use crate::address::{BranchAddress, RefAddress, RepositoryAddress};
+use crate::arguments::{Pair, map, pair, reference};
+use crate::console::Console;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::view::{ChecksView, RunLine, RunView, StatusLine};
+
+/// Arguments of `check`.
+#[derive(Debug, Args)]
+pub struct Check {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// Replace the required checks by those of a file
+    #[command(after_help = "Examples:
+  braid check set lake checks.yaml
+  braid check set lake --none
+
+The file is YAML:
+  checks:
+    - {name: only-parquet, branches: [main], type: file_endings, paths: [tables/], allow: [.parquet]}
+    - {name: reviewed, branches: [main], type: approvals, count: 1}
+
+The types are frozen, append_only, max_deleted, file_endings, attributes, commit_metadata, parquet_schema, quota, approvals,
+status, webhook, airflow and lua. docs/checks.md has their keys.")]
+    Set {
+        /// braid://repository, or just its name
+        repository: RepositoryAddress,
+        /// File with the checks; '-' for standard input
+        #[arg(required_unless_present = "none")]
+        file: Option<PathBuf>,
+        /// Remove all required checks
+        #[arg(long, conflicts_with = "file")]
+        none: bool,
+        /// Fail unless the checks still have this revision, which `braid check get -o json` prints
+        #[arg(long, value_name = "REVISION")]
+        if_revision: Option<String>,
+    },
+    /// Print the required checks, and whether hooks run
+    #[command(after_help = "Example:
+  braid check get lake")]
+    Get {
+        /// braid://repository, or just its name
+        repository: RepositoryAddress,
+    },
+    /// Turn the hooks in _lakefs_actions/ on or off
+    #[command(after_help = "Example:
+  braid check hooks lake on")]
+    Hooks {
+        /// braid://repository, or just its name
+        repository: RepositoryAddress,
+        /// on or off
+        #[arg(value_parser = switch)]
+        state: &'static str,
+    },
+    /// List runs, newest first
+    #[command(after_help = "Examples:
+  braid check list lake
+  braid check list lake --branch main --failed")]
+    List {
+        /// braid://repository, or just its name
+        repository: RepositoryAddress,
+        /// Only the runs of this branch
+        #[arg(long)]
+        branch: Option<BranchName>,
+        /// Only the runs that checked this commit
+        #[arg(long, value_name = "REF", value_parser = reference, conflicts_with = "branch")]
+        commit: Option<RefExpression>,
+        /// Only the runs that failed
+        #[arg(long)]
+        failed: bool,
+        /// Maximum number of runs
+        #[arg(long, short = 'n', value_name = "N")]
+        limit: Option<usize>,
+    },
+    /// Show a run with its logs
+    #[command(after_help = "Example:
+  braid check show braid://lake/vpsqbtbjrqfh2kd0f7ag")]
+    Show {
+        /// braid://repository/run
+        run: RefAddress,
+    },
+    /// Check files of actions, of required checks or of Lua, without a server
+    #[command(after_help = "Example:
+  braid check validate _lakefs_actions/ checks.yaml
+
+In a folder, each file must be an action, as in _lakefs_actions/. The exit code is 1 if a file is invalid.")]
+    Validate {
+        /// Files or folders
+        #[arg(required = true)]
+        paths: Vec<PathBuf>,
+    },
+    /// Run the checks of a commit or a merge, without making it
+    #[command(after_help = "Examples:
+  braid check run braid://lake/main
+  braid check run braid://lake/main --merge experiment
+  braid check run braid://lake/main --merge experiment --file checks.yaml
+
+Webhooks are called, with \"trial\": true. Scripts can change nothing. The exit code is 1 if a check fails.")]
+    Run(Trial),
+    /// Report a status for a commit, as a CI system does
+    #[command(after_help = "Example:
+  braid check report braid://lake/3ce9a815 tests success -d https://ci.example.com/runs/17")]
+    Report {
+        /// braid://repository/commit; name the commit by its id, since a branch may have moved
+        at: RefAddress,
+        /// What was tested
+        name: String,
+        /// The result
+        #[arg(value_parser = ["pending", "success", "failure"])]
+        state: String,
+        /// Details, such as a link
+        #[arg(long, short, default_value = "", hide_default_value = true, allow_hyphen_values = true)]
+        description: String,
+    },
+    /// List the statuses of a commit
+    #[command(after_help = "Example:
+  braid check statuses braid://lake/experiment")]
+    Statuses {
+        /// braid://repository/ref
+        at: RefAddress,
+    },
+}
+
+#[derive(Debug, Args)]
+struct Trial {
+    /// Branch that would change: braid://repository/branch
+    branch: BranchAddress,
+    /// Try a merge of this ref [default: a commit of what is uncommitted]
+    #[arg(long, value_name = "REF", value_parser = reference)]
+    merge: Option<RefExpression>,
+    /// Try the merge of this pull request
+    #[arg(long, value_name = "ID", conflicts_with = "merge")]
+    pr: Option<PullId>,
+    /// Commit message
+    #[arg(long, short, default_value = "", hide_default_value = true, allow_hyphen_values = true)]
+    message: String,
+    /// Metadata as key=value (repeatable)
+    #[arg(long = "meta", value_name = "KEY=VALUE", value_parser = pair, allow_hyphen_values = true)]
+    metadata: Vec<Pair>,
+    /// Try the required checks of this file, in place of the repository's
+    #[arg(long)]
+    file: Option<PathBuf>,
+    /// Run hooks even if they are off
+    #[arg(long)]
+    hooks: bool,
+}
+
+fn switch(text: &str) -> Result<&'static str, &'static str> {
+    parse_switch(text).map(|is_on| if is_on { "on" } else { "off" }).ok_or("it must be on or off")
+}
+
+impl Check {
+    /// Runs a command that needs no server; `None` for the others.
+    pub(crate) async fn run_without_server(&self, console: &mut Console) -> Option<Result<Exit, Failure>> {
+        let Action::Validate { paths } = &self.action else { return None };
+        Some(validate(paths, console).await)
+    }
+
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        match self.action {
+            Action::Set { repository, file, if_revision, .. } => {
+                let mut request = SetChecks::new(repository.0);
+                (request.replace_document, request.expected_revision) = (true, if_revision);
+                if let Some(file) = file {
+                    request.document = read_document(&mut session, &file).await?;
+                }
+                session.console.report(&ChecksView::from(session.client.set_checks(request).await?)).await?;
+            }
+            Action::Get { repository } => {
+                session
+                    .console
+                    .show(&ChecksView::from(session.client.get_checks(GetChecks::new(repository.0)).await?))
+                    .await?;
+            }
+            Action::Hooks { repository, state } => {
+                let mut request = SetChecks::new(repository.0);
+                request.hooks = Some(state.to_owned());
+                session.console.report(&ChecksView::from(session.client.set_checks(request).await?)).await?;
+            }
+            Action::List { repository, branch, commit, failed, limit } => {
+                let mut request = ListCheckRuns::new(repository.0);
+                (request.branch, request.reference) = (branch, commit);
+                let runs = session
+                    .client
+                    .check_runs(request)
+                    .try_filter(|run| std::future::ready(!failed || !run.passed));
+                let mut runs = runs.take(limit.unwrap_or(usize::MAX));
+                while let Some(run) = runs.try_next().await? {
+                    session.console.show(&RunLine::from(run)).await?;
+                }
+            }
+            Action::Show { run } => {
+                let run = session
+                    .client
+                    .get_check_run(GetCheckRun::new(run.repository, run.reference.text()))
+                    .await?;
+                session.console.show(&RunView::from(run)).await?;
+            }
+            Action::Validate { paths } => return validate(&paths, session.console).await,
+            Action::Run(trial) => trial.run(&mut session).await?,
+            Action::Report { at, name, state, description } => {
+                let mut request = ReportStatus::new(at.repository, at.reference, name, state);
+                request.description = description;
+                for line in StatusLine::all(session.client.report_status(request).await?) {
+                    session.console.report(&line).await?;
+                }
+            }
+            Action::Statuses { at } => {
+                for line in StatusLine::all(
+                    session.client.list_statuses(ListStatuses::new(at.repository, at.reference)).await?,
+                ) {
+                    session.console.show(&line).await?;
+                }
+            }
+        }
+        Ok(Exit::Done)
+    }
+}
+
+/// An empty file is more likely a failed pipe than a wish to remove all checks.
+async fn read_document(session: &mut Session<'_>, file: &std::path::Path) -> Result<String, Failure> {
+    let document = session.read_text(file).await?;
+    if document.trim().is_empty() {
+        return Err(Failure::Unfit(format!(
+            "'{}' is empty: `braid check set --none` removes all checks",
+            file.display()
+        )));
+    }
+    Ok(document)
+}
+
+impl Trial {
+    async fn run(self, session: &mut Session<'_>) -> Result<(), Failure> {
+        let mut request = TryChecks::new(self.branch.repository, self.branch.reference);
+        (request.source, request.pull_request_id, request.with_hooks) = (self.merge, self.pr, self.hooks);
+        (request.message, request.metadata) = (self.message, map(self.metadata));
+        if let Some(file) = self.file {
+            request.document = Some(read_document(session, &file).await?);
+        }
+        let run = session.client.try_checks(request).await?;
+        if run.results.is_empty() {
+            session.console.note("no check applies to this change");
+            return Ok(());
+        }
+        let has_passed = run.passed;
+        session.console.show(&RunView::from(run)).await?;
+        if has_passed { Ok(()) } else { Err(Failure::Unfit("the change would be refused".to_owned())) }
+    }
+}

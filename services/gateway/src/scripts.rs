@@ -1,0 +1,45 @@
+//! The REST API for the scripts of hooks, without a connection.
+
+use std::sync::{Arc, OnceLock};
+
+use async_trait::async_trait;
+use axum::Router;
+use axum::body::Body;
+use braid_auth::Principal;
+use braid_metadata::RestApi;
+use bytes::Bytes;
+use futures::stream::BoxStream;
+use futures::{StreamExt, TryStreamExt};
+use tower::ServiceExt;
+
+use crate::Gateway;
+
+/// The user of a script, in a request's extensions. A request from the network cannot have it.
+#[derive(Clone)]
+pub(crate) struct ScriptUser(pub(crate) Principal);
+
+struct ScriptApi {
+    gateway: Gateway,
+    routes: OnceLock<Router>,
+}
+
+impl Gateway {
+    /// Returns the API that scripts call. Its routes are built at the first call.
+    pub fn for_scripts(&self) -> Arc<dyn RestApi> {
+        Arc::new(ScriptApi { gateway: self.clone(), routes: OnceLock::new() })
+    }
+}
+
+#[async_trait]
+impl RestApi for ScriptApi {
+    async fn call(
+        &self,
+        principal: Principal,
+        mut request: http::Request<Bytes>,
+    ) -> http::Response<BoxStream<'static, Result<Bytes, String>>> {
+        request.extensions_mut().insert(ScriptUser(principal));
+        let routes = self.routes.get_or_init(|| self.gateway.routes()).clone();
+        let Ok(response) = routes.oneshot(request.map(Body::from)).await;
+        response.map(|body| body.into_data_stream().map_err(|error| error.to_string()).boxed())
+    }
+}

@@ -1,0 +1,229 @@
+//! Finding and running the actions of an event.
+//!
+//! They come from the change, as in lakeFS, and from the head that it would replace, so that its author cannot remove them.
+
+use std::sync::Arc;
+
+use braid_catalog::{ChangeKind, CheckResult, HookMode, ListRequest, Listing, Object, Phase};
+use braid_checks::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, Hook, Outcome, Source, refuse_repeated_names};
+use braid_policy::{Action as Right, Resource};
+use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, Result};
+use bytes::Bytes;
+use futures::future::{join_all, try_join_all};
+
+use super::run::{Run, event_name, failed};
+use crate::permissions::authorize;
+
+/// Maximum number of files in the directory, and of the hooks of one event.
+const FILES: usize = 256;
+const HOOKS: usize = 1_000;
+
+/// A file of the directory.
+struct File {
+    path: String,
+    content: Bytes,
+    action: Arc<Result<Action, String>>,
+}
+
+/// An action that runs, with each hook's script read.
+struct Selected {
+    content: Bytes,
+    action: Action,
+    hooks: Vec<Result<Hook, String>>,
+}
+
+impl Run<'_> {
+    /// Returns the results of each action.
+    pub(super) async fn run_actions(&self) -> Result<Vec<Vec<CheckResult>>> {
+        if self.change.settings.hooks != HookMode::On {
+            return Ok(Vec::new());
+        }
+        let (mut selected, mut faults) = (Vec::<Selected>::new(), Vec::new());
+        let (guard, own) = self.sources();
+        for (at, is_own) in guard.iter().map(|at| (at, false)).chain([(&own, true)]) {
+            let files = self.files(at).await?;
+            // A file of the old head that cannot be read guards nothing, and a change must be able to mend it.
+            faults.extend(faults_of(&files).into_iter().filter(|_| is_own));
+            for File { content, action, .. } in files {
+                let Ok(action) = &*action else { continue };
+                if action.matches(&self.event.name, &self.event.branch) {
+                    let hooks =
+                        try_join_all(action.hooks.iter().map(|hook| self.with_script(at, hook.hook.clone())))
+                            .await?;
+                    if !selected.iter().any(|other| other.content == content && other.hooks == hooks) {
+                        selected.push(Selected { content, action: action.clone(), hooks });
+                    }
+                }
+            }
+        }
+        if selected.iter().map(|one| one.hooks.len()).sum::<usize>() > HOOKS {
+            faults.push((ACTIONS_DIRECTORY.to_owned(), format!("the event has more than {HOOKS} hooks")));
+        }
+        // The same files fail the commit, with a better place to say so.
+        if !faults.is_empty() && !matches!(self.change.phase, Phase::Prepare(_)) {
+            let result = |(path, fault): (String, _)| self.result([&path, "load"], self.now(), failed(fault));
+            return Ok(vec![faults.into_iter().map(result).collect()]);
+        }
+        Ok(join_all(selected.iter().filter(|_| faults.is_empty()).map(|one| self.run_action(one))).await)
+    }
+
+    /// Returns whether an action is to run when the change is made.
+    pub(super) async fn has_due_hooks(&self) -> Result<bool> {
+        let change = self.change;
+        if change.phase != Phase::Before || change.settings.hooks != HookMode::On {
+            return Ok(false);
+        }
+        let (event, at) =
+            (format!("post-{}", event_name(change.kind)), named(change.after.or(change.before)));
+        let is_due = |file: &File| {
+            (*file.action).as_ref().is_ok_and(|action| action.matches(&event, &self.event.branch))
+        };
+        Ok(self.files(&at).await?.iter().any(is_due))
+    }
+
+    /// Returns the ref whose actions guard against the change, and the ref of its own.
+    fn sources(&self) -> (Option<String>, String) {
+        let change = self.change;
+        match (&change.phase, change.kind) {
+            (Phase::After(_), _) => (None, named(change.after.or(change.before))),
+            (Phase::Prepare(_), _) => (None, change.name.clone()),
+            (_, ChangeKind::Merge) => (Some(named(change.before)), named(change.merged)),
+            _ if change.before.is_some() && change.after.is_some() => {
+                (Some(named(change.before)), named(change.after))
+            }
+            _ => (
+                Some(format!("{}@", change.repository.default_branch)),
+                named(change.after.or(change.before)),
+            ),
+        }
+    }
+
+    async fn files(&self, at: &str) -> Result<Vec<File>> {
+        let list = ListRequest {
+            prefix: PathPrefix::new(ACTIONS_DIRECTORY)?,
+            delimiter: "/".to_owned(),
+            after: String::new(),
+        };
+        let listed = async {
+            let mut cursor = self
+                .service
+                .catalog
+                .object_cursor(&self.change.repository.name, &RefExpression::parse(at)?, &list)
+                .await?;
+            cursor.next_items(FILES + 1).await
+        };
+        let fault = |path: &str, fault: String| File {
+            path: path.to_owned(),
+            content: Bytes::new(),
+            action: Arc::new(Err(fault)),
+        };
+        let listed = match listed.await {
+            // Hooks after a change that was collected since cannot be read any more.
+            Err(error) if matches!(self.change.phase, Phase::After(_)) && !error.is_retryable() => {
+                return Ok(vec![fault(ACTIONS_DIRECTORY, error.to_string())]);
+            }
+            listed => listed?,
+        };
+        if listed.len() > FILES {
+            return Ok(vec![fault(ACTIONS_DIRECTORY, format!("it has more than {FILES} entries"))]);
+        }
+        let objects = listed.into_iter().filter_map(|item| match item {
+            Listing::Object(object) if object.path.as_str() != ACTIONS_DIRECTORY => Some(object),
+            _ => None,
+        });
+        let load = |object: Object| async move {
+            let path = object.path.to_string();
+            // Data that cannot be read now may be a check, so it is no fault of the file.
+            let content = match self.content(&object).await {
+                Err(error) if error.code() == Code::LimitExceeded => {
+                    return Ok(fault(&path, error.to_string()));
+                }
+                Err(error) if matches!(self.change.phase, Phase::After(_)) && !error.is_retryable() => {
+                    return Ok(fault(&path, error.to_string()));
+                }
+                content => content?,
+            };
+            let action =
+                self.service.checks.actions.get_with_by_ref(&content, || Arc::new(Action::parse(&content)));
+            Ok::<_, Error>(File { path, content, action })
+        };
+        try_join_all(objects.map(load).collect::<Vec<_>>()).await
+    }
+
+    async fn content(&self, object: &Object) -> Result<Bytes> {
+        let (Object { path, entry, namespace }, files) = (object, &self.service.checks.files);
+        if entry.size > ACTION_BYTES {
+            let message = format!("'{path}' has {} bytes; the limit is {ACTION_BYTES}", entry.size);
+            return Err(Error::new(Code::LimitExceeded, path.as_str(), message));
+        }
+        let key = [namespace.to_string(), entry.address.clone(), entry.checksum.clone()];
+        if let Some(content) = files.get(&key) {
+            return Ok(content);
+        }
+        let content = self.read(object, 0..entry.size).await?;
+        files.insert(key, content.clone());
+        Ok(content)
+    }
+
+    /// Reads a hook's script from where its action is. Outside the directory of actions, the user must be allowed to.
+    async fn with_script(&self, at: &str, mut hook: Hook) -> Result<Result<Hook, String>> {
+        let Some(source) = hook.source() else { return Ok(Ok(hook)) };
+        let Source::Path(path) = source.clone() else { return Ok(Ok(hook)) };
+        let repository = &self.change.repository.name;
+        let read = async {
+            if !path.starts_with(ACTIONS_DIRECTORY) {
+                authorize(
+                    &self.principal,
+                    &[Right::ReadObject.on(Resource::Object(repository.as_str(), &self.change.name, &path))],
+                )?;
+            }
+            let object = self
+                .service
+                .catalog
+                .stat(repository, &RefExpression::parse(at)?, &ObjectPath::existing(&path)?)
+                .await?;
+            self.content(&object).await
+        };
+        match read.await {
+            Ok(script) => *source = Source::Text(script.to_vec()),
+            Err(error) if error.is_retryable() => return Err(error),
+            Err(error) if error.code() == Code::ObjectNotFound => {
+                return Ok(Err(format!("there is no script '{path}'")));
+            }
+            Err(error) => return Ok(Err(format!("cannot read the script '{path}': {error}"))),
+        }
+        Ok(Ok(hook))
+    }
+
+    async fn run_action(&self, Selected { action, hooks, .. }: &Selected) -> Vec<CheckResult> {
+        let mut results = Vec::<CheckResult>::new();
+        for (step, hook) in action.hooks.iter().zip(hooks) {
+            let (names, started) = ([action.name.as_str(), &step.id], self.now());
+            let is_skipped = !step.runs(results.iter().any(|earlier| earlier.failure.is_some()));
+            let outcome = match hook {
+                _ if is_skipped => Outcome::default(),
+                Ok(hook) => self.run_hook(hook, names).await,
+                Err(fault) => failed(fault.clone()),
+            };
+            results.push(CheckResult { is_skipped, ..self.result(names, started, outcome) });
+        }
+        results
+    }
+}
+
+fn named(commit: Option<CommitId>) -> String {
+    commit.map(|id| id.to_hex()).unwrap_or_default()
+}
+
+/// Returns what is wrong with the files, each with its path.
+fn faults_of(files: &[File]) -> Vec<(String, String)> {
+    let mut faults: Vec<_> = files
+        .iter()
+        .filter_map(|file| Some((file.path.clone(), (*file.action).as_ref().err()?.clone())))
+        .collect();
+    let names = files.iter().filter_map(|file| Some((*file.action).as_ref().ok()?.name.as_str()));
+    faults.extend(
+        refuse_repeated_names("actions", names).err().map(|fault| (ACTIONS_DIRECTORY.to_owned(), fault)),
+    );
+    faults
+}
