@@ -23,7 +23,6 @@ from client import at_once
 from cluster import BUCKET, LOOPBACK, Cluster, Failure, Key, counts, figure, program, quantile, run, setting
 
 CHECK_SECONDS = 0.2
-HOSTS = ("--webhook-hosts", LOOPBACK)
 
 # The addresses of a server's REST API, and a key.
 Api = tuple[list[str], Key]
@@ -76,7 +75,7 @@ class Rest:
 
 
 def braid_up(cluster: Cluster) -> Api:
-    node = cluster.node(*HOSTS)
+    node = cluster.node()
     node.wait_until("prints its key", lambda: "BRAID_SECRET_ACCESS_KEY" in node.log.read_text())
     return [node.http], Key.printed_in(node.log.read_text())
 
@@ -84,7 +83,7 @@ def braid_up(cluster: Cluster) -> Api:
 def braid_on_tikv(cluster: Cluster) -> Api:
     cluster.tikv()
     key = cluster.create_key()
-    return [cluster.server("gateway", *HOSTS).http for _ in range(2)], key
+    return [cluster.server("gateway").http for _ in range(2)], key
 
 
 def lakefs(cluster: Cluster) -> Api:
@@ -173,9 +172,10 @@ def main() -> None:
     for name, start in servers.items():
         with Cluster(program("BRAID")) as cluster:
             cluster.s3()
+            host = cluster.variables["BRAID_WEBHOOK_HOSTS"] = f"{LOOPBACK}:{endpoint.server_port}"
             api = start(cluster)
             measure(f"checks.{name}.none", prepare(api, "plain", None))
-            checked = prepare(api, "checked", f"http://{LOOPBACK}:{endpoint.server_port}/")
+            checked = prepare(api, "checked", f"http://{host}/")
             rates[name] = measure(f"checks.{name}.webhook", checked)
         if name != "lakefs":
             figure(f"checks.{name}.webhook.rate_to_lakefs", rates[name] / rates["lakefs"], "x")

@@ -154,7 +154,12 @@ pub trait Checker: Debug + Send + Sync {
     /// Runs the checks of a change. An error means that there is no verdict.
     async fn check(&self, change: &Change) -> Result<Verdict>;
 
-    /// Says that [hooks are due](Context::run_due_hooks) in a repository.
+    /// Returns whether what others had said for a change that passed still stands, just before it is published.
+    async fn still_holds(&self, _change: &Change) -> Result<bool> {
+        Ok(true)
+    }
+
+    /// Says that [hooks are due](crate::Context::run_due_hooks) in a repository.
     fn wake(&self, repository: &RepositoryName);
 }
 

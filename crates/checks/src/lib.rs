@@ -22,7 +22,7 @@ pub use event::Event;
 pub use hook::{Hook, Source};
 pub use host::{Host, Request, Response};
 pub use log::Log;
-pub use parquet::{FOOTER_END_BYTES, Schema, footer_bytes};
+pub use parquet::{AddedColumns, FOOTER_END_BYTES, Schema, footer_bytes};
 pub use required::{
     DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
 };

@@ -13,6 +13,8 @@ pub const FOOTER_END_BYTES: u64 = 8;
 /// Maximum number of columns and groups, and their maximum depth.
 const ELEMENTS: u64 = 100_000;
 const DEPTH: usize = 64;
+/// Number of added columns that are kept for a table.
+const ADDED: usize = 1_000;
 /// Maximum size of the paths of all of them.
 const PATH_BYTES: usize = 16 << 20;
 
@@ -118,6 +120,24 @@ impl Schema {
 
     fn get(&self, path: &[String]) -> Option<&Element> {
         Some(&self.elements[*self.paths.get(path)?])
+    }
+}
+
+/// The types of the columns that files have added to their table.
+#[derive(Debug, Default)]
+pub struct AddedColumns(BTreeMap<Vec<String>, String>);
+
+impl AddedColumns {
+    /// Notes the columns of a file that the table lacks. Returns why one does not fit that of an earlier file.
+    pub fn note(&mut self, file: &Schema, table: &Schema) -> Option<String> {
+        file.paths.iter().filter(|(path, _)| table.get(path).is_none()).find_map(|(path, at)| {
+            let kind = file.elements[*at].kind();
+            if self.0.len() < ADDED {
+                self.0.entry(path.clone()).or_insert_with(|| kind.clone());
+            }
+            let earlier = self.0.get(path).filter(|earlier| **earlier != kind)?;
+            Some(format!("the new column '{}' is {kind}, but {earlier} in another new file", path.join(".")))
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use regex::{Regex, RegexBuilder};
 use serde_json::Value;
 
 use crate::action::{is_name, refuse_repeated_names};
-use crate::hook::{Hook, Source};
+use crate::hook::{Airflow, Hook, Kind, Source, Webhook};
 use crate::yaml::{self, Fields};
 
 /// Maximum size of the document.
@@ -146,6 +146,12 @@ impl RequiredCheck {
 }
 
 impl Rule {
+    /// Returns whether it limits how a branch may change, and so its deletion too. The others limit what it may hold.
+    pub fn is_about_history(&self) -> bool {
+        use Rule::*;
+        matches!(self, Frozen(_) | AppendOnly(_) | MaxDeleted { .. } | Approvals { .. } | Status { .. })
+    }
+
     fn parse(fields: &mut Fields) -> Result<Self, String> {
         Ok(match fields.required("type")?.as_str() {
             "frozen" => Self::Frozen(Paths::parse(fields)?),
@@ -193,6 +199,11 @@ impl Rule {
                     return Err("a change could replace the file of 'script_path': give the 'script' itself"
                         .to_owned());
                 }
+                if let Kind::Webhook(Webhook { url, .. }) | Kind::Airflow(Airflow { url, .. }) = &hook.kind
+                    && !["http://", "https://"].iter().any(|scheme| url.to_lowercase().starts_with(scheme))
+                {
+                    return Err(format!("'{url}' must begin with http:// or https://"));
+                }
                 properties.end()?;
                 Self::Hook(hook)
             }
@@ -217,7 +228,8 @@ fn number(fields: &mut Fields, key: &str) -> Result<Option<u64>, String> {
 }
 
 fn ending(text: &str) -> String {
-    text.trim_start_matches('*').to_lowercase()
+    let dot = if text.starts_with(char::is_alphanumeric) { "." } else { "" };
+    format!("{dot}{}", text.trim_start_matches('*').to_lowercase())
 }
 
 fn prefix(fields: &mut Fields) -> Result<String, String> {
@@ -238,6 +250,9 @@ fn relative(path: String) -> Result<String, String> {
 impl Paths {
     fn parse(fields: &mut Fields) -> Result<Self, String> {
         let mut texts = fields.texts("paths")?.into_iter().map(relative).collect::<Result<Vec<_>, _>>()?;
+        if let Some(text) = texts.iter().find(|text| text.contains('{') && text.contains(',')) {
+            return Err(format!("'{text}' cannot have alternatives in braces: list each path"));
+        }
         let names = texts.iter().filter(|text| !text.ends_with('/') && !text.contains(['*', '?']));
         let directories: Vec<_> = names.map(|name| format!("{name}/")).collect();
         texts.extend(directories);

@@ -102,6 +102,8 @@ fn a_required_check_that_would_guard_less_than_it_seems_to_is_refused() {
     for (keys, cause) in [
         ("type: frozen, path: a", "'path' is not a key"),
         ("type: frozen, paths: /a", "within the branch"),
+        ("type: frozen, paths: '*.{csv,txt}'", "braces"),
+        ("type: webhook, properties: {url: nope}", "http://"),
         ("type: froze", "the type 'froze'"),
         ("type: max_deleted, percent: 101", "0 to 100"),
         ("type: quota, prefix: 'a/*', objects: 1", "wildcards"),

@@ -14,7 +14,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use async_trait::async_trait;
 use braid_auth::{Author, Principal};
 use braid_catalog::{Catalog, Change, Checker, Phase, Verdict};
-use braid_checks::{Action, HookSettings, RequiredCheck, Runner, parse_required};
+use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_required};
 use braid_policy::Rights;
 use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
@@ -129,6 +129,18 @@ impl Checker for CallerChecks {
         let depth = if let Phase::After(user) = &change.phase { user.depth } else { self.depth };
         let principal = self.principal(&service, change).await?;
         Run::new(&service, runner, change, principal, depth, self.is_trial).await?.verdict().await
+    }
+
+    async fn still_holds(&self, change: &Change) -> Result<bool> {
+        let service = self.service.upgrade().ok_or_else(stopping)?;
+        let all = service.checks.required(&change.settings.required.document)?;
+        let is_review = |check: &&RequiredCheck| {
+            matches!(check.rule, Rule::Approvals { .. } | Rule::Status { .. }) && check.guards(&change.name)
+        };
+        let reviews: Vec<_> = all.iter().filter(is_review).filter(|_| change.merged.is_some()).collect();
+        let (Some(runner), false) = (&service.checks.runner, reviews.is_empty()) else { return Ok(true) };
+        let principal = self.principal(&service, change).await?;
+        Run::new(&service, runner, change, principal, self.depth, false).await?.all_pass(&reviews).await
     }
 
     fn wake(&self, repository: &RepositoryName) {

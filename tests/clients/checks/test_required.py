@@ -2,10 +2,11 @@
 
 import json
 import re
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from lakes import Lake, action, lua, parquet
-from servers import Refused
+from lakes import Lake, action, lua, parquet, webhook
+from servers import Refused, eventually
 
 START = {f"raw/{number}": "1" for number in range(4)} | {"t/day=1/a.parquet": parquet(id=[1], name=["a"])}
 
@@ -35,6 +36,13 @@ def require(lake, **check):
             "column 'id' is optional BYTE_ARRAY",
             {"t/day=2/a.parquet": parquet(name=["a"], id=[1], more=[1.5]), "u/a.parquet": parquet(other=[1])},
         ),
+        (
+            {"type": "parquet_schema"},
+            {f"t/{name}.parquet": parquet(id=[1], name=["a"], more=[more]) for name, more in [("b", 1), ("c", "1")]},
+            "the new column 'more'",
+            {f"t/{name}.parquet": parquet(id=[1], name=["a"], more=[1]) for name in "bc"},
+        ),
+        ({"type": "file_endings", "allow": "csv"}, {"notcsv": "1"}, "'notcsv' was added", {"a.csv": "1"}),
         ({"type": "parquet_schema"}, {"t/b.parquet": "id,name"}, "not a Parquet file", {"t/_SUCCESS": ""}),
     ],
 )
@@ -105,6 +113,27 @@ def test_a_guarded_branch_cannot_be_replaced_by_way_of_its_name(lake):
     lake.call("POST", "branches", {"name": "release-1", "source": "main"})
     assert lake.send("DELETE", "branches/release-1").status_code == 412
     assert lake.send("PUT", "branches/release-1/hard_reset", params={"ref": side}).status_code == 412
+
+
+def test_a_new_branch_gets_nothing_unchecked_from_an_open_default_branch(lake):
+    require(lake, type="file_endings", allow=".csv", branches=["prod"])
+    for files, status in [({"a.exe": "1"}, 412), ({"a.exe": None, "a.csv": "1"}, 201)]:
+        assert lake.try_merge(lake.side(files)).ok
+        assert lake.send("POST", "branches", {"name": "prod", "source": "main"}).status_code == status
+
+
+def test_a_failure_that_is_reported_while_other_checks_run_stops_the_merge(lake, endpoint):
+    checks = [{"type": "status", "status": "tests", "users": ["admin"]}, webhook(f"{endpoint.url}/held")]
+    checks = [{"name": check["type"], "branches": ["main"], **check} for check in checks]
+    side = lake.side({"a": "1"})
+    lake.run("check set LAKE -", json.dumps({"checks": checks}))
+    lake.run(f"check report @{side} tests success")
+    with ThreadPoolExecutor() as pool:
+        merge = pool.submit(lake.try_merge, side)
+        eventually(lambda: endpoint.calls)
+        lake.run(f"check report @{side} tests failure -d broken")
+        endpoint.released.set()
+    assert "broken" in merge.result().text
 
 
 def test_a_trial_changes_nothing(lake):

@@ -135,7 +135,7 @@ runs 'yes' "$BRAID" can-i ListObjects lake/main/ --user ada
 runs 'success' lakectl auth policies delete --id Lists
 fails 'no role or policy' "$BRAID" can-i ListObjects lake/main/ --user ada
 fails 'not recorded' lakectl usage summary
-fails '501' lakectl actions runs list lakefs://lake
+runs '' lakectl actions runs list lakefs://lake
 
 runs '' lakectl branch delete -y lakefs://lake/side
 runs "Repository 'lake' deleted" lakectl repo delete -y lakefs://lake

@@ -99,7 +99,6 @@ def test_what_is_malformed_is_refused_as_such(server, client, repo):
         ("POST", f"{at}/branches/main/objects/delete", {"paths": ["x"] * 1001}, 400),
         ("PUT", f"{at}/branches/main/staging/backing?path=a", {"staging": {}, "checksum": "x"}, 400),
         ("PATCH", f"{at}/branches/main", None, 405),
-        ("GET", f"{at}/actions/runs", None, 501),
         ("GET", "/api/v1/auth/groups/Admins/acl", None, 501),
     ]:
         found, headers, text = send(server, method, path, body, key)

@@ -15,9 +15,9 @@ from lakefs.exceptions import (
 )
 
 
-def test_what_is_not_built_is_the_servers_fault(client, repo):
+def test_what_is_not_built_is_the_servers_fault(client):
     with pytest.raises(ServerException) as failed, api_exception_handler():
-        client.sdk_client.actions_api.list_repository_runs(repo.id)
+        client.sdk_client.auth_api.get_group_acl("Admins")
     assert type(failed.value) is ServerException
     assert (failed.value.status_code, failed.value.reason) == (501, "Not Implemented")
 

@@ -218,3 +218,22 @@ async fn what_required_checks_read_follows_the_diff_and_not_the_tree() {
         assert!((1..=8).contains(&read), "{read} ranges for {objects} objects");
     }
 }
+
+#[tokio::test]
+async fn a_commit_does_not_land_after_it_was_forbidden_during_its_checks() {
+    for code in [Code::ReadOnly, Code::ProtectedBranch] {
+        let (lake, judge) = Lake::guarded().await;
+        lake.put("main", "slow", "1").await;
+        let forbid = async {
+            judge.until_waiting(1).await;
+            let main = Protection::new(vec!["main".into()]).unwrap();
+            match code {
+                Code::ReadOnly => drop(lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap()),
+                _ => lake.catalog.set_branch_protection(&repo(), &main, None, &lake.by()).await.unwrap(),
+            }
+            judge.release();
+        };
+        assert_eq!(join(lake.try_commit("main"), forbid).await.0.unwrap_err().code(), code);
+        assert_eq!(lake.uncommitted("main").await, ["+slow"]);
+    }
+}

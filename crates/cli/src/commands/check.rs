@@ -1,13 +1,16 @@
 //! `check`: required checks and hooks, their runs, and the statuses of commits.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use braid_checks::parse_required;
 use braid_client::{GetCheckRun, GetChecks, ListCheckRuns, ListStatuses, ReportStatus, SetChecks, TryChecks};
-use braid_types::{BranchName, PullId, RefExpression, parse_switch};
+use braid_types::{BranchName, Code, Error, PullId, Reason, RefExpression, parse_switch};
 use clap::{Args, Subcommand};
 use futures::{StreamExt, TryStreamExt};
 
 use super::check_files::validate;
+use super::unmatched::note_missing_branches;
 use crate::address::{BranchAddress, RefAddress, RepositoryAddress};
 use crate::arguments::{Pair, map, pair, reference};
 use crate::console::Console;
@@ -47,7 +50,7 @@ status, webhook, airflow and lua. docs/checks.md has their keys.")]
         #[arg(long, conflicts_with = "file")]
         none: bool,
         /// Fail unless the checks still have this revision, which `braid check get -o json` prints
-        #[arg(long, value_name = "REVISION")]
+        #[arg(long, value_name = "REVISION", allow_hyphen_values = true)]
         if_revision: Option<String>,
     },
     /// Print the required checks, and whether hooks run
@@ -174,12 +177,21 @@ impl Check {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
             Action::Set { repository, file, if_revision, .. } => {
-                let mut request = SetChecks::new(repository.0);
+                let mut request = SetChecks::new(repository.0.clone());
                 (request.replace_document, request.expected_revision) = (true, if_revision);
                 if let Some(file) = file {
                     request.document = read_document(&mut session, &file).await?;
                 }
+                let checks = parse_required(request.document.as_bytes()).unwrap_or_default();
                 session.console.report(&ChecksView::from(session.client.set_checks(request).await?)).await?;
+                let patterns: BTreeSet<_> =
+                    checks.iter().flat_map(|check| &check.branches).map(ToString::to_string).collect();
+                note_missing_branches(
+                    &repository.0,
+                    &Vec::from_iter(patterns.iter().map(String::as_str)),
+                    &mut session,
+                )
+                .await;
             }
             Action::Get { repository } => {
                 session
@@ -257,8 +269,9 @@ impl Trial {
             session.console.note("no check applies to this change");
             return Ok(());
         }
+        let refusal = Error::new(Code::PreconditionFailed, &run.id, "the change would be refused");
         let has_passed = run.passed;
         session.console.show(&RunView::from(run)).await?;
-        if has_passed { Ok(()) } else { Err(Failure::Unfit("the change would be refused".to_owned())) }
+        if has_passed { Ok(()) } else { Err(refusal.with_reason(Reason::CheckFailed).into()) }
     }
 }

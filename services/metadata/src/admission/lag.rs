@@ -13,6 +13,8 @@ use tokio::time::Instant;
 const TOLERATED: Duration = Duration::from_millis(2);
 /// Time after which the usual time is measured anew, since a store can move.
 const MEMORY: Duration = Duration::from_secs(300);
+/// Number of probes that then count as lag, so that the usual time is one under a low limit.
+const CALIBRATION: u32 = 16;
 
 /// Makes the trivial read.
 pub(crate) type Probe = Box<dyn Fn() -> BoxFuture<'static, ()> + Send + Sync>;
@@ -33,8 +35,15 @@ pub(crate) fn probe_of(kv: Arc<dyn Kv>) -> Probe {
 
 pub(super) struct LagMeter {
     probe: Probe,
-    /// The shortest time of a probe, and when it was made. Held during a probe.
-    usual: Mutex<Option<(Duration, Instant)>>,
+    /// Held during a probe.
+    usual: Mutex<Option<Usual>>,
+}
+
+/// The shortest time of the probes since some moment.
+struct Usual {
+    time: Duration,
+    since: Instant,
+    probes: u32,
 }
 
 impl LagMeter {
@@ -47,8 +56,9 @@ impl LagMeter {
         let (mut usual, begun) = (self.usual.try_lock().ok()?, Instant::now());
         (self.probe)().await;
         let took = begun.elapsed();
-        usual.take_if(|(time, since)| took < *time || since.elapsed() > MEMORY);
-        let (usual, _) = *usual.get_or_insert((took, begun));
-        Some(took > usual + usual.max(TOLERATED))
+        usual.take_if(|usual| usual.since.elapsed() > MEMORY);
+        let usual = usual.get_or_insert(Usual { time: took, since: begun, probes: 0 });
+        (usual.time, usual.probes) = (usual.time.min(took), usual.probes.saturating_add(1));
+        Some(usual.probes <= CALIBRATION || took > usual.time + usual.time.max(TOLERATED))
     }
 }

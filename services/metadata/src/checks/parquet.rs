@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use braid_catalog::{CommitFiles, Object};
-use braid_checks::{FOOTER_END_BYTES, Outcome, Paths, Schema, footer_bytes};
+use braid_checks::{AddedColumns, FOOTER_END_BYTES, Outcome, Paths, Schema, footer_bytes};
 use braid_types::Result;
 use futures::future::try_join_all;
 
@@ -21,8 +21,8 @@ const LOOKS: usize = 10_000;
 /// Number of tables whose schemas are kept.
 const TABLES: usize = 256;
 
-/// The file that a table's others must fit, with its schema.
-type References = HashMap<String, (String, Schema)>;
+/// The file that a table's others must fit, with its schema, and the columns that the change adds.
+type References = HashMap<String, ((String, Schema), AddedColumns)>;
 
 impl Run<'_> {
     pub(super) async fn parquet_schemas(&self, trees: &Trees, paths: &Paths) -> Result<Outcome> {
@@ -78,11 +78,12 @@ impl Run<'_> {
                     None => self.first_schema(&trees.after, table, paths).await?,
                     found => found,
                 };
-                references
-                    .insert(table.to_owned(), first.unwrap_or_else(|| (path.to_owned(), schema.clone())));
+                let first = first.unwrap_or_else(|| (path.to_owned(), schema.clone()));
+                references.insert(table.to_owned(), (first, AddedColumns::default()));
             }
-            let (first, of_table) = &references[table];
-            let mut fault = schema.breaks(of_table).map(|fault| (first.as_str(), fault));
+            let ((first, of_table), added) = references.get_mut(table).expect("it was just looked up");
+            let fault = schema.breaks(of_table).or_else(|| added.note(&schema, of_table));
+            let mut fault = fault.map(|fault| (first.as_str(), fault));
             if let (None, Some(old)) = (&fault, old) {
                 fault =
                     self.schema(old).await?.ok().and_then(|earlier| Some((path, schema.breaks(&earlier)?)));

@@ -29,28 +29,29 @@ impl Run<'_> {
         }
         let all = self.service.checks.required(&change.settings.required.document)?;
         let mut checks: Vec<_> = all.iter().filter(|check| check.guards(&change.name)).collect();
-        let mut before = change.before;
+        if change.kind == ChangeKind::DeleteBranch {
+            checks.retain(|check| check.rule.is_about_history());
+        }
+        let mut befores: Vec<_> = checks.iter().map(|check| (*check, change.before)).collect();
         if change.kind == ChangeKind::CreateBranch && !checks.is_empty() {
             let (repository, source) = (&change.repository, self.source_branch().await?);
             let default = repository.default_branch.as_str();
-            checks.retain(|check| source.is_none_or(|source| source != default && !check.guards(source)));
-            before = Some(catalog.branch(&repository.name, &repository.default_branch).await?.head);
-        }
-        if change.kind == ChangeKind::DeleteBranch {
-            use Rule::*;
-            checks.retain(|check| {
-                matches!(
-                    check.rule,
-                    Frozen(_) | AppendOnly(_) | MaxDeleted { .. } | Approvals { .. } | Status { .. }
-                )
+            let head = catalog.branch(&repository.name, &repository.default_branch).await?.head;
+            // A branch can be deleted and made again, so what no check has seen is checked as new.
+            befores.retain_mut(|(check, before)| {
+                let trusts_default = check.rule.is_about_history() || check.guards(default);
+                *before = trusts_default.then_some(head);
+                source.is_none_or(|source| !(check.guards(source) || (source == default && trusts_default)))
             });
         }
-        if checks.is_empty() {
-            return Ok(Vec::new());
-        }
-        let files = |commit| catalog.commit_files(&change.repository, commit);
-        let trees = &Trees { before: files(before).await?, after: files(change.after).await? };
-        try_join_all(checks.into_iter().map(|check| self.run_check(check, trees)).collect::<Vec<_>>()).await
+        try_join_all(Vec::from_iter(befores.into_iter().map(|(check, before)| self.run_check(check, before))))
+            .await
+    }
+
+    /// Runs checks again whose result others can change.
+    pub(super) async fn all_pass(&self, checks: &[&RequiredCheck]) -> Result<bool> {
+        let runs = Vec::from_iter(checks.iter().map(|check| self.run_check(check, self.change.before)));
+        Ok(try_join_all(runs).await?.iter().all(|result| result.failure.is_none()))
     }
 
     /// Returns the branch that a new one is made from, if it is made from the head of one.
@@ -72,13 +73,18 @@ impl Run<'_> {
         Ok((base == after).then_some(source))
     }
 
-    async fn run_check(&self, check: &RequiredCheck, trees: &Trees) -> Result<CheckResult> {
+    async fn run_check(&self, check: &RequiredCheck, before: Option<CommitId>) -> Result<CheckResult> {
         let started = self.now();
+        let files = |commit| self.service.catalog.commit_files(&self.change.repository, commit);
+        let trees = &Trees { before: files(before).await?, after: files(self.change.after).await? };
         Ok(self.result(["", &check.name], started, Box::pin(self.judge(check, trees)).await?))
     }
 
     async fn judge(&self, check: &RequiredCheck, trees: &Trees) -> Result<Outcome> {
         match &check.rule {
+            Rule::Approvals { .. } | Rule::Status { .. } if self.change.after.is_none() => {
+                Ok(failed(format!("'{}' cannot be deleted while this check guards it", self.change.name)))
+            }
             Rule::Frozen(paths) => {
                 self.each_path(trees, paths, "these paths may not change", &|old, new| Some(verb(old, new)))
                     .await

@@ -127,7 +127,7 @@ impl Plan<'_> {
             return Ok(PublishOutcome::Outdated(lost_race("the request")));
         }
         for (update, repository) in self.updates.values().zip(repositories) {
-            if !update.has_checks_of(repository.as_ref())? {
+            if !update.has_rules_of(repository.as_ref())? {
                 return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str())));
             }
             if let Admission::Outdated(deleted) =
@@ -289,11 +289,13 @@ impl BranchUpdate {
         self.made.iter().filter_map(|(_, tree)| *tree).chain(kept).collect()
     }
 
-    /// Returns whether the repository's row has the checks that the update was planned under.
-    fn has_checks_of(&self, row: Option<&Bytes>) -> Result<bool> {
+    /// Returns whether the repository's row has the checks, protection and state that the update was planned under.
+    fn has_rules_of(&self, row: Option<&Bytes>) -> Result<bool> {
         let current =
             row.map(|row| RepositoryRecord::decode(self.repository.name.clone(), row)).transpose()?;
-        Ok(current.is_none_or(|current| current.checks == self.repository.checks))
+        let RepositoryRecord { checks, state, protection, .. } = &self.repository;
+        Ok(current
+            .is_none_or(|now| (&now.checks, &now.state, &now.protection) == (checks, state, protection)))
     }
 
     fn address(&self) -> BranchAddress {

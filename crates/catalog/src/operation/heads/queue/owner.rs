@@ -143,11 +143,6 @@ impl BranchQueues {
     async fn merge(self, at: BranchAddress, ticket: TicketRow, stored: TicketMerge) -> Result<()> {
         let made = async {
             let (merge, by) = read_merge(&stored, &at.branch)?;
-            // Another process wrote the source. Reading it here delays no batch. An error recurs in the plan.
-            let _ = self
-                .context
-                .warm_source(&self.context.snapshot().await?, &at.repository, &merge.source)
-                .await;
             let (mut request, answer) = HeadRequest::of_one(&at.repository, merge, &by);
             request.ticket = Some(ticket.clone());
             self.submit(&at, request, answer).await

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use braid_kv::Snapshot;
 use braid_types::{Code, CommitId, Error, Result};
+use futures::future::try_join_all;
 use tokio::time::{Instant, timeout};
 
 use super::Inbox;
@@ -231,6 +232,13 @@ impl<'a> Line<'a> {
         passed: &[Candidate<'_>],
         in_doubt: &mut bool,
     ) -> Result<PublishOutcome> {
+        let confirmations = passed.iter().flat_map(|one| {
+            let checker = one.waiting.request.checker.as_deref();
+            verdicts(one).iter().filter_map(move |checked| Some(checker?.still_holds(&checked.change)))
+        });
+        if try_join_all(Vec::from_iter(confirmations)).await?.contains(&false) {
+            return Ok(PublishOutcome::Outdated(lost_race("the review")));
+        }
         let completions: Vec<_> =
             passed.iter().map(|one| one.waiting.request.completion(&one.made)).collect();
         let (mut attempts, mut has_lost) = (Attempts::new(self.context), false);
