@@ -15,9 +15,9 @@ from lakefs.exceptions import (
 )
 
 
-def test_what_is_not_built_is_the_servers_fault(client):
+def test_what_is_not_built_is_the_servers_fault(client, repo):
     with pytest.raises(ServerException) as failed, api_exception_handler():
-        client.sdk_client.auth_api.get_group_acl("Admins")
+        client.sdk_client.internal_api.create_symlink_file(repo.id, "main")
     assert type(failed.value) is ServerException
     assert (failed.value.status_code, failed.value.reason) == (501, "Not Implemented")
 
