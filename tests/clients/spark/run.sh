@@ -13,7 +13,8 @@ for program in python3 java mvn; do
     exit 1
 done
 
-. "$here/../prepare.sh" "pyspark==$spark.*"
+package="pyspark==$spark.*"
+. "$here/../prepare.sh"
 
 # Hadoop's S3A in the version that belongs to this Spark, with the AWS SDK that it names.
 if [ ! -d "$cache/jars" ]; then
