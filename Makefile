@@ -25,6 +25,8 @@ help:
 	@echo "make test-clients-s3  the S3 clients alone, and memory; MIB=10 FILES=100 LARGE_MIB=64 makes a short run"
 	@echo "make test-clients-dev-s3  boto3 and awscli with directory buckets of the local S3 for tests; needs Python"
 	@echo "make test-clients-spark  Spark with S3A and its committers, Delta Lake, Iceberg and DuckDB; needs Python, Java 17 and Maven"
+	@echo "make test-clients-hadoop  Hadoop's contract suites, its shell, fsspec and hdfs over WebHDFS; needs Python, Java 17, Maven and OpenSSL"
+	@echo "make test-clients-hadoop-spark  Spark and Delta Lake over WebHDFS; needs Python, Java 17 and Maven"
 	@echo "make image          the container image IMAGE=$(IMAGE), by docker, podman or buildah; PROGRAM=FILE takes a program that is compiled already"
 	@echo "make lint           proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing"
 	@echo "make test-lint      each check of 'make lint' on a fault that it must find"
@@ -46,6 +48,7 @@ help:
 	@echo "make bench-overload a node at three times its capacity, and a quiet user beside that; takes BEFORE"
 	@echo "make bench-cpu      the nodes' CPU time for a call, over the embedded store and over TiKV; takes BEFORE"
 	@echo "make bench-durability  lag of copies from S3 Express at RATE=300 commits a second, and after a crash; takes BEFORE"
+	@echo "make bench-hadoop   WebHDFS beside S3A and a real HDFS; PARTS='rename commit metadata reads memory'; needs Python, Java 17 and Maven"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"
 	@echo "make bench-txn      benchmarks of transactions on both backends, on a lake of 1,000,000 entries; ENTRIES=100000 makes a short run"
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
@@ -138,10 +141,18 @@ test-clients-dev-s3:
 test-clients-spark:
 	tests/clients/spark/run.sh
 
+.PHONY: test-clients-hadoop test-clients-hadoop-spark bench-hadoop
+
+test-clients-hadoop:
+	tests/clients/hadoop/run.sh
+
+test-clients-hadoop-spark:
+	tests/clients/hadoop/spark/run.sh
+
 # Clients run against BRAID, or else against a program built for them.
 BUILD_BRAID = $(if $(BRAID),@true,cargo build -p braid)
 
-test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark
+test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark test-clients-hadoop test-clients-hadoop-spark
 
 test-clients-lakefs:
 	$(BUILD_BRAID)
@@ -263,6 +274,11 @@ bench-cpu:
 
 bench-durability:
 	$(ON_CLUSTER) benches/cluster/durability.py
+
+# With BRAID, TiKV's protocol server is in TIKV_TEST_SERVER.
+bench-hadoop:
+	$(if $(BRAID),,cargo build --release -p braid -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
+	    BRAID=$(RELEASE_PROGRAMS)/braid TIKV_TEST_SERVER=$(RELEASE_PROGRAMS)/examples/tikv-test-server) benches/hadoop/run $(PARTS)
 
 soak-cluster:
 	$(ON_CLUSTER) benches/cluster/soak.py

@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# run.sh [PYTEST OPTION…]: runs Hadoop's contract suites, `hadoop fs`, fsspec and `hdfs` over WebHDFS, against servers that it starts.
+# Needs Python 3.10 or newer, a JDK 17, Maven and OpenSSL 3. The program under test is BRAID, or is built.
+#   -k NAME      chooses tests, such as `-k 'contract and Seek'` or `-k rename`
+#   METHOD=NAME  runs only this test of the chosen contract suites
+#   SERVER=hdfs  runs the tests against a real HDFS, which checks the tests themselves
+#   KEEP=1       keeps the logs. They are also kept after a failure.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/jars.sh"
+cache=${CACHE:-$envs/hadoop}
+
+# shellcheck source=/dev/null
+. "$here/../prepare.sh"
+HADOOP_CLASSES=$(test_classes)
+export HADOOP_CLASSES
+exec "$cache/venv/bin/python" -m pytest -q -p no:cacheprovider --tb=short "$here" --ignore "$here/spark" "$@"
