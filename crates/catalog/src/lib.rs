@@ -105,7 +105,7 @@ pub use record::{
     BackupRecord, BranchRecord, CompletedUpload, ImportRecord, ImportSource, ImportState, Layer, OpenLayer,
     PullRecord, PullState, RepositoryRecord, RepositoryState, SealedLayer, UploadPlace, UploadRecord,
 };
-pub use record::{CheckState, HookMode};
+pub use record::{CheckState, HookMode, spread_layout};
 pub use refs_dump::RefsManifest;
 pub use request_context::RequestContext;
 pub use resolve::Resolved;

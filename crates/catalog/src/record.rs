@@ -75,6 +75,7 @@ mod who;
 pub use backup::BackupRecord;
 pub use branch::{BranchRecord, OpenLayer};
 pub use import::{ImportRecord, ImportSource, ImportState};
+pub use key::spread_layout;
 pub use layer::{Layer, SealedLayer};
 pub use pull::{PullRecord, PullState};
 pub use repository::{CheckState, HookMode, RepositoryRecord, RepositoryState};

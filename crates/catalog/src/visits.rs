@@ -5,7 +5,7 @@
 
 use std::collections::HashMap;
 
-use braid_kv::ScanOptions;
+use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{Result, Time};
 use bytes::Bytes;
 
@@ -13,12 +13,15 @@ use crate::attempt::{finish, repeatable, retry};
 use crate::context::Context;
 use crate::lease::Task;
 use crate::load::{load_repositories, load_row};
+use crate::record::check::{self, CheckedRepository};
 use crate::record::visit::{self, VisitRecord};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
 use crate::view::scan_all;
 
 /// Number of repositories by which a run advances the round.
 const ROUND: usize = 16;
+/// The same among the repositories that have checks.
+const CHECKED_ROUND: usize = 64;
 /// Number of repositories that are marked in one transaction.
 const MARKED: usize = 1000;
 
@@ -59,14 +62,7 @@ impl Context {
             marks.iter().filter(|(.., due)| *due <= now).map(|(key, row, _)| (key, row)).collect();
         let marked: HashMap<_, _> = marks.iter().map(|(key, row, _)| (key, row)).collect();
 
-        let round: VisitRecord = load_row(&txn, &visit::round_key(task)).await?.unwrap_or_default();
-        let rest = record::repository::range("");
-        let rest = if round.last.is_empty() { rest } else { rest.after(&round.last) };
-        let next = txn.scan(&rest, ScanOptions::first(ROUND)).await?;
-        let last = next.get(ROUND - 1).map(|(key, _)| key.clone()).unwrap_or_default();
-        if last != round.last {
-            txn.put(visit::round_key(task), VisitRecord { last, ..round }.to_row());
-        }
+        let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
         let decode =
             |(key, row): &(Bytes, Bytes)| RepositoryRecord::decode(record::repository::parse_key(key)?, row);
         let mut repositories = next.iter().map(decode).collect::<Result<Vec<_>>>()?;
@@ -93,6 +89,14 @@ impl Context {
         Ok(repositories.into_iter().map(visit).collect())
     }
 
+    /// Returns the next repositories in a task's round of those that have checks.
+    pub(crate) async fn next_checked(&self, task: &str) -> Result<Vec<CheckedRepository>> {
+        let mut txn = self.begin().await?;
+        let next = advance_round(&mut txn, task, check::checked_range(), CHECKED_ROUND).await?;
+        let _ = finish(txn, task).await?;
+        next.iter().map(|(_, row)| CheckedRepository::from_row(row)).collect()
+    }
+
     /// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
     pub(crate) async fn visited(&self, task: Task, visit: &Visit, again: Option<Time>) -> Result<()> {
         let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
@@ -114,4 +118,21 @@ impl Context {
         VisitRecord { due: due.seconds, nonce: u64::from_be_bytes(self.random().bytes()), last: Bytes::new() }
             .to_row()
     }
+}
+
+/// Returns the next rows of a task's round through a range, and stores how far it has come.
+async fn advance_round(
+    txn: &mut Box<dyn Transaction>,
+    task: &str,
+    all: KeyRange,
+    count: usize,
+) -> Result<Vec<(Bytes, Bytes)>> {
+    let round: VisitRecord = load_row(txn, &visit::round_key(task)).await?.unwrap_or_default();
+    let rest = if round.last.is_empty() { all } else { all.after(&round.last) };
+    let next = txn.scan(&rest, ScanOptions::first(count)).await?;
+    let last = next.get(count - 1).map(|(key, _)| key.clone()).unwrap_or_default();
+    if last != round.last {
+        txn.put(visit::round_key(task), VisitRecord { last, ..round }.to_row());
+    }
+    Ok(next)
 }

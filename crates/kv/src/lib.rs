@@ -13,6 +13,7 @@ mod locks;
 mod memory;
 mod pins;
 mod port;
+mod spread;
 mod tikv;
 mod transaction;
 mod writes;
@@ -25,6 +26,7 @@ pub use key::KeyRange;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::{Memory, MemorySettings};
 pub use port::{Conflict, ConflictReason, Kv, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+pub use spread::{Layout, open_spread, store_layout};
 #[cfg(any(test, feature = "testing"))]
 pub use tikv::TestPlace;
 pub use tikv::{InvalidTikvUri, Tikv, TikvSettings, TikvTls, TikvUri};

@@ -8,8 +8,8 @@ use anyhow::{Context, ensure};
 use braid_auth::installation;
 use braid_backup::Reader;
 use braid_cli::BackupAction;
-use braid_kv::TikvUri;
-use braid_metadata::{Metadata, Settings};
+use braid_kv::{TikvUri, store_layout};
+use braid_metadata::{Metadata, Settings, spread_layout};
 use braid_objects::{StorageUri, Stores};
 use clap::{Args, Subcommand};
 
@@ -56,6 +56,10 @@ pub(crate) struct Restore {
     #[arg(long, value_name = "URI", required_unless_present = "data")]
     kv: Option<TikvUri>,
 
+    /// Spread the hot keys of each repository over 8 key ranges, for dozens of nodes on one repository
+    #[arg(long, conflicts_with = "data")]
+    spread: bool,
+
     #[command(flatten)]
     master_key: MasterKeyOptions,
 
@@ -77,7 +81,7 @@ impl Restore {
         let bootstrap =
             Bootstrap::open(folder, &self.kv.map_or(KvConfig::Embedded, KvConfig::Cluster), Some(master))?;
         let (opened, manifest) = (bootstrap.connect_kv().await?, reader.manifest().clone());
-        let filled = fill(&bootstrap, &opened, reader, stores).await;
+        let filled = fill(&bootstrap, &opened, reader, stores, self.spread).await;
         opened.kv.close().await;
         filled?;
         println!(
@@ -98,6 +102,7 @@ async fn fill(
     OpenKv { kv, home }: &OpenKv,
     mut reader: Reader,
     stores: Arc<dyn Stores>,
+    spread: bool,
 ) -> anyhow::Result<()> {
     let manifest = reader.manifest().clone();
     // The records hold timestamps, which must be earlier than all new ones.
@@ -107,6 +112,16 @@ async fn fill(
         "{} is not empty: restore into a new store",
         bootstrap.kv_place()
     );
+    let reopened;
+    let kv = if spread {
+        let context =
+            "an earlier restore was begun without --spread: finish it so, or restore into a new store";
+        store_layout(&**kv, &spread_layout()).await.context(context)?;
+        reopened = bootstrap.connect_kv().await?;
+        &reopened.kv
+    } else {
+        kv
+    };
     let begun = Instant::now();
     while kv.snapshot().await?.timestamp() <= manifest.timestamp.into() {
         ensure!(
@@ -125,5 +140,7 @@ async fn fill(
         Arc::new(bootstrap.keys(kv).await.context("run this again with the master key of the backup")?);
     let metadata = Metadata::new(server::parts(bootstrap, kv, stores, &keys), Settings::default())?;
     metadata.adopt_backup(&manifest).await?;
-    Ok(installation::finish_restore(&**kv, home).await?)
+    installation::finish_restore(&**kv, home).await?;
+    kv.close().await;
+    Ok(())
 }

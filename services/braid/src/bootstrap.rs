@@ -92,7 +92,7 @@ impl Bootstrap {
             KvPlace::Cluster(uri) => {
                 let kv = Tikv::connect(uri, self.cluster, clock, &*self.random).await?;
                 let home = kv.home().to_owned();
-                OpenKv { kv: Arc::new(kv), home }
+                OpenKv { kv: braid_kv::open_spread(Arc::new(kv)).await?, home }
             }
         })
     }

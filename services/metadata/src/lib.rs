@@ -51,7 +51,7 @@ mod tests;
 pub use admission::LoadSettings;
 pub use audit::AuditSettings;
 pub use backups::Schedule;
-pub use braid_catalog::Settings as CatalogSettings;
+pub use braid_catalog::{Settings as CatalogSettings, spread_layout};
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
 pub use checks::RestApi;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
 use braid_kv::{KeyRange, Kv, ScanOptions, Snapshot, TestPlace, Tikv, TikvSettings};
 use braid_types::{SystemClock, SystemRandom};
@@ -63,15 +64,21 @@ async fn a_restore_has_every_record_and_only_one_installation_deletes() {
 
     let place = TestPlace::new().await;
     restore(["--kv", &place.uri().to_string()]).ok();
-    let copy =
-        Tikv::connect(place.uri(), TikvSettings::default(), std::sync::Arc::new(SystemClock), &SystemRandom)
-            .await
-            .unwrap();
+    let copy = Tikv::connect(place.uri(), TikvSettings::default(), Arc::new(SystemClock), &SystemRandom)
+        .await
+        .unwrap();
     let kv = ground.kv().await;
     let backed_up =
         rows(&*kv.snapshot_at(timestamp(ground.folder.path()).unwrap().into()).await.unwrap()).await;
     assert!(backed_up.len() > 10);
     assert_eq!(rows(&*copy.snapshot().await.unwrap()).await, backed_up);
+
+    let place = TestPlace::new().await;
+    let spread = ["backup", "restore", location, "--spread", "--kv", &place.uri().to_string()];
+    run(&[&spread[..], &shared].concat(), &ground.environment()).ok();
+    let copy = Arc::new(place.open(TikvSettings::default(), Arc::new(SystemClock)).await);
+    assert!(rows(&*copy.snapshot().await.unwrap()).await.len() >= backed_up.len() + 14);
+    assert_eq!(rows(&*braid_kv::open_spread(copy).await.unwrap().snapshot().await.unwrap()).await, backed_up);
 
     let data = tempfile::tempdir().unwrap();
     restore(["--data", data.path().to_str().unwrap()]).ok();

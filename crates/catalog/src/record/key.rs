@@ -54,3 +54,12 @@ pub(super) fn key(table: Table, fields: &[&[u8]]) -> Bytes {
 pub(super) fn rest<'a>(key: &'a [u8], table: Table, prefix: &[u8]) -> Option<&'a [u8]> {
     key.strip_prefix(&[table as u8])?.strip_prefix(prefix)
 }
+
+/// Returns the layout that spreads the hot keys of a repository: the rows that every request reads, and the queues of its feed.
+pub fn spread_layout() -> braid_kv::Layout {
+    braid_kv::Layout {
+        shards: 8,
+        copied: vec![Table::Branch as u8, Table::Repository as u8],
+        striped: vec![Table::RefChange as u8, Table::PendingChanges as u8],
+    }
+}

@@ -1,4 +1,4 @@
-//! The key-value stores that the tests run on: in memory, unless `BRAID_TEST_KV` names another. Two tests here run all the
+//! The key-value stores that the tests run on: in memory, unless `BRAID_TEST_KV` names another. Three tests here run all the
 //! others again on those.
 
 use std::process::Command;
@@ -16,6 +16,7 @@ const CHOICE: &str = "BRAID_TEST_KV";
 pub(super) enum Backend {
     Memory,
     Embedded,
+    Spread,
     Tikv,
 }
 
@@ -25,8 +26,9 @@ impl Backend {
         match std::env::var(CHOICE).as_deref() {
             Err(_) | Ok("memory") => Self::Memory,
             Ok("embedded") => Self::Embedded,
+            Ok("spread") => Self::Spread,
             Ok("tikv") => Self::Tikv,
-            Ok(other) => panic!("{CHOICE} is '{other}' and not memory, embedded or tikv"),
+            Ok(other) => panic!("{CHOICE} is '{other}' and not memory, embedded, spread or tikv"),
         }
     }
 
@@ -34,6 +36,11 @@ impl Backend {
     pub(super) async fn open(self, clock: Arc<dyn Clock>) -> Arc<dyn Kv> {
         match self {
             Self::Memory => Arc::new(Memory::new(MemorySettings::default(), clock)),
+            Self::Spread => {
+                let memory = Arc::new(Memory::new(MemorySettings::default(), clock));
+                braid_kv::store_layout(&*memory, &crate::spread_layout()).await.unwrap();
+                braid_kv::open_spread(memory).await.unwrap()
+            }
             Self::Embedded => {
                 let settings = EmbeddedSettings { cache_bytes: 16 << 20, ..EmbeddedSettings::default() };
                 let random = SeededRandom::new(1);
@@ -59,7 +66,7 @@ impl Backend {
         match Self::chosen() {
             Self::Memory => cases,
             Self::Embedded => cases / 2,
-            Self::Tikv => cases / 10,
+            Self::Spread | Self::Tikv => cases / 10,
         }
     }
 }
@@ -89,4 +96,10 @@ fn every_test_passes_on_the_embedded_store() {
 #[ignore = "takes minutes: `make test-stores` runs it"]
 fn every_test_passes_on_a_cluster() {
     run_everything_on("tikv");
+}
+
+#[test]
+#[ignore = "takes minutes: `make test-stores` runs it"]
+fn every_test_passes_on_a_spread_store() {
+    run_everything_on("spread");
 }

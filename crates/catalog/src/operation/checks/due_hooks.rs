@@ -17,7 +17,6 @@ use crate::operation::feed::read::earliest;
 use crate::record::check::{self, CheckedRepository, DueHooks};
 use crate::record::{RepositoryRecord, Row};
 use crate::request_context::RequestContext;
-use crate::view::scan_all;
 
 /// Time for which a run holds the lease after it last renewed it.
 const LEASE: Duration = Duration::from_secs(9);
@@ -33,12 +32,9 @@ struct Follower<'a> {
 }
 
 impl Context {
-    /// Returns the repositories whose hooks are on, and run nowhere now.
+    /// Returns the next few repositories whose hooks are on, and run nowhere now. Calls go round all of them.
     pub async fn repositories_with_hooks(&self) -> Result<Vec<RepositoryName>> {
-        let all = scan_all(&self.snapshot().await?, check::checked_range(), |_, row| {
-            CheckedRepository::from_row(row)
-        })
-        .await?;
+        let all = self.next_checked("hooks").await?;
         let idle = all
             .into_iter()
             .filter(|checked| checked.runs_hooks && checked.leased_until <= self.now().seconds);

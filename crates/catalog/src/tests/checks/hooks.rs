@@ -63,3 +63,25 @@ async fn a_crash_at_any_step_loses_no_hook_after_a_change_and_runs_none_without_
         }
     }
 }
+
+#[tokio::test]
+async fn each_search_for_left_hooks_reads_few_repositories_and_all_get_their_turn() {
+    use crate::record::Row;
+    use crate::record::check::{CheckedRepository, checked_key};
+
+    let lake = Lake::new().await;
+    let mut txn = lake.catalog.begin().await.unwrap();
+    for number in 0..200 {
+        let checked =
+            CheckedRepository { name: format!("lake-{number}"), runs_hooks: true, ..Default::default() };
+        txn.put(checked_key(&braid_types::RepositoryId::from_bytes([number; 16])), checked.to_row());
+    }
+    assert!(crate::attempt::finish(txn, "").await.unwrap().is_done());
+    let mut seen = std::collections::BTreeSet::new();
+    for expected in [64, 64, 64, 8, 64] {
+        let next = lake.catalog.repositories_with_hooks().await.unwrap();
+        assert_eq!(next.len(), expected);
+        seen.extend(next);
+    }
+    assert_eq!(seen.len(), 200);
+}

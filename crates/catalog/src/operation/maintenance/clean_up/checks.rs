@@ -12,7 +12,6 @@ use crate::checker::run_keys;
 use crate::load::{load_repository, load_row};
 use crate::record::Row;
 use crate::record::check::{self, CheckKey, CheckRun, CheckedRepository, PreparedCommit, RUN_ID_BYTES};
-use crate::view::scan_all;
 
 /// Time for which logs are kept, and runs that let no commit land.
 const RUN_LIFETIME: Duration = Duration::from_secs(90 * 24 * 3600);
@@ -24,9 +23,7 @@ type Expired<'a> = dyn Fn(Bytes, Bytes) -> BoxFuture<'a, Result<Vec<Bytes>>> + S
 
 impl Run<'_> {
     pub(super) async fn expire_checks(&mut self) -> Result<()> {
-        let (snapshot, now) = (self.context.snapshot().await?, self.context.now());
-        let all =
-            scan_all(&snapshot, check::checked_range(), |_, row| CheckedRepository::from_row(row)).await?;
+        let (all, now) = (self.context.next_checked("checks").await?, self.context.now());
         for checked in all.into_iter().filter(|checked| checked.next_clean_up <= now.seconds) {
             self.lease.keep(self.context).await?;
             match load_repository(&self.context.snapshot().await?, &RepositoryName::new(checked.name)?).await
