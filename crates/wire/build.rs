@@ -10,7 +10,7 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
 
-const CONTRACTS: [&str; 24] = [
+const CONTRACTS: [&str; 25] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -22,6 +22,7 @@ const CONTRACTS: [&str; 24] = [
     "braid/v1/coordinator.proto",
     "braid/v1/errors.proto",
     "braid/v1/feed.proto",
+    "braid/v1/file_system.proto",
     "braid/v1/gc.proto",
     "braid/v1/history.proto",
     "braid/v1/import.proto",

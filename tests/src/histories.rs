@@ -5,6 +5,7 @@
 mod asks;
 mod calls;
 mod clients;
+mod files;
 mod flawed;
 mod hot_branch;
 mod importing;
@@ -146,6 +147,7 @@ fn kind(ask: &Ask) -> &'static str {
         Ask::Apply { .. } => "write",
         Ask::Move { .. } => "move",
         Ask::Erase { .. } => "erase",
+        Ask::File { .. } => "change of files",
         Ask::Reset { .. } => "reset",
         Ask::Commit { .. } => "commit",
         Ask::Merge { .. } => "merge",
@@ -249,6 +251,11 @@ fn every_history_of_moving_heads_is_linearizable() {
         "import as commit",
     ];
     every_history_is_linearizable(Mix::Heads, 8, &kinds);
+}
+
+#[test]
+fn every_history_of_files_and_directories_is_linearizable() {
+    every_history_is_linearizable(Mix::Files, 8, &["list", "commit", "change of files"]);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The public API of the crate.
 
+mod files;
 mod heads;
 mod objects;
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_kv::KeyRange;
-use braid_types::{BranchName, ObjectPath, RefExpression, RepositoryId, RepositoryName, Time, View};
+use braid_types::{BranchName, RefExpression, RepositoryId, RepositoryName, Time, View};
 use bytes::Bytes;
 use moka::sync::Cache;
 
@@ -132,7 +132,7 @@ impl Hints {
         &self,
         repository: &RepositoryName,
         reference: &RefExpression,
-        path: &ObjectPath,
+        path: &str,
     ) -> Option<Vec<Bytes>> {
         let branch = BranchName::new(reference.base()).ok()?;
         let hint = self.of(repository, &branch)?;

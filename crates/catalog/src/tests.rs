@@ -16,6 +16,7 @@ mod crash;
 mod data;
 mod feed;
 mod fences;
+mod files;
 mod fsck;
 mod gc;
 mod grouped_model;

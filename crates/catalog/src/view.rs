@@ -2,6 +2,7 @@
 
 mod changes;
 mod composed;
+mod directories;
 mod layers;
 mod overlay;
 mod path_interval;
@@ -19,9 +20,10 @@ use braid_types::{Entry, ObjectPath, Result};
 use bytes::Bytes;
 
 pub(crate) use changes::Changes;
+pub(crate) use directories::{add_directories, first_under};
 pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
 pub(crate) use path_interval::{LayerInterval, PathInterval};
-pub(crate) use reads::{Reads, scan_all, scan_rows};
+pub(crate) use reads::{Reads, TransactionState, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
 
 use crate::record::{BranchRecord, staged};

@@ -79,6 +79,19 @@ impl Source {
         }))
     }
 
+    /// Finds the length of a source that has none, if it ends within `most` bytes.
+    pub async fn measured(mut self, most: usize) -> Self {
+        let (mut head, mut bytes) = (Vec::new(), 0);
+        while self.length.is_none() && bytes <= most && head.last().is_none_or(io::Result::is_ok) {
+            let Some(chunk) = self.body.next().await else {
+                return Self::new(futures::stream::iter(head), Some(bytes as u64));
+            };
+            bytes += chunk.as_ref().map_or(0, Bytes::len);
+            head.push(chunk);
+        }
+        Self::new(futures::stream::iter(head).chain(self.body), self.length)
+    }
+
     /// Calls `look` on each chunk as it passes.
     pub(crate) fn inspected(self, look: impl Fn(&Bytes) + Send + 'static) -> Self {
         let body = self.body.inspect(move |chunk| {

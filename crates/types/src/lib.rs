@@ -9,7 +9,9 @@ mod duration;
 mod entry;
 mod error;
 mod event;
+mod file_path;
 mod gc;
+pub mod hadoop_token;
 mod hash;
 mod id;
 pub mod inline;
@@ -42,6 +44,7 @@ pub use duration::{parse_duration, parse_duration_in};
 pub use entry::{AddressType, Entry, check_metadata};
 pub use error::{Code, Error, GrpcStatus, Result};
 pub use event::{Event, EventKind};
+pub use file_path::{FilePath, RenameMode};
 pub use gc::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus};
 pub use hash::IdentityHasher;
 pub use id::{

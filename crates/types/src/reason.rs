@@ -62,6 +62,12 @@ reasons! {
     QueueFull = "queue_full";
     /// The branch has too many uncommitted layers.
     TooManyLayers = "too_many_layers";
+    /// A name on the way to the path is a file.
+    ParentNotDirectory = "parent_not_directory";
+    /// The directory is not empty.
+    DirectoryNotEmpty = "directory_not_empty";
+    /// A file cannot replace a directory, nor a directory a file.
+    KindMismatch = "kind_mismatch";
 }
 
 impl Reason {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use braid_types::{
-    BranchName, Code, CommitId, ConsumerName, Error, EventKind, ImportId, MetarangeId, ObjectPath,
+    BranchName, Code, CommitId, ConsumerName, Error, EventKind, FilePath, ImportId, MetarangeId, ObjectPath,
     PathPattern, PathPrefix, Position, PullId, RefExpression, RepositoryId, RepositoryName, TagName, Time,
     WatchFrom,
 };
@@ -84,6 +84,7 @@ text! {
     TagName, TagName::new, |value: Self| value.to_string();
     ObjectPath, ObjectPath::existing, String::from;
     PathPrefix, PathPrefix::new, |value: Self| value.to_string();
+    FilePath, FilePath::new, |value: Self| value.to_string();
     PathPattern, PathPattern::new, |value: Self| value.to_string();
     RefExpression, |text: String| RefExpression::parse(&text), |value: Self| value.to_string();
     RepositoryId, |text: String| text.parse(), |id: Self| id.to_hex();
@@ -243,7 +244,7 @@ macro_rules! record {
         crate::field::message!($name = $proto { $($field $(: $kind)?),* });
     };
     ($(#[$meta:meta])* $name:ident = $proto:ident {
-        $($(#[$doc:meta])* $field:ident: $type:ty,)*
+        $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
     } $($mutation:ident)?, new($($given:ident: $given_type:ty),*) without $($empty:ident),*) => {
         $(#[$meta])*
         #[derive(Debug, Clone, PartialEq, Eq)]
@@ -259,7 +260,7 @@ macro_rules! record {
             }
         }
 
-        crate::field::message!($name = $proto { $($field),* } $($mutation)?);
+        crate::field::message!($name = $proto { $($field $(: $kind)?),* } $($mutation)?);
     };
     ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*

@@ -16,6 +16,7 @@ mod conflicts;
 mod diff;
 mod feed;
 mod field;
+mod file_system;
 mod fsck;
 mod gather_pages;
 mod gc;
@@ -94,6 +95,10 @@ pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
 pub use feed::{
     CreateWebhook, DeleteConsumer, DeleteWebhook, Event, GetWebhookSecret, ListConsumers, ListWebhooks,
     ReadDeadLetters, SetConsumer, Watch, WebhookSecret,
+};
+pub use file_system::{
+    CountFiles, CreateFile, DeletePath, FileCounts, FileStatus, GetFileStatus, ListDirectory, MakeDirectory,
+    RenamePath,
 };
 pub use fsck::{FaultSubject, Fsck, FsckEvent, FsckFault};
 pub use gather_pages::gather_pages;

@@ -4,16 +4,15 @@ use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
+use axum::Router;
 use axum::body::{Body, HttpBody};
 use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTER};
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
-use axum::{Json, Router};
-use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer};
+use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unavailable};
 use braid_metadata::LoadSettings;
 use braid_s3_server::S3Endpoint;
 use futures::future::BoxFuture;
-use serde_json::json;
 use tokio::sync::Semaphore;
 use tower::Service;
 use tracing::{Instrument, Span};
@@ -111,7 +110,9 @@ impl Dispatch {
         let permit = Arc::clone(&self.room).try_acquire_owned();
         let answering = async {
             match destination {
-                Destination::Api | Destination::S3 if permit.is_err() => overloaded(destination),
+                Destination::Api | Destination::S3 if permit.is_err() => {
+                    overloaded(destination, request.uri())
+                }
                 Destination::Api => self.api(request).await,
                 Destination::S3 => self.s3(request).await,
                 Destination::Meters if self.monitors => what_is_counted().await,
@@ -137,10 +138,7 @@ impl Dispatch {
         let Some(slot) = self.gateway else { return StatusCode::NOT_FOUND.into_response() };
         match slot.0.get() {
             Some(protocols) => answered(protocols.routes.clone().call(request).await),
-            None => {
-                let message = json!({ "message": "the server is starting" });
-                (StatusCode::SERVICE_UNAVAILABLE, Json(message)).into_response()
-            }
+            None => unavailable(request.uri().path(), "the server is starting"),
         }
     }
 
@@ -174,11 +172,11 @@ impl Service<Request<Body>> for Dispatch {
     }
 }
 
-fn overloaded(destination: Destination) -> Response<Body> {
+fn overloaded(destination: Destination, uri: &Uri) -> Response<Body> {
     ::metrics::counter!("braid_requests_shed_total", "api" => "http", "reason" => "queue_full").increment(1);
     let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "the server is overloaded: try again later");
     if destination == Destination::Api {
-        return (status, Json(json!({ "message": message }))).into_response();
+        return unavailable(uri.path(), message);
     }
     let error = format!("<Error><Code>SlowDown</Code><Message>{message}</Message></Error>");
     (status, [(CONTENT_TYPE, "application/xml")], error).into_response()

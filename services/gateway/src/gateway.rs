@@ -2,19 +2,30 @@
 
 use std::sync::Arc;
 
-use axum::Router;
+use axum::response::{IntoResponse, Response};
+use axum::{Json, Router};
+use braid_types::{Code, Error};
+use http::StatusCode;
 
 use crate::http::Protocol;
-use crate::rest;
 use crate::s3::{self, S3Gateway};
 use crate::shared::{Parts, Settings, Shared};
+use crate::{rest, webhdfs};
 
 /// The protocols that are chosen by the path of a request. S3 is chosen by its signature or its host.
-const PROTOCOLS: [Protocol; 1] = [rest::PROTOCOL];
+const PROTOCOLS: [Protocol; 2] = [rest::PROTOCOL, webhdfs::PROTOCOL];
 
 /// Returns whether one of the gateway's [routes](Gateway::routes) is responsible for `path`.
 pub fn serves_path(path: &str) -> bool {
     PROTOCOLS.iter().any(|protocol| protocol.serves(path))
+}
+
+/// Returns the response for a request to `path` that cannot be served now, in the form of its protocol.
+pub fn unavailable(path: &str, message: &str) -> Response {
+    if webhdfs::PROTOCOL.serves(path) {
+        return webhdfs::render_error(Error::new(Code::Unavailable, "", message));
+    }
+    (StatusCode::SERVICE_UNAVAILABLE, Json(serde_json::json!({ "message": message }))).into_response()
 }
 
 /// The gateway. Gateways with the same dependencies are interchangeable.

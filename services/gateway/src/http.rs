@@ -67,6 +67,22 @@ impl Front {
         Arc::new(Self { app: Arc::clone(app), operations, request_ids, render_error })
     }
 
+    /// Counts a request under `key`, gives it an id, and passes on the warnings of `handle`.
+    pub(crate) async fn answer<F: Future<Output = Response>>(
+        &self,
+        key: &str,
+        request: Request,
+        handle: impl FnOnce(Request, Warnings) -> F,
+    ) -> Response {
+        let (waiting, warnings) = (self.operations.begin(key), Warnings::default());
+        let id = headers::request_id(&self.request_ids, &request);
+        let mut response = handle(request, warnings.clone()).await;
+        headers::add_common(response.headers_mut(), id);
+        warnings.pass_on(response.headers_mut());
+        waiting.answered().ended(response.status().as_u16());
+        response
+    }
+
     /// Puts the middleware in front of the routes of `router`.
     pub(crate) fn guard(self: &Arc<Self>, router: Router<App>, access: Access) -> Router<App> {
         router.layer(from_fn_with_state((Arc::clone(self), access), around))
@@ -85,20 +101,18 @@ pub(crate) async fn around(
     next: Next,
 ) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let waiting = front.operations.begin(&operation_key(request.method(), route));
-    let id = headers::request_id(&front.request_ids, &request);
+    let key = operation_key(request.method(), route);
     DefaultBodyLimit::max(BODY_BYTES).apply(&mut request);
-    let warnings = Warnings::default();
-    let admitted = match access {
-        Access::Open => Ok(request),
-        Access::Authenticated => authentication::authenticate(&front.app, request, &warnings).await,
+    let front = &*front;
+    let handle = |request, warnings: Warnings| async move {
+        let admitted = match access {
+            Access::Open => Ok(request),
+            Access::Authenticated => authentication::authenticate(&front.app, request, &warnings).await,
+        };
+        match admitted {
+            Ok(request) => next.run(request).await,
+            Err(error) => (front.render_error)(error),
+        }
     };
-    let mut response = match admitted {
-        Ok(request) => next.run(request).await,
-        Err(error) => (front.render_error)(error),
-    };
-    headers::add_common(response.headers_mut(), id);
-    warnings.pass_on(response.headers_mut());
-    waiting.answered().ended(response.status().as_u16());
-    response
+    front.answer(&key, request, handle).await
 }

@@ -11,10 +11,11 @@ mod rest;
 mod s3;
 mod scripts;
 mod shared;
+mod webhdfs;
 
 #[cfg(test)]
 mod tests;
 
-pub use gateway::{Gateway, serves_path};
+pub use gateway::{Gateway, serves_path, unavailable};
 pub use s3::{S3Gateway, presigned_by, signer};
 pub use shared::{Parts, Settings};

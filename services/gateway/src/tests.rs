@@ -3,6 +3,7 @@
 mod new_protocol;
 mod permissions;
 mod s3_permissions;
+mod webhdfs;
 
 use std::sync::Arc;
 

@@ -6,19 +6,14 @@ use braid_catalog::{
     Applied, ApplyOperation, ApplyRequest, BranchAddress, Condition, Precondition, RepositoryRecord,
     RequestContext, StagedOperation,
 };
-use braid_objects::PutOptions;
 use braid_types::{Entry, Error, RepositoryId, RepositoryName, limits};
 use braid_wire as wire;
 use braid_wire::{ApplyResult, ApplyStep, Operation, Rule};
-use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
-use md5::{Digest, Md5};
 
 use crate::caller::Caller;
 use crate::copies::{answered, copying};
-use crate::namespaces::{Location, upload_address_type};
 use crate::service::Service;
-use crate::store_error::store_error;
 use crate::uploads::{Checked, PARALLEL_HEADS, check_count, uploaded, write_condition};
 
 /// The repositories that objects are put in, by name.
@@ -124,28 +119,6 @@ impl Service {
             BranchAddress { repository, branch },
             Known::Ready(StagedOperation::Edit { path, edit, marker, condition }, Some(record.id)),
         ))
-    }
-
-    async fn empty_object(&self, repository: &RepositoryRecord) -> Result<Entry, Error> {
-        let namespace = self.namespaces.open(&repository.storage_namespace)?;
-        let address = self.fresh_address(repository, &namespace).await?;
-        let Location { store, key } = self.namespaces.locate_upload(&namespace, &address)?;
-        store
-            .put(&key, Bytes::new(), PutOptions::default())
-            .await
-            .map_err(|error| store_error(&error, &key))?;
-        // Not the store's entity tag, which may differ each time: the markers of two branches must compare
-        // equal.
-        let checksum = hex::encode(Md5::digest([]));
-        Ok(Entry {
-            address_type: upload_address_type(&address),
-            address,
-            size: 0,
-            checksum,
-            content_type: String::new(),
-            metadata: BTreeMap::new(),
-            mtime: self.clock.now().whole_seconds(),
-        })
     }
 }
 

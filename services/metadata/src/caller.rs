@@ -34,6 +34,8 @@ pub struct Caller {
     pub omits_generations: bool,
     /// Whether a list is continued with `after`, so that no snapshot is kept for the token of a full page.
     pub pages_by_name: bool,
+    /// Whether it cannot repeat a request. The service then waits out overload and busy branches for most of a minute.
+    pub is_patient: bool,
     /// The warnings about requests that succeeded.
     pub warnings: Warnings,
     /// `None` for a caller in this process.
@@ -75,6 +77,7 @@ impl Caller {
             accepts_inline: false,
             omits_generations: false,
             pages_by_name: false,
+            is_patient: false,
             warnings: Warnings::default(),
             remote: None,
         }

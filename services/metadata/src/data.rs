@@ -1,5 +1,6 @@
 //! Access to data that the service has granted. The data streams through this process in bounded memory.
 
+mod composition;
 mod location;
 mod multipart_upload;
 mod object_data;

@@ -71,10 +71,22 @@ impl Intents {
             content_type: intent.content_type.clone(),
             expires: intent.expires.seconds,
         };
-        let mut bytes = body.encode_to_vec();
-        let mac = mac(self.keys.signing(), &bytes).finalize().into_bytes();
+        self.seal("", body.encode_to_vec())
+    }
+
+    /// Signs bytes for a purpose, and returns them as text. No purpose may begin another, or be valid protobuf.
+    pub(crate) fn seal(&self, purpose: &str, mut bytes: Vec<u8>) -> String {
+        let mac = mac(self.keys.signing(), purpose.as_bytes()).chain_update(&bytes).finalize().into_bytes();
         bytes.extend_from_slice(&mac);
         URL_SAFE_NO_PAD.encode(bytes)
+    }
+
+    /// Returns the bytes that were sealed for this purpose.
+    pub(crate) fn unseal(&self, purpose: &str, text: &str) -> Option<Vec<u8>> {
+        let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
+        let (body, signature) = bytes.split_last_chunk::<MAC_BYTES>()?;
+        let is_signed = |key| mac(key, purpose.as_bytes()).chain_update(body).verify_slice(signature).is_ok();
+        self.keys.accepted().iter().any(is_signed).then(|| body.to_vec())
     }
 
     /// Returns the intent in `text`, if it was issued for `place` and has not expired at `now`.
@@ -109,10 +121,7 @@ impl Intents {
     }
 
     fn open(&self, text: &str) -> Option<Intent> {
-        let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
-        let (body, signature) = bytes.split_last_chunk::<MAC_BYTES>()?;
-        self.keys.accepted().iter().find(|key| mac(key, body).verify_slice(signature).is_ok())?;
-        let body = Body::decode(body).ok()?;
+        let body = Body::decode(&*self.unseal("", text)?).ok()?;
         let place = Place {
             repository: RepositoryId::from_slice(&body.repository)?,
             branch: BranchName::new(body.branch).ok()?,

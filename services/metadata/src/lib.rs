@@ -28,6 +28,7 @@ mod imports;
 mod inline_copies;
 mod intent;
 mod list_options;
+mod markers;
 mod metadata;
 mod multipart;
 mod namespaces;
@@ -60,6 +61,7 @@ pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Stagin
 pub use grpc::{InProcess, ServeError};
 pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
+pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
 pub use service::requests::{
     BeginUpload, CopyData, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators, ListDownloads,
     ListGrants, ListWorkers, LogIn, ReadTreeFile, StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI,

@@ -26,6 +26,7 @@ use crate::cluster::Cluster;
 use crate::imports::Imports;
 use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
+use crate::markers::Markers;
 use crate::namespaces::Namespaces;
 use crate::part_workers::RemoteParts;
 use crate::service::Service;
@@ -204,6 +205,7 @@ impl Metadata {
             intents,
             webhooks,
             inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),
+            markers: Markers::default(),
             addresses: Addresses::new(Arc::clone(&parts.random)),
             default_prefix,
             stores: parts.stores,

@@ -1,6 +1,7 @@
 //! What requests need, and the one place where that is compared with a caller's rights.
 
 mod of_access_requests;
+mod of_file_requests;
 mod of_requests;
 mod paths;
 

@@ -15,6 +15,8 @@ mod cluster;
 mod commits;
 mod data;
 mod feed;
+mod file_data;
+pub(crate) mod files;
 mod gc;
 mod history;
 mod imports;
@@ -53,6 +55,7 @@ use crate::cluster::Cluster;
 use crate::imports::Imports;
 use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
+use crate::markers::Markers;
 use crate::metadata::Settings;
 use crate::namespaces::Namespaces;
 use crate::stream::items_of;
@@ -76,6 +79,7 @@ pub struct Service {
     pub(crate) intents: Intents,
     pub(crate) webhooks: Arc<WebhookSender>,
     pub(crate) inline_copies: InlineCopies,
+    pub(crate) markers: Markers,
     pub(crate) addresses: Addresses,
     pub(crate) default_prefix: StorageUri,
     pub(crate) stores: Arc<dyn Stores>,

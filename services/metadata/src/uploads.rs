@@ -189,6 +189,20 @@ impl Service {
         Ok(self.stage_links(&record, &asked.branch, checked, Route::Direct, by).await?.remove(0))
     }
 
+    /// Verifies a link, and returns its repository and the operation that stages it.
+    pub(crate) async fn link_operation(
+        &self,
+        LinkUpload { repository, branch, link }: LinkUpload,
+        route: Route,
+    ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
+        let (record, mut checked) = self.check_links(&repository, &branch, vec![link]).await?;
+        let operation = match (route, checked.remove(0)) {
+            (Route::Direct, checked) => Checked { expires: None, ..checked }.into_put(self.clock.now())?,
+            (_, checked) => uploaded(checked).await?,
+        };
+        Ok((record, operation))
+    }
+
     async fn stage_links(
         &self,
         record: &RepositoryRecord,
@@ -240,9 +254,8 @@ impl Service {
 
     /// Verifies a link and its uploaded data, and returns the change to stage.
     async fn ready(&self, asked: LinkUpload, by: RequestContext) -> Result<StagedChange, Error> {
-        let LinkUpload { repository, branch, link } = asked;
-        let (repository, mut checked) = self.check_links(&repository, &branch, vec![link]).await?;
-        let operation = uploaded(checked.remove(0)).await?;
+        let branch = asked.branch.clone();
+        let (repository, operation) = self.link_operation(asked, Route::Url).await?;
         Ok(StagedChange { repository, branch, operation, by })
     }
 

@@ -38,6 +38,12 @@ impl Weigh for Object {
     }
 }
 
+impl Weigh for braid_wire::FileStatus {
+    fn weight(&self) -> usize {
+        32 + self.path.len() + self.attributes.weight()
+    }
+}
+
 impl Weigh for EncodedListItem {
     fn weight(&self) -> usize {
         8 + self.bytes()

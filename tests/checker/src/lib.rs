@@ -15,4 +15,4 @@ mod words;
 
 pub use model::State;
 pub use search::{Operation, Verdict, linearize};
-pub use words::{Answer, Ask, IMPORTED, Member, Of, Source, To, Tree, Write};
+pub use words::{Answer, Ask, FileAsk, IMPORTED, MARKER, Member, Of, Source, To, Tree, Write};

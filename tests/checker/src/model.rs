@@ -7,6 +7,7 @@
 //! and one is chosen at its second step. A paged listing takes effect at one instant, between the call and
 //! the response of its first page.
 
+mod files;
 mod heads;
 mod taken;
 
@@ -92,6 +93,7 @@ impl State {
             Ask::Move { branch, from, to } => self.rename(branch, from, to, answer),
             Ask::Erase { branch, prefix } => self.erase(branch, prefix, answer),
             Ask::Import { branch, sources, commit: false } => self.import(branch, sources, answer),
+            Ask::File { branch, change } => self.change_files(branch, change, answer),
             Ask::Reset { branch } => self.reset(branch, answer),
             Ask::DeleteBranch { name } => self.delete_branch(name, answer),
             _ => self.refuses(ask, answer).then(|| self.clone()),

@@ -71,6 +71,32 @@ pub enum Member {
     },
 }
 
+/// The value of a directory's marker.
+pub const MARKER: &str = "marker";
+
+/// A change under the rules of a file system.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum FileAsk {
+    /// Creates a file that must not exist, and the directories around it.
+    Create {
+        path: String,
+        value: String,
+    },
+    MakeDirectory {
+        path: String,
+    },
+    /// Moves into a directory at the destination if `into` is set; else the destination must not exist.
+    Rename {
+        from: String,
+        to: String,
+        into: bool,
+    },
+    Delete {
+        path: String,
+        recursive: bool,
+    },
+}
+
 /// A client's request. The branch of the second repository is called `pond/main`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Ask {
@@ -103,6 +129,10 @@ pub enum Ask {
     Erase {
         branch: String,
         prefix: String,
+    },
+    File {
+        branch: String,
+        change: FileAsk,
     },
     /// Imports objects from a bucket.
     Import {

@@ -19,6 +19,8 @@ pub(super) const POND: &str = "pond/main";
 pub(super) enum Mix {
     /// Everything.
     All,
+    /// Changes of a few names under the rules of a file system, listings and commits.
+    Files,
     /// Head updates, single and in sets.
     Heads,
     /// Puts, of which two on the same branch are mutually exclusive.
@@ -48,6 +50,11 @@ impl Mix {
     pub(super) fn ask(self, rng: &mut StdRng, name: &str) -> Ask {
         match self {
             Self::All => anything(rng, name),
+            Self::Files => match rng.random_range(0..12) {
+                0..9 => Ask::File { branch: TRUNK.to_owned(), change: super::files::any(rng, name) },
+                9 => Ask::Commit { branch: TRUNK.to_owned() },
+                _ => Ask::List { branch: TRUNK.to_owned(), of: Of::Working },
+            },
             Self::Heads => heads(rng, name),
             Self::Imports => match rng.random_range(0..10) {
                 0..2 => one(write(rng, name, TRUNK)),

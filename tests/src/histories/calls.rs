@@ -58,6 +58,9 @@ async fn tried(catalog: &Catalog, ask: &Ask, by: &RequestContext) -> Result<Answ
         Ask::Import { branch, sources, commit } => {
             return importing::import(catalog, &branch_at(branch), sources, *commit, by).await;
         }
+        Ask::File { branch, change } => {
+            return super::files::carry_out(catalog, &branch_at(branch), change, by).await;
+        }
         Ask::Erase { branch, prefix } => {
             let BranchAddress { repository, branch } = branch_at(branch);
             let erased = catalog.delete_prefix(&repository, &branch, &prefix_of(prefix), by).await?;
@@ -233,7 +236,7 @@ fn operation(write: &Write) -> StagedOperation {
     }
 }
 
-fn entry(value: &str) -> Entry {
+pub(super) fn entry(value: &str) -> Entry {
     Entry {
         address: format!("data/{value}"),
         address_type: AddressType::Relative,

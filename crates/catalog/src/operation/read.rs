@@ -3,6 +3,7 @@
 pub(crate) mod diff;
 pub(crate) mod differences;
 pub(crate) mod du;
+pub(crate) mod files;
 pub(crate) mod list_objects;
 pub(crate) mod search;
 pub(crate) mod staged_diff;

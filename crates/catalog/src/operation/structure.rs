@@ -1,6 +1,7 @@
 //! Changes of whole directories.
 
 pub(crate) mod erase;
+pub(crate) mod files;
 pub(crate) mod graft;
 pub(crate) mod move_objects;
 pub(crate) mod restructure;

@@ -22,6 +22,8 @@ pub(crate) struct Overlay {
     ahead: Option<Record>,
     /// Whether the tree has no further record, until the next seek or hint.
     is_tree_done: bool,
+    /// No path from here on is wanted.
+    end: Option<Bytes>,
 }
 
 impl TreePiece {
@@ -67,7 +69,7 @@ impl TreePiece {
 
 impl Overlay {
     pub(crate) fn new(layers: Layers, tree: Option<TreePiece>) -> Self {
-        Self { layers, tree, ahead: None, is_tree_done: false }
+        Self { layers, tree, ahead: None, is_tree_done: false, end: None }
     }
 
     pub(crate) fn into_tree(self) -> Option<TreePiece> {
@@ -85,6 +87,7 @@ impl Overlay {
 
     pub(crate) fn expect(&mut self, wanted: &Wanted) {
         self.is_tree_done = false;
+        self.end.clone_from(&wanted.end);
         if let Some(tree) = &mut self.tree {
             tree.expect(wanted);
         }
@@ -103,8 +106,11 @@ impl Overlay {
             if tree.is_some_and(|tree| tree == path) {
                 self.ahead = None;
             }
-            if let Some((key, Some(value))) = self.layers.next().await? {
-                return Ok(Some(Record { key, value }));
+            match self.layers.next().await? {
+                Some((key, Some(value))) => return Ok(Some(Record { key, value })),
+                // Any number of deleted paths may follow.
+                Some((key, None)) if self.end.as_ref().is_some_and(|end| key >= *end) => return Ok(None),
+                _ => {}
             }
         }
     }

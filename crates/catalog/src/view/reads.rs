@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
+use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp, Transaction};
 use braid_types::Error;
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -75,4 +75,32 @@ pub(crate) async fn scan_all<T>(
         all.push(decode(&key, &row)?);
     }
     Ok(all)
+}
+
+/// A transaction that has written nothing, as a snapshot for cursors.
+pub(crate) struct TransactionState(pub(crate) Box<dyn Transaction>);
+
+#[async_trait]
+impl Snapshot for TransactionState {
+    fn timestamp(&self) -> Timestamp {
+        self.0.timestamp()
+    }
+
+    fn is_remote(&self) -> bool {
+        self.0.is_remote()
+    }
+
+    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        self.0.get(key).await
+    }
+
+    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        self.0.get_many(keys).await
+    }
+
+    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+        self.0.scan(range, options).await
+    }
+
+    fn pin(&self) {}
 }

@@ -75,3 +75,16 @@ impl fmt::Display for TokenView {
         write!(f, "# valid until {}", self.expires_at)
     }
 }
+
+/// The value of `HADOOP_TOKEN`.
+#[derive(Serialize)]
+pub(crate) struct HadoopTokenView {
+    pub(crate) token: String,
+    pub(crate) expires_at: String,
+}
+
+impl fmt::Display for HadoopTokenView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.token)
+    }
+}

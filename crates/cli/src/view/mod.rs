@@ -38,7 +38,7 @@ pub(crate) use data::{DataView, DeletedDataView};
 pub(crate) use fsck::{FaultView, FsckSummary};
 pub(crate) use gc::{GcPlanView, GcStatusView, RulesView, UndoView};
 pub(crate) use import::ImportView;
-pub(crate) use login::{LoginView, TokenView};
+pub(crate) use login::{HadoopTokenView, LoginView, TokenView};
 pub(crate) use object::{ListLine, ObjectJson, ObjectView};
 pub(crate) use protection::ProtectionView;
 pub(crate) use pull::{PullLine, PullView};

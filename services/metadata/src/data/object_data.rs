@@ -72,6 +72,10 @@ impl ObjectData {
         }
     }
 
+    pub(crate) fn namespace(&self) -> &str {
+        &self.namespace
+    }
+
     fn size(&self) -> u64 {
         self.object.entry.size
     }

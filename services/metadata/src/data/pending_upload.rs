@@ -12,6 +12,7 @@ use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
 use super::BucketLocation;
+use super::composition::{LEAST_PART, Piece, chained, compose};
 use super::object_data::{DataError, ObjectData};
 use crate::service::requests::WithChecksums;
 
@@ -66,6 +67,17 @@ impl PendingUpload {
         let Some(location) = &self.location else { return self.write_inline(from.source(None).await?).await };
         self.etag = from.copy(location, self.stored_type()).await?.etag;
         self.size = from.object.entry.size;
+        Ok(())
+    }
+
+    /// Writes the first bytes of other objects, and then `tail`.
+    pub(crate) async fn compose(&mut self, pieces: Vec<Piece>, tail: Source) -> Result<(), DataError> {
+        let Some(location) =
+            self.location.as_ref().filter(|_| pieces.iter().any(|(_, length)| *length >= LEAST_PART))
+        else {
+            return self.write(chained(pieces, tail)).await;
+        };
+        (self.size, self.etag) = compose(location, self.stored_type(), pieces, tail).await?;
         Ok(())
     }
 

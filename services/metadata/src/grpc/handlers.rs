@@ -20,6 +20,7 @@ pub(super) fn methods() -> impl Iterator<Item = Method> {
         history_service(),
         search_service(),
         attribute_service(),
+        file_system_service(),
         feed_service(),
         gc_service(),
         import_service(),
@@ -153,6 +154,21 @@ fn history_service() -> Vec<Method> {
 fn search_service() -> Vec<Method> {
     use rpc::search_service::*;
     vec![unary(SEARCH, parse, Service::search, message)]
+}
+
+fn file_system_service() -> Vec<Method> {
+    use rpc::file_system_service::*;
+    vec![
+        unary(GET_FILE_STATUS, parse, Service::get_file_status, message),
+        streaming(LIST_DIRECTORY, parse, Service::list_directory, batches),
+        unary(COUNT_FILES, parse, Service::count_files, message),
+        unary(CREATE_FILE, write, Service::create_file, message),
+        unary(MAKE_DIRECTORY, write, Service::make_directory, empty),
+        unary(RENAME_PATH, write, Service::rename_path, empty),
+        unary(DELETE_PATH, write, Service::delete_path, |_, existed| {
+            Ok(Response::new(proto::DeletePathResponse { existed }))
+        }),
+    ]
 }
 
 fn attribute_service() -> Vec<Method> {

@@ -38,7 +38,7 @@ names!(ObjectPath => as_str, PathPrefix => as_str, RefExpression => base);
 /// Lists permissions as `Action: Resource(fields)`, with fields of `$request`.
 macro_rules! needs {
     ($request:ident; $($action:ident: $resource:ident $(($($($field:ident).+),+))?),+) => {
-        vec![$(Action::$action.on(Resource::$resource $(($($request.$($field).+.name()),+))?)),+]
+        vec![$(Action::$action.on(Resource::$resource $(($(Name::name(&$request.$($field).+)),+))?)),+]
     };
 }
 pub(super) use needs;

@@ -29,6 +29,13 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// The same, for a request whose work grows with the branch.
 const LONG_TIMEOUT: Duration = Duration::from_secs(15 * 60);
 
+/// The retries for a [patient](Caller::is_patient) caller.
+const PATIENCE: RetryPolicy = RetryPolicy {
+    attempts: 50,
+    first_delay: Duration::from_millis(20),
+    longest_delay: Duration::from_secs(1),
+};
+
 /// The result of a request, to be awaited. Dropping it stops the work; only a transaction that is already
 /// committing continues, in the store.
 pub type Reply<'a, T> = BoxFuture<'a, Result<T, Error>>;
@@ -363,10 +370,23 @@ impl Service {
     async fn admit(&self, caller: &Caller, call: &Call, tenant: Tenant) -> Result<Slot, Error> {
         let (deadline, api) =
             caller.remote.as_ref().map_or((Deadline::NONE, "http"), |remote| (remote.deadline, "grpc"));
-        let slot = tokio::select! {
-            biased;
-            slot = self.admission.admit(tenant, call.is_scan) => slot.map_err(|shed| shed.report(api))?,
-            () = deadline.passed() => return Err(too_late()),
+        let mut retries = None;
+        let slot = loop {
+            let error = tokio::select! {
+                biased;
+                slot = self.admission.admit(tenant, call.is_scan) => match slot {
+                    Ok(slot) => break slot,
+                    Err(shed) => shed.report(api),
+                },
+                () = deadline.passed() => return Err(too_late()),
+            };
+            if !caller.is_patient {
+                return Err(error);
+            }
+            retries
+                .get_or_insert_with(|| Retries::new(PATIENCE, Arc::clone(&self.random)))
+                .after(error)
+                .await?;
         };
         if deadline.has_passed() { Err(too_late()) } else { Ok(slot) }
     }
@@ -408,7 +428,8 @@ impl Service {
             if !may_repeat {
                 return Err(error);
             }
-            let new = || Retries::new(RetryPolicy::default(), Arc::clone(&self.random));
+            let policy = if caller.is_patient { PATIENCE } else { RetryPolicy::default() };
+            let new = || Retries::new(policy, Arc::clone(&self.random));
             retries.get_or_insert_with(new).after(error).await?;
         }
     }
@@ -553,5 +574,8 @@ mod tests {
         service.write(&remote("1H"), call(), request(), |_, by| busy(Some(by.request))).await.unwrap_err();
         service.change(&local(), call(), request(), |_| busy(None)).await.unwrap_err();
         assert_eq!(taken().len(), 2);
+        let patient = Caller { is_patient: true, ..local() };
+        service.write(&patient, call(), request(), |_, by| busy(Some(by.request))).await.unwrap_err();
+        assert_eq!(taken().len(), 50);
     }
 }

@@ -7,10 +7,10 @@ use braid_types::{Code, Error, inline, limits};
 use braid_wire as wire;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
-use tracing::Instrument;
 
 use super::Service;
 use super::call::{Reply, call};
+use super::file_data::{detached, discarding};
 use super::objects::list_request;
 use super::requests::{
     BeginUpload, CopyData, ListDownloads, ReadTreeFile, UploadedPart, UploadedParts, WithChecksums,
@@ -115,27 +115,14 @@ impl Service {
         staging: Staging,
     ) -> Reply<'static, wire::Object> {
         let (service, caller) = (Arc::clone(self), caller.clone());
-        let finish = async move {
+        detached(async move {
             let (request, location) = upload.into_link(staging);
             let call = call!("grpc.object.link_upload", request.0.repository);
             let service = &*service;
             let handle = move |WithChecksums(link, checksums), by: RequestContext| async move {
                 service.link_written(link, checksums, &by).await
             };
-            let linked = service.write(&caller, call, request, handle).await;
-            if let (Err(error), Some(location)) = (&linked, location)
-                && !error.may_have_happened()
-            {
-                location.discard().await;
-            }
-            linked
-        };
-        let task = tokio::spawn(finish.in_current_span());
-        Box::pin(async move {
-            let lost = |_| {
-                Error::new(Code::Internal, "upload", "the object was not staged").that_may_have_happened()
-            };
-            task.await.map_err(lost)?
+            discarding(service.write(&caller, call, request, handle).await, location).await
         })
     }
 

@@ -10,6 +10,7 @@ mod commit_sets;
 mod concurrency;
 mod contract;
 mod deleting;
+mod files;
 mod foreign_links;
 mod hidden_paths;
 mod history;

@@ -49,6 +49,23 @@ impl Context {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<(Record, Arc<str>)> {
+        let (snapshot, repository, view) = self.view_of_path(repository, reference, path.as_str()).await?;
+        let found = view.get(&snapshot, path.as_bytes()).await?;
+        let record = found.ok_or_else(|| {
+            let message =
+                format!("there is no object '{path}' at '{reference}' of repository '{}'", repository.name);
+            Error::new(Code::ObjectNotFound, path.as_str(), message)
+        })?;
+        Ok((record, repository.storage_namespace))
+    }
+
+    /// Opens the view at `reference`, and prefetches what a lookup of `path` reads.
+    pub(super) async fn view_of_path(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &str,
+    ) -> Result<(Arc<dyn Snapshot>, RepositoryRecord, View)> {
         let mut snapshot = self.snapshot().await?;
         if snapshot.is_remote()
             && let Some(keys) = self.hints().reads(repository, reference, path)
@@ -57,13 +74,7 @@ impl Context {
         }
         let repository = load_repository(&snapshot, repository).await?;
         let view = self.view(&snapshot, &repository, reference).await?;
-        let found = view.get(&snapshot, path.as_bytes()).await?;
-        let record = found.ok_or_else(|| {
-            let message =
-                format!("there is no object '{path}' at '{reference}' of repository '{}'", repository.name);
-            Error::new(Code::ObjectNotFound, path.as_str(), message)
-        })?;
-        Ok((record, repository.storage_namespace))
+        Ok((snapshot, repository, view))
     }
 
     /// Returns the objects at `paths`, in order and from one snapshot; `None` for a missing object.

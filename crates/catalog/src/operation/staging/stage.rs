@@ -2,6 +2,7 @@
 
 mod condition;
 mod decide;
+mod files;
 mod group;
 mod job;
 mod path_states;

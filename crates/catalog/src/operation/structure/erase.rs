@@ -10,7 +10,7 @@ use crate::record::Layer;
 use crate::request_context::RequestContext;
 
 /// Deletes everything under a prefix.
-struct Erase<'a>(&'a PathPrefix);
+pub(super) struct Erase<'a>(pub(super) &'a PathPrefix);
 
 impl Context {
     /// Deletes all objects whose paths begin with `prefix`, which may be empty, in one transaction whose cost

@@ -141,16 +141,23 @@ impl Context {
         branch: &BranchName,
         plan: &dyn StructuralChange,
     ) {
-        let look = async {
-            let mut snapshot = self.snapshot().await?;
-            if let Some(hint) = self.hints().of(repository, branch) {
-                snapshot = Prefetch::keys(hint.branch_keys(repository, branch)).snapshot(snapshot).await?;
-            }
-            let repository = load_writable(&snapshot, repository).await?;
-            let record = load_branch(&snapshot, &repository, branch).await?;
-            plan.decide(&self.scene(repository, record, snapshot).await?).await
-        };
+        let look = async { plan.decide(&self.newest_scene(repository, branch).await?).await };
         let _ = look.await;
+    }
+
+    /// Reads the newest state of a branch.
+    pub(crate) async fn newest_scene(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) -> Result<BranchSnapshot<'_>> {
+        let mut snapshot = self.snapshot().await?;
+        if let Some(hint) = self.hints().of(repository, branch) {
+            snapshot = Prefetch::keys(hint.branch_keys(repository, branch)).snapshot(snapshot).await?;
+        }
+        let repository = load_writable(&snapshot, repository).await?;
+        let record = load_branch(&snapshot, &repository, branch).await?;
+        self.scene(repository, record, snapshot).await
     }
 
     /// Makes an attempt that reads everything at once, and loses to any other change of the branch.

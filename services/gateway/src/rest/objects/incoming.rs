@@ -3,9 +3,10 @@
 use std::io;
 
 use axum::extract::Request;
+use braid_objects::Source;
 use braid_types::limits;
 use bytes::Bytes;
-use futures::stream::{self, BoxStream};
+use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use http::{HeaderMap, HeaderName};
@@ -44,19 +45,12 @@ impl Incoming {
     }
 
     /// Measures a small upload with no declared length, since the length decides whether it can be inline.
-    pub(super) async fn measured(mut self) -> Self {
-        let (mut head, mut bytes) = (Vec::new(), 0);
-        while self.length.is_none()
-            && bytes <= limits::INLINE_BYTES
-            && head.last().is_none_or(io::Result::is_ok)
-        {
-            let Some(chunk) = self.body.next().await else {
-                return Self { length: Some(bytes as u64), body: stream::iter(head).boxed(), ..self };
-            };
-            bytes += chunk.as_ref().map_or(0, Bytes::len);
-            head.push(chunk);
+    pub(super) async fn measured(self) -> Self {
+        if self.length.is_some() {
+            return self;
         }
-        Self { body: stream::iter(head).chain(self.body).boxed(), ..self }
+        let source = Source::new(self.body, None).measured(limits::INLINE_BYTES).await;
+        Self { length: source.length(), body: source.into_checked().boxed(), ..self }
     }
 
     /// Extracts the data from a form. Earlier fields are skipped, later ones are not read.

@@ -136,7 +136,7 @@ impl GroupCommit {
     /// Queues jobs together, and starts a task if none is running. Their operations must fit within the
     /// queue's limit.
     async fn enter(self: &Arc<Self>, context: &Context, jobs: Vec<Job>) -> Vec<oneshot::Receiver<JobResult>> {
-        let permits: usize = jobs.iter().map(|job| job.operations.len()).sum();
+        let permits: usize = jobs.iter().map(Job::size).sum();
         let permits = u32::try_from(permits).expect("operations are limited");
         let room = Arc::clone(&self.room).acquire_many_owned(permits).await;
         let mut room = room.expect("the semaphore is never closed");
@@ -144,7 +144,7 @@ impl GroupCommit {
         let mut waiting = self.waiting.lock();
         for job in jobs {
             let (answer, answered) = oneshot::channel();
-            let of_job = room.split(job.operations.len()).expect("there is room for every job");
+            let of_job = room.split(job.size()).expect("there is room for every job");
             waiting.queue.push_back(Queued { job, answer, span: Span::current(), _room: of_job });
             answers.push(answered);
         }
@@ -171,7 +171,7 @@ impl GroupCommit {
         let mut group = Vec::new();
         let (mut operations, mut bytes) = (0, 0);
         while let Some(next) = waiting.queue.front() {
-            operations += next.job.operations.len();
+            operations += next.job.size();
             bytes += weight(&next.job);
             if !group.is_empty() && (operations > GROUP_OPERATIONS || bytes > GROUP_BYTES) {
                 break;

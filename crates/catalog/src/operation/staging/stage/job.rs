@@ -9,6 +9,7 @@ use bytes::Bytes;
 use super::sources::Source;
 use super::{Applied, Condition, StagedOperation};
 use crate::branch_address::BranchAddress;
+use crate::file_rules::FileChange;
 use crate::record::request::Answer;
 use crate::request::Request;
 use crate::request_context::RequestContext;
@@ -36,6 +37,8 @@ pub(crate) struct Job {
     pub(crate) pins: Vec<Option<RepositoryId>>,
     pub(crate) preconditions: Vec<OnBranch<PathCondition>>,
     pub(crate) operations: Vec<OnBranch<StagedOperation>>,
+    /// The change of files that decides whether the operations may be applied, and has effects of its own.
+    pub(crate) file: Option<FileChange>,
     /// Source locations of the copies that name a ref, by operation index.
     pub(super) sources: BTreeMap<usize, Source>,
     by: RequestContext,
@@ -45,7 +48,40 @@ pub(crate) struct Job {
 impl Job {
     /// Returns the indexes of the branches that the job writes to.
     pub(super) fn written(&self) -> BTreeSet<usize> {
-        self.operations.iter().map(|operation| operation.on).collect()
+        self.operations.iter().map(|operation| operation.on).chain(self.file.as_ref().map(|_| 0)).collect()
+    }
+
+    /// Returns its share of a group, in operations.
+    pub(super) fn size(&self) -> usize {
+        self.operations.len() + self.file.as_ref().map_or(0, |file| file.operation.names().len())
+    }
+
+    /// Creates a job with a change of files, and the link of the file that it creates. Its result is [`Applied::Missing`] if there was
+    /// nothing to change, and [`Applied::Put`] otherwise. It has no result, and no effect, if it must move or remove a directory.
+    pub(crate) fn on_files(
+        at: BranchAddress,
+        pin: RepositoryId,
+        file: FileChange,
+        link: Option<StagedOperation>,
+        by: &RequestContext,
+    ) -> Result<Self> {
+        check(1, 0, link.iter())?;
+        let start = IdentityHasher::new().strings(&["files", at.repository.as_str(), at.branch.as_str()]);
+        let fingerprint = link.iter().fold(file.operation.identity(start), operation_identity).finish();
+        Ok(Self {
+            branches: vec![at],
+            pins: vec![Some(pin)],
+            preconditions: Vec::new(),
+            operations: link.into_iter().map(|what| OnBranch { on: 0, what }).collect(),
+            file: Some(file),
+            sources: BTreeMap::new(),
+            by: by.clone(),
+            fingerprint,
+        })
+    }
+
+    pub(crate) fn fingerprint(&self) -> [u8; 32] {
+        self.fingerprint
     }
 
     /// Creates a job with operations on one branch.
@@ -68,6 +104,7 @@ impl Job {
             pins: vec![pin],
             preconditions: Vec::new(),
             operations,
+            file: None,
             sources: BTreeMap::new(),
             by: by.clone(),
             fingerprint: hasher.finish(),
@@ -100,7 +137,7 @@ impl Job {
             .fold(hasher, |hasher, placed| operation_identity(on(hasher, placed.on), &placed.what));
         let fingerprint = hasher.finish();
         let (sources, by) = (BTreeMap::new(), by.clone());
-        Ok(Self { branches, pins, preconditions, operations, sources, by, fingerprint })
+        Ok(Self { branches, pins, preconditions, operations, file: None, sources, by, fingerprint })
     }
 
     pub(crate) fn request(&self) -> Request<'_> {
@@ -144,6 +181,9 @@ impl Job {
             Answer::Copied { existed, copies } => (&existed[..], &copies[..]),
             _ => (&[][..], &[][..]),
         };
+        if self.file.is_some() {
+            return Ok(vec![if existed == [false] { Applied::Missing } else { Applied::Put }]);
+        }
         let mut copies = copies.iter();
         let mut one = |(index, placed): (usize, &OnBranch<StagedOperation>)| match &placed.what {
             StagedOperation::Put { .. } | StagedOperation::Link { .. } => Ok(Applied::Put),

@@ -36,6 +36,11 @@ impl PathStates {
         self.states.insert(path, state);
     }
 
+    /// Returns the present value of a path.
+    pub(super) fn current(&self, path: &str) -> Option<&Value> {
+        self.value(path.as_bytes(), self.state(path.as_bytes()))
+    }
+
     /// Returns the value of `path` in `state`.
     pub(crate) fn value<'a>(&'a self, path: &[u8], state: &'a PathState) -> Option<&'a Value> {
         match state {
@@ -95,6 +100,9 @@ pub(super) async fn read_path_states(
 pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
     let mut asked: Vec<ReadSet> = std::iter::repeat_with(ReadSet::default).take(branches).collect();
     for job in jobs {
+        for key in job.file.iter().flat_map(|file| file.operation.keys()) {
+            asked[0].path(key.as_bytes(), true);
+        }
         for placed in &job.preconditions {
             asked[placed.on].path(placed.what.path.as_bytes(), true);
         }

@@ -1,12 +1,13 @@
 //! Execution of several jobs in one transaction, each with its own result.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
 use super::Applied;
 use super::decide::decide;
+use super::files::{add_effect, decide_file, read_directories};
 use super::job::Job;
 use super::path_states::{PathStates, asked, read_path_states};
 use super::sources::{Committed, read_committed};
@@ -14,8 +15,11 @@ use super::staging::{Ahead, Staging, StagingBranch};
 use crate::attempt::{Attempt, Attempts};
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
+use crate::file_rules::Effect;
 use crate::load::no_repository;
 use crate::protection::DirectChange;
+use crate::record::path_change::PathState;
+use crate::view::add_directories;
 
 /// The result of one job.
 pub(super) type JobResult = Result<Vec<Applied>>;
@@ -27,6 +31,8 @@ struct Running<'a> {
     path_states: Vec<PathStates>,
     /// Stored results of requests and notes on uploads, including those of this transaction.
     rows: HashMap<Bytes, Bytes>,
+    /// The directories that changes of files ask for, if there are any such changes.
+    directories: Option<HashSet<String>>,
     writes: bool,
 }
 
@@ -90,7 +96,14 @@ impl Context {
         for job in jobs {
             committed.push(read_committed(self, &staging, job).await);
         }
-        let mut running = Running { context: self, staging, path_states, rows, writes: false };
+        let (staging, directories) = if jobs.iter().any(|job| job.file.is_some()) {
+            let (staging, directories) =
+                Box::pin(read_directories(self, staging, &path_states[0], jobs)).await?;
+            (staging, Some(directories))
+        } else {
+            (staging, None)
+        };
+        let mut running = Running { context: self, staging, path_states, rows, directories, writes: false };
         let ended: Vec<JobResult> =
             jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
         if !running.writes {
@@ -110,8 +123,27 @@ impl Running<'_> {
         }
         self.check_pins(job)?;
         self.check_protection(job)?;
-        let decision = decide(&self.path_states, committed, &self.rows, job)?;
+        let file = job.file.as_ref().zip(self.directories.as_ref());
+        let effect = file
+            .map(|(file, directories)| decide_file(file, &self.path_states[0], directories))
+            .transpose()?;
+        let mut decision = decide(&self.path_states, committed, &self.rows, job)?;
+        match effect {
+            None => {}
+            Some(Effect::Missing) => return Ok(vec![Applied::Missing]),
+            Some(Effect::MoveDirectory { .. } | Effect::DeleteDirectory { .. }) => return Ok(Vec::new()),
+            Some(entries) => {
+                add_effect(&mut decision, entries, &self.path_states[0]);
+                decision.applied = vec![Applied::Put];
+                if decision.steps.is_empty() {
+                    return Ok(decision.applied);
+                }
+            }
+        }
         for step in decision.steps {
+            if let (Some(directories), PathState::Put(_)) = (&mut self.directories, &step.new) {
+                add_directories(directories, &String::from_utf8_lossy(&step.path));
+            }
             self.path_states[step.on].set(step.path.clone(), step.new.clone());
             self.staging.step(self.context, step, job.by());
         }

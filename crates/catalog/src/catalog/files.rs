@@ -1,0 +1,53 @@
+//! Operations under the [rules of a file system](crate::file_rules).
+
+use braid_types::{BranchName, RepositoryName, Result};
+
+use super::Catalog;
+use crate::branch_address::BranchAddress;
+use crate::file_rules::FileChange;
+use crate::hook_files::is_hook_path;
+use crate::operation::staging::stage::{Applied, Job, StagedOperation};
+use crate::operation::structure::files::ChangeFiles;
+use crate::protection::DirectChange;
+use crate::record::RepositoryRecord;
+use crate::request_context::RequestContext;
+
+impl Catalog {
+    /// Applies a change of files in one transaction, with the `link` of the file that it creates. Returns `false` if there was
+    /// nothing to delete. Its cost does not depend on the size of a directory.
+    pub async fn change_files(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        change: &FileChange,
+        link: Option<StagedOperation>,
+        by: &RequestContext,
+    ) -> Result<bool> {
+        let at = BranchAddress::new(&repository.name, branch);
+        let job = Job::on_files(at, repository.id, change.clone(), link, by)?;
+        let request = by.with_fingerprint(job.fingerprint());
+        let existed = match self.staging.run_job(job).await?.first() {
+            Some(applied) => *applied != Applied::Missing,
+            None => {
+                let change = ChangeFiles::new(repository.id, branch, change);
+                Box::pin(self.restructure(&repository.name, branch, &request, &change)).await?
+            }
+        };
+        if change.operation.names().iter().any(|name| is_hook_path(&name.prefix())) {
+            self.note_hook_files(&repository.name);
+        }
+        Ok(existed)
+    }
+
+    /// Returns the error that a change of a file would have now. Changes nothing.
+    pub async fn check_file_change(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        change: &FileChange,
+    ) -> Result<()> {
+        let scene = self.newest_scene(repository, branch).await?;
+        scene.repository.protection.check(repository, branch, DirectChange::Write)?;
+        scene.effect_of(change).await.map(drop)
+    }
+}

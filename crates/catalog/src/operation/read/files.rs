@@ -1,0 +1,242 @@
+//! A ref as a file system: the status of a path, the entries of a directory, and the sum of a tree.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use braid_kv::{Prefetch, Snapshot};
+use braid_policy::PathFilter;
+use braid_tree::{Cursor, ListQuery, Listed, Record, list_page};
+use braid_types::{Entry, FilePath, ObjectPath, RefExpression, RepositoryName, Result};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+
+use crate::context::Context;
+use crate::file_rules::not_found;
+use crate::restriction::visible_only;
+use crate::view::{View, first_under};
+
+/// Number of paths that are read at once.
+const PAGE: usize = 1024;
+/// Number of markers that are looked up concurrently.
+const LOOKUPS: usize = 16;
+
+/// A file or a directory.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FileStatus {
+    /// Its path.
+    pub path: String,
+    /// Whether it is a directory.
+    pub is_directory: bool,
+    /// The entry of a file, or the marker of a directory that has one.
+    pub entry: Option<Entry>,
+}
+
+/// The sum of a file, or of a directory with all that is in it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct FileCounts {
+    /// Number of files.
+    pub files: u64,
+    /// Number of directories, itself included.
+    pub directories: u64,
+    /// Size of the files.
+    pub bytes: u64,
+}
+
+/// One state of a ref, as a caller sees it.
+struct Files {
+    snapshot: Arc<dyn Snapshot>,
+    view: View,
+    visible: PathFilter,
+}
+
+/// The entries of a directory in the order of their names, from one snapshot. For a file, the file itself.
+///
+/// Paths have another order: `a.txt` comes before `a/`. So a page of them can lack a directory whose name its last path begins with.
+pub struct DirectoryCursor {
+    files: Files,
+    cursor: Box<dyn Cursor>,
+    /// `None` at the end.
+    query: Option<ListQuery>,
+    /// The last path that was returned, without a final `/`.
+    after: String,
+    file: Option<FileStatus>,
+}
+
+impl Context {
+    async fn files_at(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &FilePath,
+    ) -> Result<Files> {
+        let (snapshot, _, view) = self.view_of_path(repository, reference, path.as_str()).await?;
+        Ok(Files { snapshot, view, visible: self.visible.clone() })
+    }
+
+    /// Returns the file or the directory at a path.
+    pub async fn file_status(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &FilePath,
+    ) -> Result<FileStatus> {
+        self.files_at(repository, reference, path).await?.status(path).await
+    }
+
+    /// Lists a directory, beginning after the name `after`.
+    pub async fn list_directory(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &FilePath,
+        after: &str,
+    ) -> Result<DirectoryCursor> {
+        let files = self.files_at(repository, reference, path).await?;
+        let file = Some(files.status(path).await?).filter(|found| !found.is_directory);
+        let after = path.prefix() + after;
+        let query = ListQuery {
+            prefix: path.prefix().into(),
+            delimiter: Some("/".into()),
+            after: Some(after.clone().into()),
+            limit: PAGE,
+        };
+        Ok(DirectoryCursor {
+            cursor: files.cursor(),
+            files,
+            query: file.is_none().then_some(query),
+            after,
+            file,
+        })
+    }
+
+    /// Counts the files and directories at a path. Reads each of them.
+    pub async fn count_files(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &FilePath,
+    ) -> Result<FileCounts> {
+        let files = self.files_at(repository, reference, path).await?;
+        if let FileStatus { is_directory: false, entry: Some(entry), .. } = files.status(path).await? {
+            return Ok(FileCounts { files: 1, directories: 0, bytes: entry.size });
+        }
+        let mut query = ListQuery { prefix: path.prefix().into(), limit: PAGE, ..ListQuery::default() };
+        let (mut cursor, mut last) = (files.cursor(), query.prefix.to_vec());
+        let mut counts = FileCounts { directories: 1, ..FileCounts::default() };
+        loop {
+            let page = list_page(&mut *cursor, &query).await?;
+            for index in 0..page.items.len() {
+                let key = page.items.name(index);
+                let shared = key.iter().zip(&last).take_while(|(one, other)| one == other).count();
+                counts.directories += key[shared..].iter().filter(|byte| **byte == b'/').count() as u64;
+                if let Some(entry) = page.items.entry_view(index)?.filter(|_| !key.ends_with(b"/")) {
+                    (counts.files, counts.bytes) =
+                        (counts.files + 1, counts.bytes.saturating_add(entry.size));
+                }
+                key.clone_into(&mut last);
+            }
+            let Some(after) = page.next_after else { return Ok(counts) };
+            query.after = Some(after);
+        }
+    }
+}
+
+impl Files {
+    fn cursor(&self) -> Box<dyn Cursor> {
+        visible_only(self.view.cursor(&self.snapshot), &self.visible)
+    }
+
+    async fn status(&self, path: &FilePath) -> Result<FileStatus> {
+        let status = |is_directory, record: Option<Record>| {
+            Ok(FileStatus {
+                path: path.to_string(),
+                is_directory,
+                entry: record.as_ref().map(Record::entry).transpose()?,
+            })
+        };
+        if path.is_root() {
+            return status(true, None);
+        }
+        if self.visible.contains(path.as_str())
+            && let Some(file) = self.view.get(&self.snapshot, path.as_str().as_bytes()).await?
+        {
+            return status(false, Some(file));
+        }
+        let prefix = path.prefix();
+        let first = first_under(&mut *self.cursor(), &prefix).await?.ok_or_else(|| not_found(path))?;
+        status(true, Some(first).filter(|first| first.key == prefix))
+    }
+
+    /// Gives directories their markers.
+    async fn add_markers(&self, entries: &mut [FileStatus]) -> Result<()> {
+        let directories = entries
+            .iter_mut()
+            .filter(|entry| entry.is_directory)
+            .map(|entry| (entry.path.clone() + "/", entry));
+        let directories: Vec<_> = directories.filter(|(marker, _)| self.visible.contains(marker)).collect();
+        if directories.is_empty() {
+            return Ok(());
+        }
+        let staged = Prefetch::keys(
+            directories.iter().flat_map(|(marker, _)| self.view.staged_keys(marker.as_bytes())),
+        );
+        let snapshot = &staged.snapshot(Arc::clone(&self.snapshot)).await?;
+        let mut lookups = Vec::with_capacity(directories.len());
+        for (marker, directory) in directories {
+            lookups.push(async move {
+                directory.entry = self
+                    .view
+                    .get(snapshot, marker.as_bytes())
+                    .await?
+                    .as_ref()
+                    .map(Record::entry)
+                    .transpose()?;
+                Ok(())
+            });
+        }
+        stream::iter(lookups).buffered(LOOKUPS).try_collect().await
+    }
+}
+
+impl DirectoryCursor {
+    /// Returns the next entries; empty at the end.
+    pub async fn next_entries(&mut self) -> Result<Vec<FileStatus>> {
+        let mut entries = Vec::from_iter(self.file.take());
+        while entries.is_empty()
+            && let Some(query) = self.query.take()
+        {
+            entries = self.read_page(query).await?;
+        }
+        self.files.add_markers(&mut entries).await?;
+        Ok(entries)
+    }
+
+    async fn read_page(&mut self, query: ListQuery) -> Result<Vec<FileStatus>> {
+        let (page, start) = (list_page(&mut *self.cursor, &query).await?, query.prefix.len());
+        let mut found = BTreeMap::new();
+        for listed in page.items.into_vec() {
+            let (key, entry): (Bytes, _) = match listed {
+                Listed::Record(record) => (record.key.clone(), Some(record.entry()?)),
+                Listed::CommonPrefix(prefix) => (prefix.slice(..prefix.len() - 1), None),
+            };
+            // A file comes first, and hides a directory of its name.
+            found.entry(ObjectPath::text_of_key(&key)?.to_owned()).or_insert(entry);
+        }
+        if let Some(last) = &page.next_after {
+            let last = ObjectPath::text_of_key(last)?;
+            for (end, _) in last.match_indices(|letter| letter < '/').filter(|(end, _)| *end > start) {
+                let directory = &last[..end];
+                if first_under(&mut *self.files.cursor(), &[directory, "/"].concat()).await?.is_some() {
+                    found.entry(directory.to_owned()).or_insert(None);
+                }
+            }
+        }
+        found.retain(|path, _| *path > self.after);
+        if let Some((last, _)) = found.last_key_value() {
+            self.after.clone_from(last);
+        }
+        self.query = page.next_after.map(|after| ListQuery { after: Some(after), ..query });
+        let named = found.into_iter().filter(|(path, _)| FilePath::is_name(&path[start..]));
+        Ok(named.map(|(path, entry)| FileStatus { path, is_directory: entry.is_none(), entry }).collect())
+    }
+}

@@ -1,0 +1,122 @@
+//! Moves and deletions of directories under the [rules of a file system](crate::file_rules).
+
+use std::collections::{HashMap, HashSet};
+
+use async_trait::async_trait;
+use braid_tree::{ListQuery, Value, list_page};
+use braid_types::{BranchName, Code, Error, FilePath, PathPrefix, Reason, RepositoryId, Result};
+use bytes::Bytes;
+use futures::future::try_join_all;
+
+use super::erase::Erase;
+use super::move_objects::MoveDirectory;
+use super::restructure::{BranchSnapshot, Decision, StructuralChange};
+use crate::file_rules::{Effect, Existing, FileChange};
+use crate::load::no_repository;
+
+/// A change of files, decided anew with the branch held exclusively.
+pub(crate) struct ChangeFiles<'a> {
+    repository: RepositoryId,
+    branch: &'a BranchName,
+    change: &'a FileChange,
+    prefixes: Vec<String>,
+}
+
+impl<'a> ChangeFiles<'a> {
+    pub(crate) fn new(repository: RepositoryId, branch: &'a BranchName, change: &'a FileChange) -> Self {
+        let names = change.operation.names();
+        let prefixes = names.iter().map(FilePath::prefix).chain([names[0].parent().prefix()]).collect();
+        Self { repository, branch, change, prefixes }
+    }
+
+    /// Adds the marker of the directory around `gone`, if nothing else is in it.
+    async fn keeping_parent(
+        &self,
+        scene: &BranchSnapshot<'_>,
+        gone: &FilePath,
+        decision: Decision,
+    ) -> Result<Decision> {
+        let prefix = Bytes::from(gone.parent().prefix());
+        let query = ListQuery { prefix: prefix.clone(), delimiter: Some("/".into()), after: None, limit: 1 };
+        if prefix.is_empty()
+            || list_page(&mut *scene.view.cursor(&scene.snapshot), &query).await?.next_after.is_some()
+        {
+            return Ok(decision);
+        }
+        let marker = Value::of(&self.change.marker);
+        Ok(match decision {
+            Decision::Rewrite(entries) => Decision::Rewrite([entries, vec![(prefix, Some(marker))]].concat()),
+            Decision::Push(layer) => Decision::Stack(vec![(prefix, marker)], vec![layer]),
+            other => other,
+        })
+    }
+}
+
+#[async_trait]
+impl StructuralChange for ChangeFiles<'_> {
+    fn directories(&self) -> Option<Vec<&[u8]>> {
+        Some(self.prefixes.iter().map(String::as_bytes).collect())
+    }
+
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+        if scene.repository.id != self.repository {
+            return Err(no_repository(&scene.repository.name));
+        }
+        match scene.effect_of(self.change).await? {
+            Effect::Missing => Ok(Decision::Nothing),
+            Effect::Entries { writes, .. } => {
+                Ok(Decision::Rewrite(writes.into_iter().map(|(path, value)| (path.into(), value)).collect()))
+            }
+            Effect::MoveDirectory { source, target } => {
+                scene.require_empty(&target).await?;
+                let (from, to) = (PathPrefix::new(source.prefix())?, PathPrefix::new(target.prefix())?);
+                let what = MoveDirectory {
+                    branch: self.branch.clone(),
+                    source: from,
+                    destination: to,
+                    overwrite: true,
+                };
+                let decision = what.decide(scene).await?;
+                if target.parent() == source.parent() {
+                    return Ok(decision);
+                }
+                self.keeping_parent(scene, &source, decision).await
+            }
+            Effect::DeleteDirectory { path, recursive } => {
+                if !recursive {
+                    scene.require_empty(&path).await?;
+                }
+                let decision = Erase(&PathPrefix::new(path.prefix())?).decide(scene).await?;
+                self.keeping_parent(scene, &path, decision).await
+            }
+        }
+    }
+}
+
+impl BranchSnapshot<'_> {
+    /// Decides a change of files on this state.
+    pub(crate) async fn effect_of(&self, change: &FileChange) -> Result<Effect> {
+        let keys = change.operation.keys();
+        let mut lookups = Vec::with_capacity(keys.len());
+        for key in &keys {
+            lookups.push(self.view.get(&self.snapshot, key.as_bytes()));
+        }
+        let found = try_join_all(lookups).await?;
+        let objects: HashMap<_, _> =
+            keys.into_iter().zip(found).filter_map(|(key, found)| Some((key, found?.value))).collect();
+        let paths: HashSet<_> = objects.keys().cloned().collect();
+        let directories = self.view.directories(&self.snapshot, &change.operation.names(), &paths).await?;
+        change.decide(&Existing { object: &|path| objects.get(path).cloned(), directories: &directories })
+    }
+
+    async fn require_empty(&self, directory: &FilePath) -> Result<()> {
+        let prefix = Bytes::from(directory.prefix());
+        let query = ListQuery { prefix: prefix.clone(), after: Some(prefix), limit: 1, delimiter: None };
+        if list_page(&mut *self.view.cursor(&self.snapshot), &query).await?.items.is_empty() {
+            return Ok(());
+        }
+        let message = format!("the directory '{directory}' is not empty");
+        Err(Error::new(Code::PreconditionFailed, directory.as_str(), message)
+            .with_reason(Reason::DirectoryNotEmpty))
+    }
+}

@@ -1,0 +1,230 @@
+//! WebHDFS: Hadoop's file system API over HTTP, at `/webhdfs/v1/REPOSITORY/REF/PATH?op=OPERATION`.
+
+mod attributes;
+mod blocks;
+mod error;
+mod list;
+mod location;
+mod names;
+mod open;
+mod query;
+mod status;
+mod tokens;
+mod write;
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::Request;
+use axum::response::{IntoResponse, Response};
+use axum::routing::any;
+use axum::{Json, Router};
+use braid_metadata::Warnings;
+use braid_meters::Operations;
+use braid_tls::Peer;
+use braid_types::{Code, Error};
+use http::header::{HOST, LOCATION};
+use http::request::Parts;
+use http::{Method, StatusCode};
+use serde_json::json;
+
+use self::error::Exception;
+pub(crate) use self::error::render_error;
+use self::location::Location;
+use self::query::Query;
+use crate::bound_service::BoundService;
+use crate::http::{App, Front, Protocol};
+
+pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router };
+
+const ROOT: &str = "/webhdfs/v1";
+
+/// The operations, by their HTTP method.
+const OPERATIONS: [(Method, &[&str]); 4] = [
+    (
+        Method::GET,
+        &[
+            "CHECKACCESS",
+            "GETCONTENTSUMMARY",
+            "GETDELEGATIONTOKEN",
+            "GETFILEBLOCKLOCATIONS",
+            "GETFILECHECKSUM",
+            "GETFILELINKSTATUS",
+            "GETFILESTATUS",
+            "GETHOMEDIRECTORY",
+            "GETQUOTAUSAGE",
+            "GETSERVERDEFAULTS",
+            "GETSTATUS",
+            "GETTRASHROOT",
+            "GETXATTRS",
+            "GET_BLOCK_LOCATIONS",
+            "LISTSTATUS",
+            "LISTSTATUS_BATCH",
+            "LISTXATTRS",
+            "OPEN",
+        ],
+    ),
+    (
+        Method::PUT,
+        &[
+            "CANCELDELEGATIONTOKEN",
+            "CREATE",
+            "MKDIRS",
+            "REMOVEXATTR",
+            "RENAME",
+            "RENEWDELEGATIONTOKEN",
+            "SETOWNER",
+            "SETPERMISSION",
+            "SETREPLICATION",
+            "SETTIMES",
+            "SETXATTR",
+        ],
+    ),
+    (Method::POST, &["APPEND", "CONCAT", "TRUNCATE"]),
+    (Method::DELETE, &["DELETE"]),
+];
+
+type Answer = Result<Response, Exception>;
+
+/// An authenticated request.
+struct Call {
+    app: App,
+    service: BoundService,
+    location: Location,
+    query: Query,
+    parts: Parts,
+    is_secure: bool,
+}
+
+fn router(app: &App) -> Router<App> {
+    let names =
+        OPERATIONS.iter().flat_map(|(_, names)| *names).map(|name| ((*name).to_owned(), (*name).to_owned()));
+    let (front, app) = (Front::new(app, Operations::new("webhdfs", names), render_error), Arc::clone(app));
+    let handler = any(move |request: Request| async move {
+        let query = Query::parse(request.uri().query().unwrap_or_default());
+        let operation = query.text("op").unwrap_or_default().to_ascii_uppercase();
+        let operation = operation.as_str();
+        let handle = |request, warnings| async move {
+            answer(app, operation, query, request, warnings).await.into_response()
+        };
+        front.answer(operation, request, handle).await
+    });
+    ["", "/", "/{*path}"]
+        .into_iter()
+        .fold(Router::new(), |router, rest| router.route(&format!("{ROOT}{rest}"), handler.clone()))
+}
+
+async fn answer(app: App, operation: &str, query: Query, request: Request, warnings: Warnings) -> Answer {
+    let (mut parts, body) = request.into_parts();
+    let peer: Peer = parts.extensions.remove().unwrap_or_default();
+    let mut service =
+        app.service_for(tokens::authenticate(&app, &parts.headers, &query, &peer).await?, &warnings);
+    service.caller.is_patient = true;
+    check_method(operation, &parts.method)?;
+    let location = Location::of_url(&parts.uri.path()[ROOT.len()..])?;
+    let is_secure =
+        peer.is_encrypted() || parts.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+    let call = Call { app, service, location, query, parts, is_secure };
+    match call.run(operation, body).await {
+        Err(Exception::Service(error)) if error.code() == Code::BranchNotFound => {
+            Err(call.explain_missing_branch(error).await)
+        }
+        answer => answer,
+    }
+}
+
+fn check_method(operation: &str, method: &Method) -> Result<(), Error> {
+    let invalid = |message| Err(Error::new(Code::InvalidArgument, "op", message));
+    match OPERATIONS.iter().find(|(_, names)| names.contains(&operation)) {
+        Some((expected, _)) if expected == method => Ok(()),
+        Some((expected, _)) => invalid(format!("the operation {operation} needs the method {expected}")),
+        None if operation.is_empty() => invalid("the parameter 'op' is missing".to_owned()),
+        None => Err(Error::new(
+            Code::Unimplemented,
+            "op",
+            format!("Braid does not support the operation {operation:.64}"),
+        )),
+    }
+}
+
+impl Call {
+    async fn run(&self, operation: &str, body: Body) -> Answer {
+        let home = || format!("/user/{}", self.user());
+        match operation {
+            "GETFILESTATUS" | "GETFILELINKSTATUS" => self.file_status().await,
+            "LISTSTATUS" => Box::pin(self.list()).await,
+            "LISTSTATUS_BATCH" => Box::pin(self.list_batch()).await,
+            "GETCONTENTSUMMARY" | "GETQUOTAUSAGE" => {
+                Box::pin(self.summary(operation == "GETQUOTAUSAGE")).await
+            }
+            "CHECKACCESS" => Box::pin(self.check_access()).await,
+            "OPEN" => Box::pin(self.open()).await,
+            "GETFILEBLOCKLOCATIONS" | "GET_BLOCK_LOCATIONS" => {
+                Box::pin(self.blocks(operation == "GET_BLOCK_LOCATIONS")).await
+            }
+            "CREATE" => Box::pin(self.create(body)).await,
+            "APPEND" => Box::pin(self.append(body)).await,
+            "CONCAT" => Box::pin(self.concat()).await,
+            "TRUNCATE" => Box::pin(self.truncate()).await,
+            "MKDIRS" => Box::pin(self.make_directory()).await,
+            "RENAME" => Box::pin(self.rename()).await,
+            "DELETE" => Box::pin(self.delete()).await,
+            "SETPERMISSION" | "SETOWNER" | "SETTIMES" => Box::pin(self.set_properties(operation)).await,
+            "SETXATTR" | "REMOVEXATTR" => Box::pin(self.set_xattr(operation == "SETXATTR")).await,
+            "GETXATTRS" | "LISTXATTRS" => Box::pin(self.xattrs(operation == "GETXATTRS")).await,
+            "GETDELEGATIONTOKEN" => Box::pin(self.new_token()).await,
+            "RENEWDELEGATIONTOKEN" => Box::pin(self.token_expiry()).await,
+            "SETREPLICATION" => Ok(boolean(
+                self.query.number("replication")?.is_none_or(|copies| copies == status::REPLICATION),
+            )),
+            "GETHOMEDIRECTORY" => Ok(json_response(&json!({"Path": home()}))),
+            "GETTRASHROOT" => Ok(json_response(&json!({"Path": home() + "/.Trash"}))),
+            "GETSERVERDEFAULTS" => Ok(json_response(&status::server_defaults())),
+            "GETSTATUS" => Ok(json_response(
+                &json!({"FsStatus": {"capacity": i64::MAX, "used": 0, "remaining": i64::MAX}}),
+            )),
+            // The callers of these two go on after an `IOException`, and after no other.
+            "GETFILECHECKSUM" => Err(Exception::io("Braid does not support the operation GETFILECHECKSUM")),
+            _ => {
+                Err(Exception::io("a token cannot be cancelled: it ends at its time, or with its access key"))
+            }
+        }
+    }
+
+    fn user(&self) -> &str {
+        &self.service.caller.principal.user
+    }
+
+    /// Returns the host and the port that the client has connected to.
+    fn authority(&self) -> Result<&str, Error> {
+        let host = self.parts.headers.get(HOST).and_then(|host| host.to_str().ok());
+        let host = host.or(self.parts.uri.authority().map(http::uri::Authority::as_str));
+        host.ok_or_else(|| Error::new(Code::InvalidArgument, "host", "the request names no host"))
+    }
+
+    /// Returns whether this is the second step of an operation that has two.
+    fn is_second_step(&self) -> Result<bool, Error> {
+        Ok(self.query.switch("data")?.unwrap_or(false))
+    }
+
+    /// Returns the address of the second step: this one, with the caller's own token if it has one.
+    fn second_step(&self, more: &[(&str, &str)]) -> Result<String, Error> {
+        let (scheme, path) = (if self.is_secure { "https" } else { "http" }, self.location.to_url());
+        Ok(format!("{scheme}://{}{ROOT}{path}?{}", self.authority()?, self.query.for_second_step(more)))
+    }
+
+    fn redirect(&self, url: String) -> Answer {
+        Ok(match self.query.switch("noredirect")? {
+            Some(true) => json_response(&json!({"Location": url})),
+            _ => (StatusCode::TEMPORARY_REDIRECT, [(LOCATION, url)]).into_response(),
+        })
+    }
+}
+
+fn json_response(value: &serde_json::Value) -> Response {
+    Json(value).into_response()
+}
+
+fn boolean(value: bool) -> Response {
+    json_response(&json!({"boolean": value}))
+}

@@ -1,0 +1,108 @@
+//! Reading the content of files.
+//!
+//! The client keeps the address of the second step, and asks it again after each seek. So that address names one version of the
+//! file. The client then hangs up at its next seek, and takes the length of a response for the rest of the file.
+
+use std::ops::Range;
+
+use axum::body::Body;
+use axum::response::IntoResponse;
+use braid_metadata::{ObjectData, ReadVersion, Service};
+use braid_objects::{ByteStream, ObjectError};
+use braid_types::{Code, Error};
+use bytes::Bytes;
+use futures::{TryStreamExt, stream};
+use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
+
+use super::error::Exception;
+use super::{Answer, Call};
+
+/// Size of the first request to the object store. Each further one is `GROWTH` times as large.
+const FIRST_PIECE: u64 = 2 << 20;
+const GROWTH: u64 = 8;
+/// Number of requests in a row that may break off without a byte.
+const ATTEMPTS: u32 = 3;
+
+/// A range of an object, read in growing pieces.
+struct Pieces {
+    data: ObjectData,
+    left: Range<u64>,
+    piece: u64,
+    body: Option<ByteStream<ObjectError>>,
+}
+
+impl Pieces {
+    /// Goes on where a piece has ended or broken off.
+    async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        let (path, mut failures) = (self.data.object.path.as_str(), 0);
+        while !self.left.is_empty() {
+            let body = match &mut self.body {
+                Some(body) => body,
+                None => {
+                    let end = self.left.end.min(self.left.start.saturating_add(self.piece));
+                    self.piece = self.piece.saturating_mul(GROWTH);
+                    self.body.insert(
+                        self.data
+                            .read(Some(self.left.start..end))
+                            .await
+                            .map_err(|error| error.about(path))?,
+                    )
+                }
+            };
+            let error = match body.try_next().await {
+                Ok(Some(chunk)) => {
+                    self.left.start += chunk.len() as u64;
+                    return Ok(Some(chunk));
+                }
+                Ok(None) => Error::new(
+                    Code::Unavailable,
+                    path,
+                    format!("the object store sends too little of '{path}'"),
+                ),
+                Err(error) => error.about(path),
+            };
+            (self.body, failures) = (None, failures + 1);
+            if failures > ATTEMPTS || error.code() == Code::Corrupt {
+                return Err(error);
+            }
+        }
+        Ok(None)
+    }
+}
+
+impl Call {
+    pub(super) async fn open(&self) -> Answer {
+        let (asked, offset) = (self.location.object()?, self.query.number("offset")?.unwrap_or(0));
+        let length = self.query.number("length")?.unwrap_or(u64::MAX);
+        let Some(version) = self.query.text("version") else {
+            let data = self.service.call(Service::read_object, asked.clone()).await?;
+            check_offset(&data, offset, offset > 0)?;
+            return self.redirect(
+                self.second_step(&[("version", &self.service.service.version_of(&asked, &data))])?,
+            );
+        };
+        let data = self.service.call(Service::read_version, ReadVersion(asked, version.to_owned())).await?;
+        check_offset(&data, offset, false)?;
+        let left = offset..data.object.entry.size.min(offset.saturating_add(length));
+        let headers = [
+            (CONTENT_TYPE, "application/octet-stream".to_owned()),
+            (CONTENT_LENGTH, (left.end - offset).to_string()),
+        ];
+        let mut pieces = Pieces { data, left, piece: FIRST_PIECE, body: None };
+        // An error in the first piece still has a status.
+        let first = pieces.next().await?;
+        let chunks = stream::try_unfold((first, pieces), async |(ready, mut pieces)| {
+            let chunk = if ready.is_some() { ready } else { pieces.next().await? };
+            Ok::<_, Error>(chunk.map(|chunk| (chunk, (None, pieces))))
+        });
+        Ok((headers, Body::from_stream(chunks)).into_response())
+    }
+}
+
+fn check_offset(data: &ObjectData, offset: u64, needs_a_byte: bool) -> Result<(), Exception> {
+    let (path, size) = (&data.object.path, data.object.entry.size);
+    if offset > size || (offset == size && needs_a_byte) {
+        return Err(Exception::io(format!("Offset={offset} out of the range [0, {size}) of '{path}'")));
+    }
+    Ok(())
+}

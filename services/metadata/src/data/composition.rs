@@ -1,0 +1,130 @@
+//! A new object from the data of others, by a multipart upload. Large pieces are copied within the object store.
+
+use std::io;
+
+use braid_objects::{PartPlace, Source};
+use braid_types::{Code, Error};
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::{BucketLocation, DataError, ObjectData};
+
+/// The smallest part of S3, other than the last.
+pub(super) const LEAST_PART: u64 = 5 << 20;
+/// Size at which bytes that pass through this process become a part.
+const WRITTEN_PART: usize = 8 << 20;
+/// Size of a copied part, unless a piece would then have more than `MOST_COPIES`.
+const COPIED_PART: u64 = 256 << 20;
+const MOST_COPIES: u64 = 2000;
+const COPIES_AT_ONCE: usize = 8;
+
+/// An object, and how many of its first bytes are taken.
+pub(crate) type Piece = (ObjectData, u64);
+
+struct Composition<'a> {
+    to: &'a BucketLocation,
+    upload: &'a str,
+    parts: Vec<(u16, String)>,
+    /// The next part.
+    buffer: Vec<u8>,
+    size: u64,
+}
+
+/// Returns the pieces and the tail as one source.
+pub(super) fn chained(pieces: Vec<Piece>, tail: Source) -> Source {
+    let length = tail.length().map(|tail| tail + pieces.iter().map(|(_, length)| length).sum::<u64>());
+    let open = |(data, length): Piece| async move {
+        let source = data.source(Some(0..length)).await;
+        source
+            .map(Source::into_checked)
+            .map_err(|error| io::Error::other(error.about(data.object.path.as_str())))
+    };
+    Source::new(stream::iter(pieces).then(open).try_flatten().chain(tail.into_checked()), length)
+}
+
+/// Writes the pieces and the tail. Returns the object's size and entity tag.
+pub(super) async fn compose(
+    to: &BucketLocation,
+    content_type: Option<String>,
+    pieces: Vec<Piece>,
+    tail: Source,
+) -> Result<(u64, String), DataError> {
+    let upload = to.store.start_upload(&to.key, content_type).await?;
+    let written = Composition { to, upload: &upload, parts: Vec::new(), buffer: Vec::new(), size: 0 }
+        .write(pieces, tail)
+        .await;
+    if written.is_err()
+        && let Err(error) = to.store.abort_upload(&to.key, &upload).await
+    {
+        tracing::warn!(key = to.key, %error, "an unfinished upload is left in the object store");
+    }
+    written
+}
+
+impl<'a> Composition<'a> {
+    async fn write(mut self, pieces: Vec<Piece>, tail: Source) -> Result<(u64, String), DataError> {
+        for (data, length) in pieces {
+            // What is in the buffer must reach the size of a part, and so must the rest of the piece.
+            let lacking =
+                if self.buffer.is_empty() { 0 } else { LEAST_PART.saturating_sub(self.buffer.len() as u64) };
+            let read = if length < lacking + LEAST_PART { length } else { lacking };
+            self.push(data.source(Some(0..read)).await?).await?;
+            if read < length {
+                self.flush().await?;
+                self.copy(&data, read, length).await?;
+            }
+        }
+        self.push(tail).await?;
+        self.flush().await?;
+        Ok((self.size, self.to.store.complete_upload(&self.to.key, self.upload, &self.parts).await?.etag))
+    }
+
+    /// Returns the place of the part that follows `skipped` new ones.
+    fn part(&self, skipped: u64) -> PartPlace<'a> {
+        let number = u16::try_from(self.parts.len() as u64 + skipped + 1).unwrap_or(u16::MAX);
+        PartPlace { key: &self.to.key, upload: self.upload, number }
+    }
+
+    async fn push(&mut self, source: Source) -> Result<(), DataError> {
+        let broken = |error| {
+            DataError::Refused(Error::new(
+                Code::InvalidArgument,
+                "data",
+                format!("the data broke off: {error}"),
+            ))
+        };
+        let mut chunks = source.into_checked();
+        while let Some(chunk) = chunks.try_next().await.map_err(broken)? {
+            self.buffer.extend_from_slice(&chunk);
+            if self.buffer.len() >= WRITTEN_PART {
+                self.flush().await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn flush(&mut self) -> Result<(), DataError> {
+        if !self.buffer.is_empty() {
+            let (part, bytes) = (self.part(0), bytes::Bytes::from(std::mem::take(&mut self.buffer)));
+            self.size += bytes.len() as u64;
+            self.parts.push((part.number, self.to.store.put_part(part, bytes.into()).await?.etag));
+        }
+        Ok(())
+    }
+
+    async fn copy(&mut self, data: &ObjectData, start: u64, end: u64) -> Result<(), DataError> {
+        let count = (end - start).div_ceil(COPIED_PART).min(MOST_COPIES);
+        let (each, to, mut copies) = ((end - start).div_ceil(count), self.to, Vec::new());
+        for index in 0..count {
+            let (part, from) = (self.part(index), start + index * each);
+            copies.push(async move {
+                data.copy_to_part(Some(from..end.min(from + each)), to, part)
+                    .await
+                    .map(|put| (part.number, put.etag))
+            });
+        }
+        let parts: Vec<_> = stream::iter(copies).buffered(COPIES_AT_ONCE).try_collect().await?;
+        self.parts.extend(parts);
+        self.size += end - start;
+        Ok(())
+    }
+}

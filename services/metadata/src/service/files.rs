@@ -1,0 +1,286 @@
+//! A ref as a file system: its names. [`file_data`](super::file_data) has the content of files.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use braid_auth::Principal;
+use braid_catalog::{
+    FileChange, FileGuard, FileOperation, FileStatus, RepositoryRecord, RequestContext, StagedOperation,
+};
+use braid_objects::Source;
+use braid_policy::{Action, PathFilter, Resource};
+use braid_types::{AttributeEdit, BranchName, Code, Error, FilePath, RefExpression, RepositoryName};
+use braid_wire as wire;
+use futures::{TryStreamExt, stream};
+
+use super::Service;
+use super::call::{Reply, call};
+use crate::caller::Caller;
+use crate::permissions::authorize;
+use crate::stream::{Batches, items_of};
+use crate::uploads::{Route, mismatch, staged};
+
+/// A path on a branch.
+#[derive(Debug, Clone)]
+pub struct FileAddress {
+    /// The repository.
+    pub repository: RepositoryName,
+    /// The branch.
+    pub branch: BranchName,
+    /// The file or directory.
+    pub path: FilePath,
+}
+
+/// Changes the attributes of a file or a directory.
+#[derive(Debug, Clone)]
+pub struct EditFile {
+    /// The file or directory.
+    pub at: FileAddress,
+    /// The change.
+    pub edit: AttributeEdit,
+    /// A key, and whether it must exist or must not.
+    pub expects: Option<(String, bool)>,
+}
+
+/// Creates a file whose data passes through this process.
+#[derive(Debug, Clone)]
+pub struct WriteFile {
+    /// The file.
+    pub at: FileAddress,
+    /// Whether it may replace a file.
+    pub overwrite: bool,
+    /// Whether missing directories around it are created.
+    pub parents: bool,
+    /// Its attributes.
+    pub attributes: BTreeMap<String, String>,
+}
+
+/// How a file's content changes. It becomes a new object.
+#[derive(Debug)]
+pub enum Rewrite {
+    /// Data is added at the end.
+    Append(Source),
+    /// These files of the same directory are added at the end, and deleted.
+    Concat(Vec<FilePath>),
+    /// It is cut to this length.
+    Truncate(u64),
+}
+
+/// Reads the version of a file that [`Service::version_of`] has named, whatever its path holds now.
+#[derive(Debug, Clone)]
+pub struct ReadVersion(pub wire::StatObject, pub String);
+
+/// A caller's rights on a branch.
+#[derive(Debug)]
+struct BranchRights(Principal, RepositoryName, BranchName);
+
+impl FileGuard for BranchRights {
+    fn check(&self, action: Action, path: &str, is_prefix: bool) -> Result<(), Error> {
+        let resource = if is_prefix { Resource::Prefix } else { Resource::Object };
+        authorize(&self.0, &[action.on(resource(self.1.as_str(), self.2.as_str(), path))])
+    }
+}
+
+impl Service {
+    /// Returns the file or the directory at a path.
+    pub fn get_file_status<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetFileStatus,
+    ) -> Reply<'a, wire::FileStatus> {
+        let call = call!("grpc.file_system.get_file_status", request.repository);
+        let handle = move |wire::GetFileStatus { repository, reference, path, .. }| async move {
+            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
+            catalog.file_status(&repository, &reference, &path).await.map(status)
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    /// Streams the entries of a directory in the order of their names, from one snapshot.
+    pub fn list_directory<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListDirectory,
+    ) -> Reply<'a, Batches<wire::FileStatus>> {
+        let call = call!("grpc.file_system.list_directory", request.repository).scan();
+        let open = move |wire::ListDirectory { repository, reference, path, after, .. }| async move {
+            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
+            let cursor = catalog.list_directory(&repository, &reference, &path, &after).await?;
+            let pages = items_of(cursor, async |mut cursor| {
+                let entries = cursor.next_entries().await?;
+                Ok(if entries.is_empty() { None } else { Some((entries, cursor)) })
+            });
+            Ok(pages.map_ok(|entries| stream::iter(entries.into_iter().map(status).map(Ok))).try_flatten())
+        };
+        self.stream(caller, call, request, open)
+    }
+
+    /// Counts the files and directories at a path.
+    pub fn count_files<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CountFiles,
+    ) -> Reply<'a, wire::FileCounts> {
+        let call = call!("grpc.file_system.count_files", request.repository).scan().long();
+        let handle = move |wire::CountFiles { repository, reference, path, .. }| async move {
+            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
+            let counts = catalog.count_files(&repository, &reference, &path).await?;
+            Ok(wire::FileCounts::new(counts.files, counts.directories, counts.bytes))
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    /// Stages an upload as a file.
+    pub fn create_file<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::CreateFile,
+    ) -> Reply<'a, wire::Object> {
+        let call = call!("grpc.file_system.create_file", request.repository);
+        let handle = move |wire::CreateFile { repository, branch, link, parents, .. }, by: RequestContext| async move {
+            let path = FilePath::new(link.path.as_str())?;
+            if path.as_str() != link.path.as_str() {
+                return Err(mismatch(link.path.as_str(), "the path of a file does not end in '/'"));
+            }
+            let create = FileOperation::Create { path, overwrite: !link.if_absent, parents };
+            let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
+            let (record, link) = self.link_operation(asked, Route::Url).await?;
+            self.change_files_in(caller, &record, &branch, create, Some(link.clone()), &by).await?;
+            Ok(staged(link, &record.storage_namespace).expect("a link is a put"))
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Creates a directory and those around it, unless it exists.
+    pub fn make_directory<'a>(&'a self, caller: &'a Caller, request: wire::MakeDirectory) -> Reply<'a, ()> {
+        let call = call!("grpc.file_system.make_directory", request.repository);
+        let handle = move |wire::MakeDirectory { repository, branch, path, attributes, .. },
+                           by: RequestContext| async move {
+            let operation = FileOperation::MakeDirectory { path, attributes };
+            self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Renames a file or a directory.
+    pub fn rename_path<'a>(&'a self, caller: &'a Caller, request: wire::RenamePath) -> Reply<'a, ()> {
+        let call = call!("grpc.file_system.rename_path", request.repository);
+        let handle = move |wire::RenamePath { repository, branch, source, destination, mode, .. },
+                           by: RequestContext| async move {
+            let operation = FileOperation::Rename { source, destination, mode };
+            self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Deletes a file or a directory. Returns whether it existed.
+    pub fn delete_path<'a>(&'a self, caller: &'a Caller, request: wire::DeletePath) -> Reply<'a, bool> {
+        let call = call!("grpc.file_system.delete_path", request.repository);
+        let handle = move |wire::DeletePath { repository, branch, path, recursive, .. },
+                           by: RequestContext| async move {
+            self.change_files(caller, &repository, &branch, FileOperation::Delete { path, recursive }, &by)
+                .await
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Changes the attributes of a file or a directory.
+    pub fn edit_file<'a>(&'a self, caller: &'a Caller, request: EditFile) -> Reply<'a, ()> {
+        let call = call!("grpc.file_system.edit_file", request.at.repository);
+        let handle = move |EditFile { at, edit, expects }, by: RequestContext| async move {
+            let operation = FileOperation::Edit { path: at.path, edit, expects };
+            self.change_files(caller, &at.repository, &at.branch, operation, &by).await.map(drop)
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Refuses a caller that could not write a file, or into a directory.
+    pub fn check_file_access<'a>(&'a self, caller: &'a Caller, request: FileAddress) -> Reply<'a, ()> {
+        let call = call!("grpc.file_system.check_file_access", request.repository);
+        let handle = move |at: FileAddress| async move {
+            require_part(caller, &at.repository, &at.branch, Action::WriteObject, &at.path)?;
+            self.catalog.check_upload(&at.repository, &at.branch).await.map(drop)
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    fn change_files<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryName,
+        branch: &'a BranchName,
+        operation: FileOperation,
+        by: &'a RequestContext,
+    ) -> Reply<'a, bool> {
+        Box::pin(async move {
+            let require = |action, path| require_part(caller, repository, branch, action, path);
+            match &operation {
+                FileOperation::Rename { source, destination, .. } => {
+                    require(Action::DeleteObject, source).and(require(Action::WriteObject, destination))
+                }
+                FileOperation::Delete { path, .. } => require(Action::DeleteObject, path),
+                FileOperation::Create { path, .. }
+                | FileOperation::MakeDirectory { path, .. }
+                | FileOperation::Edit { path, .. } => require(Action::WriteObject, path),
+            }?;
+            if let Some(known) = self.catalog.known_repository(repository) {
+                match self.change_files_in(caller, &known, branch, operation.clone(), None, by).await {
+                    // Another repository may have taken its name.
+                    Err(gone) if gone.code() == Code::RepositoryNotFound => {}
+                    changed => return changed,
+                }
+            }
+            let record = self.catalog.writable_repository(repository).await?;
+            self.change_files_in(caller, &record, branch, operation, None, by).await
+        })
+    }
+
+    pub(super) fn change_files_in<'a>(
+        &'a self,
+        caller: &'a Caller,
+        repository: &'a RepositoryRecord,
+        branch: &'a BranchName,
+        operation: FileOperation,
+        link: Option<StagedOperation>,
+        by: &'a RequestContext,
+    ) -> Reply<'a, bool> {
+        Box::pin(async move {
+            let rights = || -> Arc<dyn FileGuard> {
+                Arc::new(BranchRights(caller.principal.clone(), repository.name.clone(), branch.clone()))
+            };
+            let guard = (!caller.principal.rights.is_full()).then(rights);
+            let change = FileChange { operation, marker: self.marker(repository).await?, guard };
+            self.catalog.change_files(repository, branch, &change, link, by).await
+        })
+    }
+}
+
+/// Refuses a caller who may act neither on a file at `path` nor on anything in a directory there. It must not learn which exists.
+fn require_part(
+    caller: &Caller,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    action: Action,
+    path: &FilePath,
+) -> Result<(), Error> {
+    let (repository, branch, prefix) = (repository.as_str(), branch.as_str(), path.prefix());
+    if caller.principal.rights.allows(&action.on(Resource::Within(repository, branch, &prefix))) {
+        return Ok(());
+    }
+    authorize(&caller.principal, &[action.on(Resource::Object(repository, branch, path.as_str()))])
+}
+
+fn visible(
+    caller: &Caller,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+) -> PathFilter {
+    caller.principal.rights.paths(Action::ListObjects, repository.as_str(), reference.base(), path.as_str())
+}
+
+fn status(FileStatus { path, is_directory, entry }: FileStatus) -> wire::FileStatus {
+    let (size, time, attributes) =
+        entry.map(|entry| (entry.size, entry.mtime, entry.metadata)).unwrap_or_default();
+    wire::FileStatus::new(path, is_directory, if is_directory { 0 } else { size }, time, attributes)
+}
