@@ -10,7 +10,7 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
 
-const CONTRACTS: [&str; 25] = [
+const CONTRACTS: [&str; 26] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -20,6 +20,7 @@ const CONTRACTS: [&str; 25] = [
     "braid/v1/cluster.proto",
     "braid/v1/commit.proto",
     "braid/v1/coordinator.proto",
+    "braid/v1/data_cache.proto",
     "braid/v1/errors.proto",
     "braid/v1/feed.proto",
     "braid/v1/file_system.proto",
@@ -58,6 +59,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         "ComputePartRequest",
         "ComputePartResponse",
         "FindRecordResponse",
+        "ReadBlocksResponse",
     ] {
         generated = generated.bytes(format!(".braid.v1.{message}"));
     }

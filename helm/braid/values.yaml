@@ -208,6 +208,8 @@ worker:
     memory: 1Gi
     # -- Size of the volume for more trees
     disk: 20Gi
+    # -- Percent of the volume for the data of objects, which clients in the cluster then read from port 8004; 0 for none
+    dataPercent: 0
     # -- Storage class of the volume: a local disk is best, as nothing on it is missed
     storageClass: ""
   # -- Resources of each

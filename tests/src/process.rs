@@ -8,6 +8,7 @@ mod binary;
 mod cluster;
 mod command_line;
 mod coordinators;
+mod data_cache;
 mod demo;
 mod demo_on_nodes;
 mod documentation;

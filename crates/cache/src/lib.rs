@@ -1,8 +1,9 @@
 //! The range cache: ranges and metaranges from an object store, verified and cached in memory, whole or by
-//! block. Also the cache that workers provide to all nodes.
+//! block. Also the caches that workers provide: of trees for all nodes, and of objects' data for clients.
 
 mod computing;
 mod counters;
+mod data;
 mod disk_space;
 mod error;
 mod fast_copy;
@@ -19,6 +20,7 @@ mod open_files;
 mod outcome;
 mod pieces;
 mod range_cache;
+mod replaced;
 mod ring;
 mod sound_parts;
 mod source;
@@ -28,10 +30,15 @@ mod turnover;
 mod workers;
 
 pub use counters::{CacheCounts, CacheLevelCounts};
+pub use data::{
+    BLOCK_BYTES, Block, Blocks, CacheHost, DataCache, DataCacheOptions, DataMember, DataObject, DataWorker,
+    DataWorkers, EXTENT_BYTES, Grant, GrantKeys, InvalidGrant, Reading, WarmedBlocks,
+};
 pub use fast_copy::{CopyState, FastCopy};
 pub use file_cache::{FileCache, FileCacheOptions, Use};
 pub use file_reads::FileCacheFigures;
 pub use memory::{CacheOptions, RangeMemory};
 pub use open_files::raise_open_file_limit;
 pub use range_cache::RangeCache;
+pub use replaced::{Recorded, is_own};
 pub use workers::{TreeFile, Worker, WorkerPlace, Workers};

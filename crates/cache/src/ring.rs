@@ -22,7 +22,8 @@ impl Ring {
         self.owners_of(file.as_bytes())
     }
 
-    fn owners_of(&self, id: &[u8]) -> impl Iterator<Item = usize> + use<> {
+    /// The same for any key.
+    pub(crate) fn owners_of(&self, id: &[u8]) -> impl Iterator<Item = usize> + use<> {
         let mut best: [Option<(u64, usize)>; OWNERS] = [None; OWNERS];
         for (place, &name) in self.0.iter().enumerate() {
             let mut found = Some((xxh3_64_with_seed(id, name), place));

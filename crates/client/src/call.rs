@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_types::{Code, Error, RequestId};
 use braid_wire::rpc::{Streaming, Unary};
-use braid_wire::{Call, Mutation, Page, error_from_status, proto};
+use braid_wire::{Call, Mutation, PREFER_CACHE_HEADER, Page, ZONE_HEADER, error_from_status, proto};
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
@@ -106,7 +106,11 @@ impl Client {
             (proto::ACCEPT_INLINE, self.accepts_inline),
             (proto::OMIT_GENERATIONS, self.omits_generations),
             (proto::PAGE_BY_NAME, self.pages_by_name),
+            (PREFER_CACHE_HEADER, self.prefers_cache),
         ];
+        if let Some(zone) = &self.zone {
+            request.metadata_mut().insert(ZONE_HEADER, zone.clone());
+        }
         for (header, _) in options.into_iter().filter(|(_, is_set)| *is_set) {
             request.metadata_mut().insert(header, MetadataValue::from_static("1"));
         }

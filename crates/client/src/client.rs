@@ -32,6 +32,8 @@ pub struct Client {
     pub(crate) accepts_inline: bool,
     pub(crate) omits_generations: bool,
     pub(crate) pages_by_name: bool,
+    pub(crate) prefers_cache: bool,
+    pub(crate) zone: Option<MetadataValue<Ascii>>,
     pub(crate) warnings: Option<Warnings>,
 }
 
@@ -154,6 +156,8 @@ impl Client {
             accepts_inline: false,
             omits_generations: false,
             pages_by_name: false,
+            prefers_cache: false,
+            zone: None,
             warnings: None,
         })
     }

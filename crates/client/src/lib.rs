@@ -51,6 +51,7 @@ mod commits;
 mod config;
 mod connecting;
 mod credentials;
+mod data_cache;
 mod deprecated;
 mod encoded;
 mod feed;
@@ -118,6 +119,7 @@ pub use braid_wire::{
     UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users,
     Warm, Warmed, Watch, WebhookSecret, WorkerFigures, WorkerState, cloud_event, gather_pages,
 };
+pub use braid_wire::{WarmData, WarmDataProgress};
 pub use call::Entries;
 pub use client::Client;
 pub use config::{ClientConfig, DEFAULT_ENDPOINT, Timeouts, TlsOptions};

@@ -13,6 +13,7 @@ mod cluster;
 mod commit;
 mod commit_set;
 mod conflicts;
+mod data_cache;
 mod diff;
 mod feed;
 mod field;
@@ -90,6 +91,9 @@ pub use commit_set::{CommitSet, SetMember};
 pub use conflicts::{
     CherryPickWithOptions, ConflictChoice, ListConflicts, MergePullRequestWithChoices, MergeSide,
     MergeWithChoices, PickOptions, RevertWithOptions,
+};
+pub use data_cache::{
+    CACHED_DOWNLOAD, CACHED_OPEN, PREFER_CACHE_HEADER, WarmData, WarmDataProgress, ZONE_HEADER,
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
 pub use feed::{

@@ -5,6 +5,7 @@ storage: {uri: s3://lake/braid}
 tls: {allPorts: true, certManager: {issuer: lake}}
 gateway:
   ingress: {enabled: true, className: nginx, host: lake.example, tlsSecretName: lake-tls}
+worker: {cache: {dataPercent: 75}}
 monitoring: {port: 9090, podMonitor: {enabled: true}}
 networkPolicy:
   monitoring: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]

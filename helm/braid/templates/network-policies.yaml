@@ -49,6 +49,10 @@ spec:
             matchLabels: {{- include "braid.selector" (dict "root" $ "role" .) | nindent 14 }}
         {{- end }}
       ports: [{port: 8002}]
+    {{- if and $.Values.worker.cache.dataPercent $policy.clients }}
+    - from: {{- toYaml $policy.clients | nindent 8 }}
+      ports: [{port: 8004}]
+    {{- end }}
     {{- else if eq $role "coordinator" }}
     - from:
         {{- range list "metadata" "gateway" "worker" "coordinator" }}

@@ -1,6 +1,6 @@
 //! Options of a worker's cache.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use braid_cache::{FileCache, FileCacheOptions};
@@ -31,6 +31,10 @@ impl CacheOptions {
     /// Returns whether the options leave the cache as it is by default.
     pub(crate) fn are_default(&self) -> bool {
         self.cache_dir.is_none() && size(DEFAULT_MEMORY) == Ok(self.cache_memory)
+    }
+
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        self.cache_dir.as_deref()
     }
 
     pub(crate) fn given(&self) -> FileCacheOptions {

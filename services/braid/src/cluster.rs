@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use braid_cache::Workers;
+use braid_cache::{DataWorkers, Workers};
 use braid_client::{ClusterCoordinators, ClusterWorker, ClusterWorkers, WorkerState};
 use braid_coordinator::{Coordinators, GroupChange, Registered};
 use braid_metadata::Cluster;
@@ -14,6 +14,7 @@ use futures::future::join_all;
 /// The workers known to this process, and the coordinators, which may know of others.
 pub(crate) struct KnownCluster {
     pub(crate) workers: Arc<Workers>,
+    pub(crate) data_workers: Arc<DataWorkers>,
     pub(crate) connector: WorkerConnector,
     pub(crate) coordinators: Option<Coordinators>,
 }
@@ -32,6 +33,10 @@ impl Cluster for KnownCluster {
         };
         let workers = join_all(workers.into_iter().map(|worker| self.with_figures(worker))).await;
         ClusterWorkers { workers, doubt }
+    }
+
+    fn data_workers(&self) -> Arc<DataWorkers> {
+        Arc::clone(&self.data_workers)
     }
 
     async fn set_draining(&self, worker: &str, is_draining: bool) -> Result<(), Error> {

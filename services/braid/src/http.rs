@@ -29,13 +29,17 @@ pub(crate) const READY_PATH: &str = "/readyz";
 
 /// Binds a listener to `address`.
 pub(crate) async fn bind(address: SocketAddr, what: &str) -> anyhow::Result<TcpListener> {
+    bind_as(address, what, &what.to_lowercase()).await
+}
+
+/// The same, for a port whose option has another name.
+pub(crate) async fn bind_as(address: SocketAddr, what: &str, option: &str) -> anyhow::Result<TcpListener> {
     TcpListener::bind(address).await.map_err(|error| {
         let hint = match error.kind() {
             ErrorKind::AddrInUse => "another program, or another `braid`, uses this port",
             ErrorKind::AddrNotAvailable => "this machine does not have this address",
             _ => return anyhow::Error::new(error).context(format!("cannot listen for {what} on {address}")),
         };
-        let option = what.to_lowercase();
         anyhow::anyhow!("cannot listen for {what} on {address}: {hint}; choose another with --{option}")
     })
 }

@@ -10,6 +10,7 @@ mod config;
 mod config_command;
 mod config_file;
 mod coordinator;
+mod data_cache_options;
 mod data_folder;
 mod demo;
 mod dev_s3;

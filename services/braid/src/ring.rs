@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use braid_auth::MasterKey;
-use braid_cache::{WorkerPlace, Workers};
+use braid_cache::{DataWorkers, GrantKeys, WorkerPlace, Workers};
 use braid_coordinator::{Coordinators, Ring};
 use braid_peers::{InstallationKey, PeerTls};
-use braid_worker::WorkerConnector;
+use braid_worker::{WorkerConnector, follow_data_caches};
 use tokio_util::sync::CancellationToken;
 
 use crate::cluster::KnownCluster;
@@ -22,6 +22,11 @@ pub(crate) fn installation_key(master: &MasterKey, purpose: &str, tls: Option<Pe
     InstallationKey::new(*keys.signing()).accepting(keys.accepted()).with_tls(tls)
 }
 
+/// Returns the keys of the grants that nodes sign, and workers that cache data check.
+pub(crate) fn grant_keys(master: &MasterKey) -> GrantKeys {
+    GrantKeys::new(master.derive_all("data grants").accepted())
+}
+
 /// Returns the cluster of a server, whose worker list follows the coordinators until `stop`. Returns `None`
 /// if neither workers nor coordinators are configured.
 pub(crate) fn cluster(
@@ -35,6 +40,12 @@ pub(crate) fn cluster(
     let key = installation_key(master, WORKERS, config.cluster_tls.clone());
     let workers = braid_worker::connect(&config.workers, key.clone())?.seen_from(config.zone.clone());
     let workers = Arc::new(workers.seen_by(config.worker_name.clone()));
+    let data_workers = Arc::new(DataWorkers::new(grant_keys(master)));
+    // Workers give out no URLs.
+    if config.worker_name.is_none() {
+        let following = follow_data_caches(Arc::clone(&workers), Arc::clone(&data_workers), key.clone());
+        tokio::spawn(stop.clone().run_until_cancelled_owned(following));
+    }
     let connector = WorkerConnector::new(key);
     let coordinators = match &config.coordinators[..] {
         [] => None,
@@ -50,7 +61,7 @@ pub(crate) fn cluster(
         };
         tokio::spawn(stop.clone().run_until_cancelled_owned(following));
     }
-    Ok(Some(Arc::new(KnownCluster { workers, connector, coordinators })))
+    Ok(Some(Arc::new(KnownCluster { workers, data_workers, connector, coordinators })))
 }
 
 fn take(workers: &Workers, connector: &WorkerConnector, ring: Ring) {

@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::cache_options::{self, CacheOptions};
 use crate::config::ServerConfig;
+use crate::data_cache_options::{DataOptions, Surroundings};
 use crate::dispatch::Dispatch;
 use crate::http::Ports;
 use crate::options::{
@@ -33,6 +34,8 @@ use crate::{http, logging, metrics, ring, shutdown};
 ///
 /// Nodes find their workers by `--coordinators`, with which workers register, or by a fixed list, `--workers`. Each worker keeps its
 /// share of the trees. One that is lost costs time and nothing else: nodes read from the storage then.
+///
+/// With `--data-cache-bytes` and `--data-listen`, it also caches the data of objects, and serves it to clients that nodes send.
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example:\n  braid worker --kv tikv://pd1 --storage s3://bucket/prefix --master-key-file master.key --grpc 0.0.0.0:8002 \
@@ -69,6 +72,9 @@ pub struct WorkerNode {
     cache: CacheOptions,
 
     #[command(flatten)]
+    data: DataOptions,
+
+    #[command(flatten)]
     ring: RingOptions,
 
     /// Address by which nodes reach this worker, for the coordinators [default: --grpc]
@@ -96,14 +102,21 @@ impl WorkerNode {
         let stores = storage.stores(None, Arc::new(SystemClock), Arc::new(SystemRandom));
         metrics::read_from(&stores);
         let stores: Arc<dyn Stores> = stores;
-        let (grpc, web) = (
-            http::bind(self.grpc, "gRPC").await?,
-            Ports::bind(self.http, &self.web.given(&Clients::Anonymous)?).await?,
-        );
+        let web_config = self.web.given(&Clients::Anonymous)?;
+        let (grpc, web) = (http::bind(self.grpc, "gRPC").await?, Ports::bind(self.http, &web_config).await?);
         let stop = CancellationToken::new();
         let _on_any_end = stop.clone().drop_guard();
         tokio::spawn(metrics::keep_up(stop.clone()));
         let cache = cache_options::open(self.cache.given()).await?;
+        let surroundings = Surroundings {
+            folder: self.cache.folder(),
+            advertise: self.advertise.as_deref(),
+            zone: self.ring.zone.clone(),
+            tls: web_config.tls,
+            keys: ring::grant_keys(&master),
+            stores: Arc::clone(&stores),
+        };
+        let data = self.data.open(surroundings).await?;
 
         let registration = self.registration(&master, tls.clone(), grpc.local_addr()?)?;
         let name = registration.as_ref().map(|(_, worker)| worker.address.clone());
@@ -114,6 +127,9 @@ impl WorkerNode {
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     {}", web.addresses.url());
         web.addresses.print_monitoring();
+        if let Some(data) = &data {
+            println!("  data     {}", data.host.url);
+        }
         println!("  storage  {}", self.storage);
         let dispatch = Dispatch::new(http::health(), None, None);
         let web = tokio::spawn(web.serve(dispatch, stop.clone()));
@@ -139,7 +155,7 @@ impl WorkerNode {
         let server = WorkerServer::new(stores, cache, key, computer);
         let watched = Arc::new(server.clone());
         metrics::read_from(&watched);
-        let served = server.serve(grpc, stopped).await;
+        let served = Box::pin(server.serve_with_data(grpc, data, stopped)).await;
         stop.cancel();
         if let Some(working) = working {
             working.await.context("the worker's background tasks panicked")??;

@@ -8,8 +8,8 @@ use braid_policy::{Action, Resource};
 use braid_types::BranchName;
 use braid_types::{PathPrefix, RefExpression, RepositoryName, RequestId};
 use braid_wire::Object;
-use braid_wire::WARNING_HEADER;
 use braid_wire::proto::MAX_MESSAGE_BYTES;
+use braid_wire::{PREFER_CACHE_HEADER, WARNING_HEADER, ZONE_HEADER};
 use futures::FutureExt;
 use http::{HeaderMap, HeaderValue};
 use parking_lot::Mutex;
@@ -36,6 +36,10 @@ pub struct Caller {
     pub pages_by_name: bool,
     /// Whether it cannot repeat a request. The service then waits out overload and busy branches for most of a minute.
     pub is_patient: bool,
+    /// Whether download URLs are to point to workers that cache data, where one does.
+    pub prefers_cache: bool,
+    /// The zone that the caller says it runs in.
+    pub zone: Option<String>,
     /// The warnings about requests that succeeded.
     pub warnings: Warnings,
     /// `None` for a caller in this process.
@@ -78,9 +82,17 @@ impl Caller {
             omits_generations: false,
             pages_by_name: false,
             is_patient: false,
+            prefers_cache: false,
+            zone: None,
             warnings: Warnings::default(),
             remote: None,
         }
+    }
+
+    /// Takes from a request's headers whether the caller prefers the data cache, and its zone.
+    pub fn read_cache_headers(&mut self, headers: &HeaderMap) {
+        self.prefers_cache = headers.get(PREFER_CACHE_HEADER).is_some_and(|value| value == "1");
+        self.zone = headers.get(ZONE_HEADER).and_then(|zone| zone.to_str().ok()).map(str::to_owned);
     }
 
     /// Returns what the caller may see below a prefix at a ref.

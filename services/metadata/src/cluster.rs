@@ -1,6 +1,9 @@
 //! Administration of the cluster's processes.
 
+use std::sync::Arc;
+
 use async_trait::async_trait;
+use braid_cache::DataWorkers;
 use braid_types::Error;
 use braid_wire::{ClusterCoordinators, ClusterWorkers};
 
@@ -9,6 +12,9 @@ use braid_wire::{ClusterCoordinators, ClusterWorkers};
 pub trait Cluster: Send + Sync + 'static {
     /// Returns all workers.
     async fn workers(&self) -> ClusterWorkers;
+
+    /// Returns the workers that cache data.
+    fn data_workers(&self) -> Arc<DataWorkers>;
 
     /// Takes a worker out of the ring, or back into it.
     async fn set_draining(&self, worker: &str, is_draining: bool) -> Result<(), Error>;

@@ -1,13 +1,15 @@
 //! Access to data that the service has granted. The data streams through this process in bounded memory.
 
+mod cached_urls;
 mod composition;
 mod location;
 mod multipart_upload;
 mod object_data;
 mod pending_upload;
-mod replaced;
 mod tree_file;
 
+pub(crate) use cached_urls::CachedUrls;
+pub use cached_urls::UrlForm;
 pub(crate) use location::BucketLocation;
 pub use multipart_upload::OpenMultipartUpload;
 pub use object_data::{DataError, ObjectData};

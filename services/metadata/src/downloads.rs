@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use braid_audit::{AuditLog, Priority};
 use braid_auth::Principal;
+use braid_cache::{DataObject, Grant};
 use braid_catalog::{ListRequest, Listing};
 use braid_objects::PresignGetOptions;
 use braid_policy::{Action, Resource};
@@ -16,6 +17,7 @@ use futures::{Stream, TryStreamExt};
 use crate::audit::{ended, record};
 use crate::caller::Caller;
 use crate::convert;
+use crate::data::CachedUrls;
 use crate::inline_copies::InlineCopies;
 use crate::namespaces::Namespaces;
 use crate::permissions::{Sight, authorize};
@@ -34,6 +36,8 @@ pub(crate) struct Downloads {
     /// The caller and the ref, if the right to read must be checked for each object.
     reader: Option<(Principal, RepositoryName, RefExpression)>,
     audit: Arc<AuditLog>,
+    /// With the caller's zone, if it prefers workers that cache data.
+    cache: Option<(CachedUrls, Option<String>)>,
 }
 
 impl Service {
@@ -41,10 +45,10 @@ impl Service {
     pub(crate) async fn download_url(
         &self,
         asked: GetDownloadUrl,
-        accepts_inline: bool,
+        caller: &Caller,
     ) -> Result<Download, Error> {
         let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
-        self.downloads(accepts_inline).download(object).await
+        self.downloads(caller, caller.accepts_inline).download(object).await
     }
 
     /// Streams URLs for all objects under a prefix, from one snapshot.
@@ -54,7 +58,7 @@ impl Service {
         caller: &Caller,
     ) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
         let sight = caller.sight(&asked.repository, &asked.reference, &asked.prefix);
-        let downloads = self.downloads(caller.accepts_inline).checking(
+        let downloads = self.downloads(caller, caller.accepts_inline).checking(
             caller,
             &asked.repository,
             &asked.reference,
@@ -74,13 +78,15 @@ impl Service {
         Ok(made.try_buffered(READ_AHEAD))
     }
 
-    pub(crate) fn downloads(&self, accepts_inline: bool) -> Downloads {
+    pub(crate) fn downloads(&self, caller: &Caller, accepts_inline: bool) -> Downloads {
+        let urls = caller.prefers_cache.then(|| self.cached_urls()).flatten();
         Downloads {
             namespaces: Arc::clone(&self.namespaces),
             ttl: self.settings.presign_ttl,
             copies: (!accepts_inline).then(|| self.inline_copies.clone()),
             reader: None,
             audit: Arc::clone(&self.audit),
+            cache: urls.map(|urls| (urls, caller.zone.clone())),
         }
     }
 }
@@ -113,6 +119,9 @@ impl Downloads {
                 );
             })?;
         }
+        if let Some((url, expires_at)) = self.cached_url(&object) {
+            return Ok(Download { object: convert::object(object), url, expires_at });
+        }
         let namespace = self.namespaces.open(&object.namespace)?;
         let location = match (inline::data(&object.entry.address), &self.copies) {
             (None, _) => self.namespaces.locate(&namespace, &object.entry)?,
@@ -134,6 +143,16 @@ impl Downloads {
         let signed = signed.map_err(|error| store_error(&error, object.path.as_str()))?;
         let expires_at = Time::from_seconds(signed.expires_at);
         Ok(Download { object: convert::object(object), url: signed.url, expires_at })
+    }
+
+    fn cached_url(&self, object: &braid_catalog::Object) -> Option<(String, Time)> {
+        let (urls, zone) = self.cache.as_ref()?;
+        let grant = Grant {
+            content_type: object.entry.content_type.clone(),
+            download_name: download_name(&object.path).unwrap_or_default(),
+            ..urls.grant(DataObject::of(&object.entry, &object.namespace)?, 0)
+        };
+        urls.download(&grant, zone.as_deref())
     }
 }
 

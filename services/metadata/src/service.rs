@@ -14,6 +14,7 @@ mod checks;
 mod cluster;
 mod commits;
 mod data;
+mod data_cache;
 mod feed;
 mod file_data;
 pub(crate) mod files;

@@ -8,19 +8,23 @@ use braid_meters::GrpcCalls;
 use braid_objects::Stores;
 use braid_peers::InstallationKey;
 use braid_tree::FileId;
+use braid_wire::proto::data_cache_service_server::DataCacheServiceServer;
 use braid_wire::proto::worker_service_server::{WorkerService, WorkerServiceServer};
 use braid_wire::proto::{
     self, ComputePartRequest, FindRecordRequest, FindRecordResponse, GetFiguresRequest, KeepFileRequest,
     KeepFileResponse, MAX_MESSAGE_BYTES, ReadFileRequest, ReadFileResponse,
 };
+use futures::future::OptionFuture;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
 use tonic::{Request, Response, Status};
 
 use crate::computing::{self, ComputedPart, Computer};
 use crate::convert::{figures_to_wire, file_from_wire, part_from_wire};
+use crate::data::{DataServer, DataService};
 use crate::files::{Files, Trees};
 
 /// Time that a node waits for a read from the object store, which it could also do itself.
@@ -82,6 +86,19 @@ impl WorkerServer {
         listener: TcpListener,
         shutdown: impl Future<Output = ()>,
     ) -> Result<(), ServeError> {
+        self.serve_with_data(listener, None, shutdown).await
+    }
+
+    /// Like [`serve`](Self::serve), with a cache of objects' data if one is given.
+    ///
+    /// # Errors
+    /// If the server fails.
+    pub async fn serve_with_data(
+        self,
+        listener: TcpListener,
+        data: Option<DataServer>,
+        shutdown: impl Future<Output = ()>,
+    ) -> Result<(), ServeError> {
         let core = Arc::clone(&self.0);
         let service = WorkerServiceServer::new(self)
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
@@ -89,11 +106,21 @@ impl WorkerServer {
         let key = core.key.clone();
         // Authenticate before reading the request's body.
         let check = move |request: Request<()>| key.check(request.metadata(), "worker").map(|()| request);
-        let service = InterceptedService::new(service, check);
+        let service = InterceptedService::new(service, check.clone());
+        let stop = CancellationToken::new();
+        let data_service = DataService::new(data.as_ref(), core.key.clone(), stop.clone());
+        let data_service = DataCacheServiceServer::with_interceptor(data_service, check);
         let incoming = core.key.incoming(listener);
         let server = core.key.server().layer(GrpcCalls::new("worker", braid_wire::methods()));
-        let server = server.http2_adaptive_window(Some(true)).add_service(service);
-        let served = server.serve_with_incoming_shutdown(incoming, shutdown).await;
+        let server = server.http2_adaptive_window(Some(true)).add_service(service).add_service(data_service);
+        let on_any_end = stop.clone().drop_guard();
+        let stopping = async {
+            shutdown.await;
+            drop(on_any_end);
+        };
+        let data = OptionFuture::from(data.map(|data| Box::pin(data.serve(stop.clone()))));
+        let (served, _) =
+            tokio::join!(Box::pin(server.serve_with_incoming_shutdown(incoming, stopping)), data);
         core.files.close().await;
         Ok(served?)
     }

@@ -91,6 +91,20 @@ impl ClusterFixture {
         Server::worker(&options, &self.environment()).await
     }
 
+    /// Starts a gateway with extra variables.
+    pub(super) async fn gateway_with(&self, more: &[(&str, &str)]) -> Server {
+        let endpoint = format!("http://{}", self.store.address());
+        let key_file = self.key_file().display().to_string();
+        let settings = [
+            ("BRAID_KV", &*self.kv),
+            ("BRAID_MVCC_RETENTION", "off"),
+            ("BRAID_MASTER_KEY_FILE", &key_file),
+            ("BRAID_STORAGE", "s3://braid.local/lake"),
+            ("BRAID_S3_ENDPOINT", &endpoint),
+        ];
+        Server::gateway(&[&self.environment()[..], &settings, more].concat()).await
+    }
+
     /// Starts a single coordinator with extra options.
     pub(super) async fn coordinator(&self, more: &[&str]) -> Server {
         let (data, key_file) = (self.folder.path().join("coordinator"), self.key_file());

@@ -74,10 +74,24 @@ pub struct Get {
     /// Show what would be downloaded and deleted, and change nothing
     #[arg(long)]
     dry_run: bool,
+
+    /// Read from workers that cache data; from the object store where none does, or one fails
+    #[arg(long)]
+    cached: bool,
+
+    /// Zone of this machine: workers there are preferred
+    #[arg(long, value_name = "ZONE", requires = "cached")]
+    zone: Option<String>,
 }
 
 impl Get {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        if self.cached {
+            session.client = session.client.preferring_cache();
+        }
+        if let Some(zone) = &self.zone {
+            session.client = session.client.in_zone(zone)?;
+        }
         let is_directory = self.recursive || is_directory(&self.source.path);
         if self.target.as_os_str() == "-" {
             if self.delete || self.dry_run {

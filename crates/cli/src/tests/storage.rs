@@ -192,3 +192,30 @@ async fn a_check_that_breaks_off_is_no_sound_one() {
     let watched = Box::pin(braid(&lake, &["fsck", "lake"]).answering("").run()).await;
     assert_eq!((watched.exit, watched.lines().len()), (Exit::Faulty, 2));
 }
+
+#[tokio::test]
+async fn warmed_data_is_summed_up_and_an_older_server_refuses_it() {
+    let lake = Lake::start().await;
+    let last = proto::WarmDataProgress {
+        objects: 2,
+        bytes: 3 << 20,
+        fetched_bytes: 1 << 20,
+        limit_bytes: 2 << 20,
+        ..Default::default()
+    };
+    let progress = vec![proto::WarmDataProgress::default(), last];
+    lake.on("ObjectService/WarmData", Reply::ok(&proto::WarmDataResponse { progress }));
+    lake.on("ObjectService/Warm", Reply::ok(&proto::WarmResponse { ranges: 1 }));
+    let shown = ran(&lake, &["warm", "braid://lake/main", "--data"]).await;
+    assert_eq!(
+        shown.lines(),
+        ["1 range in the cache", "2 objects with 3.0 MiB in the data cache, 1.0 MiB of it new"]
+    );
+    assert!(shown.stderr.contains("at most 2.0 MiB"), "{}", shown.stderr);
+    lake.on(
+        "ObjectService/WarmData",
+        Reply::error(Error::new(Code::Unimplemented, "server", "no such call")),
+    );
+    let refused = ran(&lake, &["warm", "braid://lake/main", "--data"]).await;
+    assert!(refused.exit != Exit::Done && refused.stdout.is_empty());
+}

@@ -1,9 +1,10 @@
 //! Downloads: request a URL, fetch the data, verify it.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
-use braid_wire::{Download, Object};
+use braid_wire::{CACHED_DOWNLOAD, Download, Object};
 use http::StatusCode;
 use http::header::RANGE;
 use md5::{Digest, Md5};
@@ -39,7 +40,8 @@ impl Client {
 
     /// Fetches the data of `download` into `sink`, and requests a new URL if the current one is no longer
     /// usable. Retries never write a byte twice. Data of up to 1 MiB is verified before it is written, and
-    /// fetched a second time if it was corrupted in transit.
+    /// fetched a second time if it was corrupted in transit. If the URL is a worker's and that fails, the rest comes
+    /// from the object store.
     ///
     /// The data is checked at the end, when all of it has been written: use it only if this succeeds.
     ///
@@ -63,11 +65,23 @@ impl Client {
         }
         let mut next = self.next_by_clock(download.expires_at);
         let mut retries = self.retries();
+        let mut source = Cow::Borrowed(self);
         loop {
             if next == Next::Renew {
-                download = self.renewed(repository, reference, download.object).await?;
+                download = source.renewed(repository, reference, download.object).await?;
             }
-            match self.get_once(&download, &mut writing).await? {
+            let mut got = self.get_once(&download, &mut writing).await?;
+            if download.url.contains(CACHED_DOWNLOAD) {
+                if got.is_ok() && writing.difference(&download.object).is_none() {
+                    return writing.deliver(&download.object).await;
+                }
+                tracing::debug!(path = %download.object.path, "a download goes on at the object store");
+                source = Cow::Owned(self.avoiding_cache());
+                download = source.renewed(repository, reference, download.object).await?;
+                (next, writing.answer) = (Next::Again, None);
+                got = self.get_once(&download, &mut writing).await?;
+            }
+            match got {
                 Ok(()) => match writing.difference(&download.object) {
                     Some(difference) if !difference.may_be_a_copy && writing.begin_again() => {}
                     Some(difference) => {
@@ -126,15 +140,17 @@ impl Client {
             return Ok(Ok(()));
         }
         let mut request = self.http().get(&download.url);
+        // If a worker sent all, only the store can tell whether the entity tag is an MD5: its last byte is asked for.
+        let from = writing.written.min(size.saturating_sub(1));
         if writing.written > 0 {
-            request = request.header(RANGE, format!("bytes={}-", writing.written));
+            request = request.header(RANGE, format!("bytes={from}-"));
         }
         let idle = self.timeouts().idle;
         match timeout(idle, traced(request, "download")).await {
             Err(_) => Ok(Err(Refusal::stalled(path))),
             Ok(Err(error)) => Ok(Err(Refusal::broken(path, error))),
             Ok(Ok(response)) if response.status().is_success() => {
-                writing.receive(&download.object, response, idle).await
+                writing.receive(&download.object, response, from, idle).await
             }
             Ok(Ok(response)) => Ok(Err(Refusal::read(path, response, idle).await)),
         }
@@ -205,16 +221,17 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         true
     }
 
-    /// Writes the bytes of a response that have not been received yet.
+    /// Writes the bytes that have not been received yet of a response to a request for those from `from` on.
     async fn receive(
         &mut self,
         object: &Object,
         mut response: Response,
+        from: u64,
         idle: Duration,
     ) -> Result<Result<(), Refusal>, TransferError> {
         let (path, size) = (object.path.as_str(), object.entry.size);
         // A store without range support restarts from the beginning: skip the bytes already received.
-        let mut skip = if response.status() == StatusCode::PARTIAL_CONTENT { 0 } else { self.written };
+        let mut skip = self.written - if response.status() == StatusCode::PARTIAL_CONTENT { from } else { 0 };
         self.answer = Some(Answer::of(&response));
         if self.written == 0 {
             self.stored = StoredChecksum::of(response.headers());

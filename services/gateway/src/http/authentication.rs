@@ -32,7 +32,9 @@ pub(crate) async fn authenticate(
             app.parts.service.authenticate(headers, cookie(headers, SESSION_COOKIE), &peer).await?
         }
     };
-    request.extensions_mut().insert(app.service_for(principal, warnings));
+    let mut service = app.service_for(principal, warnings);
+    service.caller.read_cache_headers(request.headers());
+    request.extensions_mut().insert(service);
     Ok(request)
 }
 

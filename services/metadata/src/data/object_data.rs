@@ -4,14 +4,14 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_cache::{Recorded, is_own};
 use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, PartPlace, PutResult, Source, Stores};
 use braid_types::{Code, Error, inline};
 use braid_wire::Object;
 use bytes::Bytes;
 use futures::TryStreamExt;
 
-use super::BucketLocation;
-use super::replaced::has_changed;
+use super::{BucketLocation, CachedUrls};
 
 /// An object, with access to its data.
 pub struct ObjectData {
@@ -21,7 +21,9 @@ pub struct ObjectData {
     pub checksums: Bytes,
     stores: Arc<dyn Stores>,
     /// The storage namespace of its repository.
-    namespace: Arc<str>,
+    pub(super) namespace: Arc<str>,
+    /// `None` on a server without workers.
+    pub(crate) cached_urls: Option<CachedUrls>,
 }
 
 enum Data {
@@ -61,7 +63,7 @@ impl ObjectData {
         object: Object,
         checksums: Bytes,
     ) -> Self {
-        Self { object, checksums, stores, namespace }
+        Self { object, checksums, stores, namespace, cached_urls: None }
     }
 
     fn data(&self) -> Result<Data, DataError> {
@@ -105,7 +107,7 @@ impl ObjectData {
     /// Rejects data that differs from what was recorded. Uses the read's response, so no extra request is
     /// needed.
     fn check(&self, found: &ObjectMeta) -> Result<(), DataError> {
-        if !has_changed(&self.object.entry, found) {
+        if !Recorded::of(&self.object.entry).has_changed(found) {
             return Ok(());
         }
         if !self.is_own() {
@@ -121,8 +123,7 @@ impl ObjectData {
 
     /// Returns whether the data was uploaded to the repository's own storage, where nothing is replaced.
     fn is_own(&self) -> bool {
-        let below = self.object.entry.address.strip_prefix(self.namespace.trim_end_matches('/'));
-        below.is_some_and(|rest| rest.starts_with('/'))
+        is_own(&self.object.entry.address, &self.namespace)
     }
 
     fn changed(&self, found: &ObjectMeta) -> Error {

@@ -78,6 +78,7 @@ fn object_service() -> Vec<Method> {
         streaming(STREAM_OBJECTS, parse, Service::stream_objects, messages),
         unary(GET_USAGE, parse, Service::get_usage, message),
         unary(WARM, parse, Service::warm, message),
+        streaming(WARM_DATA, parse, Service::warm_data, batches),
         streaming(STREAM_USAGE, parse, Service::stream_usage, batches),
         unary(CREATE_UPLOAD, parse, Service::create_upload, message),
         unary(CREATE_UPLOADS, parse, Service::create_uploads, |caller, uploads| {

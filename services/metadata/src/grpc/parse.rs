@@ -58,12 +58,14 @@ fn split<W>(request: Request<W>) -> (Caller, W) {
 fn caller(headers: HeaderMap, mut extensions: http::Extensions) -> Caller {
     let principal: Principal = extensions.remove().expect("no call gets here without a principal");
     let message_size = extensions.remove().unwrap_or(MessageSize::InProcess);
+    let mut caller = Caller::new(principal);
+    caller.read_cache_headers(&headers);
     Caller {
         accepts_inline: headers.contains_key(proto::ACCEPT_INLINE),
         omits_generations: headers.contains_key(proto::OMIT_GENERATIONS),
         pages_by_name: headers.contains_key(proto::PAGE_BY_NAME),
         remote: Some(Remote { deadline: Deadline::of(&headers), message_size, headers }),
-        ..Caller::new(principal)
+        ..caller
     }
 }
 

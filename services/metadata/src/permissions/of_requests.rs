@@ -88,6 +88,7 @@ fixed! {
     wire::Fsck => [MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository)];
     wire::Pack => [MaintainRepository: Repository(repository)];
     wire::Warm => [MaintainRepository: Repository(repository)];
+    wire::WarmData => [MaintainRepository: Repository(repository)];
     local::ReadTreeFile => [ReadTreeFiles: Repository(repository)];
     wire::DumpRefs => [DumpRefs: Repository(repository)];
 

@@ -38,7 +38,10 @@ impl Service {
         let handle = move |wire::StatObject { repository, reference, path }| async move {
             let (found, checksums) = self.catalog.stat_with_checksums(&repository, &reference, &path).await?;
             let namespace = Arc::clone(&found.namespace);
-            Ok(ObjectData::new(Arc::clone(&self.stores), namespace, convert::object(found), checksums))
+            let mut data =
+                ObjectData::new(Arc::clone(&self.stores), namespace, convert::object(found), checksums);
+            data.cached_urls = self.cached_urls();
+            Ok(data)
         };
         self.read(caller, call, request, handle)
     }
@@ -52,8 +55,12 @@ impl Service {
         let call = call!("grpc.object.list_objects", request.0.repository).scan();
         let handle = move |ListDownloads(request)| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            let downloads =
-                &self.downloads(false).checking(caller, &request.repository, &request.reference, &sight);
+            let downloads = &self.downloads(caller, false).checking(
+                caller,
+                &request.repository,
+                &request.reference,
+                &sight,
+            );
             let list = list_request(request.prefix, request.delimiter, request.after);
             let page = ListOptions::of(caller).page_request(request.page_size, request.page_token);
             let page = self

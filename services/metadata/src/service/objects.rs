@@ -291,7 +291,7 @@ impl Service {
     ) -> Reply<'a, wire::Download> {
         let call = call!("grpc.object.get_download_url", request.repository);
         self.read(caller, call, request, move |request: wire::GetDownloadUrl| {
-            self.download_url(request, caller.accepts_inline)
+            self.download_url(request, caller)
         })
     }
 

@@ -1,3 +1,4 @@
+mod cached;
 mod download;
 mod store;
 mod upload;

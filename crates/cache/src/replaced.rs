@@ -15,22 +15,48 @@ enum Tag {
     Parts,
 }
 
-/// Returns whether the store's data for an entry has changed since it was recorded.
-pub(crate) fn has_changed(entry: &Entry, found: &ObjectMeta) -> bool {
-    if found.size != entry.size {
-        return true;
+/// What an entry says of its data.
+#[derive(Debug, Clone, Copy)]
+pub struct Recorded<'a> {
+    pub(crate) size: u64,
+    pub(crate) checksum: &'a str,
+    /// Seconds since 1970.
+    pub(crate) modified: i64,
+}
+
+impl<'a> Recorded<'a> {
+    /// Returns what an entry says.
+    pub fn of(entry: &'a Entry) -> Self {
+        Self { size: entry.size, checksum: &entry.checksum, modified: entry.mtime.seconds }
     }
-    let Some(recorded) = tag(&entry.checksum) else { return false };
-    if found.etag == entry.checksum {
-        return false;
+
+    /// Returns whether the store's data has changed since.
+    pub fn has_changed(self, found: &ObjectMeta) -> bool {
+        if found.size != self.size {
+            return true;
+        }
+        let Some(recorded) = tag(self.checksum) else { return false };
+        if found.etag == self.checksum {
+            return false;
+        }
+        match found.last_modified.cmp(&self.modified) {
+            std::cmp::Ordering::Greater => true,
+            // Within one second the order is unknown. If the store has a multipart tag, a recorded MD5 was never
+            // its tag.
+            std::cmp::Ordering::Equal => tag(&found.etag) == Some(recorded),
+            std::cmp::Ordering::Less => false,
+        }
     }
-    match found.last_modified.cmp(&entry.mtime.seconds) {
-        std::cmp::Ordering::Greater => true,
-        // Within one second the order is unknown. If the store has a multipart tag, a recorded MD5 was never
-        // its tag.
-        std::cmp::Ordering::Equal => tag(&found.etag) == Some(recorded),
-        std::cmp::Ordering::Less => false,
-    }
+}
+
+/// Returns whether a full address is in the storage of the repository in `namespace`, where nothing is replaced.
+pub fn is_own(address: &str, namespace: &str) -> bool {
+    address.strip_prefix(namespace.trim_end_matches('/')).is_some_and(|rest| rest.starts_with('/'))
+}
+
+/// Returns whether a checksum has the form of an entity tag.
+pub(crate) fn is_entity_tag(checksum: &str) -> bool {
+    tag(checksum).is_some()
 }
 
 fn tag(checksum: &str) -> Option<Tag> {
@@ -68,7 +94,7 @@ mod tests {
             last_modified: 1000 + later,
             content_type: None,
         };
-        has_changed(&entry, &found)
+        Recorded::of(&entry).has_changed(&found)
     }
 
     #[test]

@@ -1,0 +1,135 @@
+//! The identity of an object's data, and its division into blocks and extents.
+
+use std::ops::Range;
+
+use braid_objects::{ObjectMeta, split_address};
+use braid_types::{Code, Entry, Error};
+use sha2::{Digest, Sha256};
+
+use crate::replaced::{Recorded, is_entity_tag, is_own};
+
+/// The unit in which data is fetched, checked and evicted.
+pub const BLOCK_BYTES: u64 = 1 << 20;
+
+/// The unit in which data is assigned to workers.
+pub const EXTENT_BYTES: u64 = 128 << 20;
+
+pub(super) const EXTENT_BLOCKS: u64 = EXTENT_BYTES / BLOCK_BYTES;
+
+/// The most blocks in one request to the object store or a worker.
+pub(super) const PIECE_BLOCKS: u64 = 8;
+
+/// One version of the data at a physical address.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DataObject {
+    /// The physical address, as a full URI.
+    pub address: String,
+    /// The size in bytes.
+    pub size: u64,
+    /// The checksum of its entry.
+    pub checksum: String,
+    /// The modification time of its entry, in seconds since 1970.
+    pub modified: i64,
+    /// Whether it is in its repository's own storage, where nothing is replaced.
+    pub is_own: bool,
+}
+
+/// A hash of all that tells one version of data from another. It is cryptographic, because users choose its input.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct ObjectId(pub(super) [u8; 16]);
+
+/// A block of an object.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct BlockId {
+    pub(super) object: ObjectId,
+    pub(super) number: u64,
+    /// Less than [`BLOCK_BYTES`] for the last one.
+    pub(super) bytes: u64,
+}
+
+/// An object with its id.
+#[derive(Debug)]
+pub(super) struct Identified {
+    pub(super) object: DataObject,
+    pub(super) id: ObjectId,
+}
+
+impl DataObject {
+    /// Returns the data of an entry of the repository in `namespace`. Returns `None` if it is not cached: it is inline or
+    /// empty, or it could be replaced unnoticed.
+    pub fn of(entry: &Entry, namespace: &str) -> Option<Self> {
+        let address = entry.address_type.resolve(namespace, &entry.address).concat();
+        split_address(&address)?;
+        let is_own = is_own(&address, namespace);
+        (entry.size > 0 && (is_own || is_entity_tag(&entry.checksum))).then(|| Self {
+            address,
+            size: entry.size,
+            checksum: entry.checksum.clone(),
+            modified: entry.mtime.seconds,
+            is_own,
+        })
+    }
+
+    /// Returns the number of its blocks.
+    pub fn blocks(&self) -> u64 {
+        self.size.div_ceil(BLOCK_BYTES)
+    }
+
+    /// Divides its blocks into pieces for one request each. No piece is in two extents.
+    pub fn pieces(&self) -> impl Iterator<Item = Range<u64>> + use<> {
+        let blocks = self.blocks();
+        (0..blocks).step_by(PIECE_BLOCKS as usize).map(move |first| first..blocks.min(first + PIECE_BLOCKS))
+    }
+
+    /// Returns the bytes of these blocks.
+    pub fn span(&self, blocks: &Range<u64>) -> Range<u64> {
+        let offset = |block: u64| block.saturating_mul(BLOCK_BYTES).min(self.size);
+        offset(blocks.start)..offset(blocks.end)
+    }
+
+    pub(super) fn id(&self) -> ObjectId {
+        let mut hash = Sha256::new();
+        hash.update(self.size.to_be_bytes());
+        hash.update([u8::from(self.is_own)]);
+        hash.update((self.address.len() as u64).to_be_bytes());
+        hash.update(&self.address);
+        hash.update(&self.checksum);
+        ObjectId(hash.finalize()[..16].try_into().expect("a hash has 32 bytes"))
+    }
+
+    /// Checks the store's description of what it sends. Returns whether that is certainly this version, and so may be kept.
+    pub(super) fn check(&self, found: &ObjectMeta) -> Result<bool, Error> {
+        let Self { address, size, checksum, modified, is_own } = self;
+        let recorded = Recorded { size: *size, checksum, modified: *modified };
+        // Moving a lake to another bucket changes the entity tags of its own objects.
+        if found.size == *size && (*is_own || !recorded.has_changed(found)) {
+            return Ok(*is_own || found.etag == *checksum);
+        }
+        let message = format!(
+            "the data at '{address}' has changed: it has {} bytes and entity tag '{}' now, and had {size} bytes and '{checksum}'",
+            found.size, found.etag
+        );
+        Err(Error::new(if *is_own { Code::Corrupt } else { Code::PreconditionFailed }, address, message))
+    }
+}
+
+impl ObjectId {
+    /// Returns the key by which an extent is placed.
+    pub(super) fn extent(self, extent: u64) -> [u8; 24] {
+        let mut key = [0; 24];
+        key[..16].copy_from_slice(&self.0);
+        key[16..].copy_from_slice(&extent.to_be_bytes());
+        key
+    }
+}
+
+impl Identified {
+    pub(super) fn new(object: DataObject) -> Self {
+        Self { id: object.id(), object }
+    }
+
+    pub(super) fn block(&self, number: u64) -> BlockId {
+        let span = self.object.span(&(number..number + 1));
+        BlockId { object: self.id, number, bytes: span.end - span.start }
+    }
+}

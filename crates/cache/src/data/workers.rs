@@ -1,0 +1,142 @@
+//! A node's view of the workers that cache data, and its choice among them.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use braid_types::{Code, Error, Time};
+use parking_lot::RwLock;
+
+use super::grant::{Grant, GrantKeys};
+use super::hot_extents::HotExtents;
+use super::object::{DataObject, EXTENT_BLOCKS};
+use super::worker::{DataWorker, WarmedBlocks};
+use crate::ring::Ring;
+
+/// The data port of a worker, as clients reach it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CacheHost {
+    /// `http://HOST:PORT` or `https://HOST:PORT`.
+    pub url: String,
+    /// The host of that URL.
+    pub host: String,
+    /// The port of that URL.
+    pub port: u16,
+    /// The worker's zone, if it has one.
+    pub zone: Option<String>,
+}
+
+/// A worker that caches data.
+#[derive(Debug, Clone)]
+pub struct DataMember {
+    /// The name, from which all processes derive the same placement.
+    pub name: String,
+    /// Its data port.
+    pub host: CacheHost,
+    /// The size limit of its cache.
+    pub limit_bytes: u64,
+    /// The connection to it.
+    pub worker: Arc<dyn DataWorker>,
+}
+
+/// The changing set of workers that cache data. Nothing here asks a worker, except [`warm`](Self::warm).
+#[derive(Debug)]
+pub struct DataWorkers {
+    members: RwLock<Members>,
+    hot: HotExtents,
+    keys: GrantKeys,
+}
+
+#[derive(Debug)]
+struct Members {
+    ring: Ring,
+    list: Vec<Arc<DataMember>>,
+}
+
+impl DataWorkers {
+    /// Creates an empty set, whose grants are signed with `keys`.
+    pub fn new(keys: GrantKeys) -> Self {
+        let members = RwLock::new(Members { ring: Ring::new([]), list: Vec::new() });
+        Self { members, hot: HotExtents::new(), keys }
+    }
+
+    /// Adds a worker, in place of any with its name.
+    pub fn add(&self, member: DataMember) {
+        self.change(|list| {
+            list.retain(|known| known.name != member.name);
+            list.push(Arc::new(member));
+        });
+    }
+
+    /// Removes a worker. Returns whether it was there.
+    pub fn remove(&self, name: &str) -> bool {
+        self.change(|list| list.extract_if(.., |known| known.name == name).count() > 0)
+    }
+
+    fn change<T>(&self, change: impl FnOnce(&mut Vec<Arc<DataMember>>) -> T) -> T {
+        let mut members = self.members.write();
+        let result = change(&mut members.list);
+        members.ring = Ring::new(members.list.iter().map(|member| &*member.name));
+        metrics::gauge!("braid_data_cache_workers").set(members.list.len() as f64);
+        result
+    }
+
+    /// Returns the names of the workers.
+    pub fn names(&self) -> Vec<String> {
+        self.members.read().list.iter().map(|member| member.name.clone()).collect()
+    }
+
+    /// Returns the sum of their size limits.
+    pub fn limit_bytes(&self) -> u64 {
+        self.members.read().list.iter().map(|member| member.limit_bytes).sum()
+    }
+
+    /// Returns the worker for a reader in `zone` of the grant's extent, and the signed grant. Returns `None` if there is no worker.
+    pub fn admit(&self, grant: &Grant, zone: Option<&str>, now: Time) -> Option<(CacheHost, String)> {
+        let extent = grant.object.id().extent(grant.extent);
+        let mut owners = self.owners(&extent);
+        if self.hot.goes_to_second_owner(&extent, now) {
+            owners.reverse();
+        }
+        let host = nearest_first(&owners, zone).into_iter().next()?;
+        Some((host, self.keys.sign(grant)))
+    }
+
+    /// Returns the workers to which readers in `zone` of an extent are sent: one, or two if it is hot.
+    pub fn hosts(&self, object: &DataObject, extent: u64, zone: Option<&str>, now: Time) -> Vec<CacheHost> {
+        let extent = object.id().extent(extent);
+        let mut hosts = nearest_first(&self.owners(&extent), zone);
+        if !self.hot.is_hot(&extent, now) {
+            hosts.truncate(1);
+        }
+        hosts
+    }
+
+    /// Loads one of an object's [pieces](DataObject::pieces) into the cache of its first owner. If that fails, the second takes it.
+    ///
+    /// # Errors
+    /// That of the last owner.
+    pub async fn warm(&self, object: &DataObject, piece: Range<u64>) -> Result<WarmedBlocks, Error> {
+        let mut warmed = Err(Error::new(Code::Unavailable, "workers", "no worker that caches data is left"));
+        for owner in self.owners(&object.id().extent(piece.start / EXTENT_BLOCKS)) {
+            warmed = owner.worker.warm(object, piece.clone()).await;
+            if warmed.is_ok() {
+                break;
+            }
+        }
+        warmed
+    }
+
+    fn owners(&self, extent: &[u8]) -> Vec<Arc<DataMember>> {
+        let members = self.members.read();
+        members.ring.owners_of(extent).map(|place| Arc::clone(&members.list[place])).collect()
+    }
+}
+
+/// Returns the hosts of the owners, those in `zone` first.
+fn nearest_first(owners: &[Arc<DataMember>], zone: Option<&str>) -> Vec<CacheHost> {
+    let mut hosts: Vec<CacheHost> = owners.iter().map(|owner| owner.host.clone()).collect();
+    if zone.is_some() {
+        hosts.sort_by_key(|host| host.zone.as_deref() != zone);
+    }
+    hosts
+}
