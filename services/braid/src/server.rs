@@ -289,6 +289,7 @@ fn over(metadata: &Metadata, parts: Parts, settings: Settings, config: &ServerCo
         s3_domain: config.s3_domain.clone(),
         encrypts: config.storage.encrypts(),
         uploads_need_headers: parts.stores.uploads_need_headers(),
+        zone: config.zone.clone(),
     };
     let Parts { keys, clock, random, .. } = parts;
     Gateway::new(braid_gateway::Parts { service: metadata.service(), keys, clock, random }, settings)

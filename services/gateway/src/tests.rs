@@ -52,6 +52,7 @@ async fn gateway() -> (Gateway, Arc<Keys>, String) {
         s3_domain: None,
         encrypts: false,
         uploads_need_headers: false,
+        zone: None,
     };
     let authorization = format!("Basic {}", STANDARD.encode(format!("{}:{}", key.id, key.secret.expose())));
     (Gateway::new(Parts { service, keys: keys.clone(), clock, random }, settings), keys, authorization)

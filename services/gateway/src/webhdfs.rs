@@ -84,6 +84,9 @@ const OPERATIONS: [(Method, &[&str]); 4] = [
     (Method::DELETE, &["DELETE"]),
 ];
 
+/// Words in the names of Hadoop's other operations.
+const UNSUPPORTED: [&str; 7] = ["ACL", "LINK", "SNAPSHOT", "QUOTA", "POLIC", "CODECS", "TRASHROOTS"];
+
 type Answer = Result<Response, Exception>;
 
 /// An authenticated request.
@@ -120,6 +123,7 @@ async fn answer(app: App, operation: &str, query: Query, request: Request, warni
     let mut service =
         app.service_for(tokens::authenticate(&app, &parts.headers, &query, &peer).await?, &warnings);
     service.caller.is_patient = true;
+    service.caller.read_cache_headers(&parts.headers);
     check_method(operation, &parts.method)?;
     let location = Location::of_url(&parts.uri.path()[ROOT.len()..])?;
     let is_secure =
@@ -139,6 +143,9 @@ fn check_method(operation: &str, method: &Method) -> Result<(), Error> {
         Some((expected, _)) if expected == method => Ok(()),
         Some((expected, _)) => invalid(format!("the operation {operation} needs the method {expected}")),
         None if operation.is_empty() => invalid("the parameter 'op' is missing".to_owned()),
+        None if !UNSUPPORTED.iter().any(|word| operation.contains(word)) => {
+            invalid(format!("there is no operation {operation:.64}"))
+        }
         None => Err(Error::new(
             Code::Unimplemented,
             "op",
@@ -193,6 +200,11 @@ impl Call {
 
     fn user(&self) -> &str {
         &self.service.caller.principal.user
+    }
+
+    /// Returns the caller's zone. Hadoop names none, so that of the gateway that it has reached stands for it.
+    fn zone(&self) -> Option<&str> {
+        self.service.caller.zone.as_deref().or(self.app.settings.zone.as_deref())
     }
 
     /// Returns the host and the port that the client has connected to.

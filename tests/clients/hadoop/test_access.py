@@ -78,9 +78,8 @@ def test_no_token_is_in_a_log(only_braid, cluster):
     secrets = [braid.token]
     for step in steps:
         location = step.headers["Location"]
-        assert braid.token not in location
         assert send(braid, step.request.method, location).ok
-        # The longest parameter is the grant, or its signature.
+        # The longest parameter is the token, or the name of a version.
         secrets.append(max((value for _, value in parse_qsl(urlsplit(location).query)), key=len))
     refusals = [
         ask(braid, "GETFILESTATUS", f"{MAIN}/missing"),

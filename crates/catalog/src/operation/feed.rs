@@ -9,6 +9,7 @@ mod events;
 mod layer_ends;
 mod queues;
 pub(crate) mod read;
+mod renames;
 mod seal;
 mod sequence;
 mod snapshot;

@@ -248,3 +248,50 @@ async fn long_listings_are_whole_as_a_stream_and_in_batches() {
         assert_eq!(batch["DirectoryListing"]["remainingEntries"] != 0, has_more);
     }
 }
+
+#[tokio::test]
+async fn an_append_follows_renames_but_not_copies_or_other_writers() {
+    for (meanwhile, expected) in [
+        (&["PUT main/d/f?op=RENAME&destination=/name/main/g"][..], Some("g")),
+        (
+            &[
+                "PUT main/d?op=RENAME&destination=/name/main/e",
+                "PUT main/e/f?op=RENAME&destination=/name/main/e/g",
+            ],
+            Some("e/g"),
+        ),
+        (&["POST main/d/f?op=TRUNCATE&newlength=1"], None),
+        (&["DELETE main/d/f?op=DELETE"], None),
+    ] {
+        let (client, _) = client().await;
+        client.write("d/f", "old").await;
+        let copy = r#"{"src_path": "d/f"}"#.into();
+        assert_eq!(
+            client
+                .send("POST", "/api/v1/repositories/name/branches/main/objects/copy?dest_path=c", copy)
+                .await
+                .status,
+            201
+        );
+        let ((reading, is_read), (release, released)) =
+            (tokio::sync::oneshot::channel(), tokio::sync::oneshot::channel());
+        let body = futures::stream::once(async move {
+            reading.send(()).unwrap();
+            released.await.map(|()| "new")
+        });
+        let other = async {
+            is_read.await.unwrap();
+            for line in meanwhile {
+                assert_eq!(client.ask(line).await.json()["boolean"], true);
+            }
+            release.send(()).unwrap();
+        };
+        let (answer, ()) =
+            tokio::join!(client.transfer("POST main/d/f?op=APPEND", Body::from_stream(body)), other);
+        match expected {
+            Some(path) => assert_eq!((answer.status, client.read(path).await), (200, "oldnew".into())),
+            None => assert_eq!(answer.exception(), "IOException"),
+        }
+        assert_eq!(client.read("c").await, "old");
+    }
+}

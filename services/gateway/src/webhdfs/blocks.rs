@@ -1,6 +1,6 @@
 //! The blocks of a file, by which jobs split it and place their tasks.
 
-use braid_metadata::Service;
+use braid_metadata::{CacheHost, Service};
 use serde_json::{Value, json};
 
 use super::status::BLOCK_BYTES;
@@ -8,6 +8,8 @@ use super::{Answer, Call, json_response};
 
 /// Most blocks in a response: 16 TiB, more than an object of S3 holds.
 const MOST_BLOCKS: usize = 1 << 17;
+
+const NO_RACK: &str = "default-rack";
 
 /// A host that has a block, with its port and its rack.
 type Host = (String, u16, String);
@@ -22,7 +24,14 @@ impl Call {
             .filter(|_| offset < size)
             .map(|index| index * BLOCK_BYTES);
         let blocks = starts.take(MOST_BLOCKS).map(|start| {
-            let hosts = vec![("localhost".to_owned(), 9866, "/default-rack".to_owned())];
+            let host = |CacheHost { host, port, zone, .. }| {
+                (host, port, format!("/{}", zone.as_deref().unwrap_or(NO_RACK)))
+            };
+            let mut hosts: Vec<_> = data.block_hosts(start, self.zone()).into_iter().map(host).collect();
+            if hosts.is_empty() {
+                // Hadoop's own word for a block that is equally far from all.
+                hosts.push(("localhost".to_owned(), 9866, format!("/{NO_RACK}")));
+            }
             (if is_located { located } else { location })(start, BLOCK_BYTES.min(size - start), &hosts)
         });
         let blocks: Vec<_> = blocks.collect();

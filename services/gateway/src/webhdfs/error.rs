@@ -37,6 +37,10 @@ impl IntoResponse for Exception {
             Self::Service(error) if error.may_have_happened() => {
                 ((500, IO), format!("{error}; the change may have been made"))
             }
+            // The Python client `hdfs` goes by these words.
+            Self::Service(error) if is_missing(&error) => {
+                (class(&error), format!("File does not exist: {error}"))
+            }
             Self::Service(error) => (class(&error), error.to_string()),
             Self::Forbidden(class, message) => ((403, class), message),
         };

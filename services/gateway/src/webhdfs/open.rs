@@ -7,7 +7,7 @@ use std::ops::Range;
 
 use axum::body::Body;
 use axum::response::IntoResponse;
-use braid_metadata::{ObjectData, ReadVersion, Service};
+use braid_metadata::{ObjectData, ReadVersion, Service, UrlForm};
 use braid_objects::{ByteStream, ObjectError};
 use braid_types::{Code, Error};
 use bytes::Bytes;
@@ -73,17 +73,21 @@ impl Pieces {
 impl Call {
     pub(super) async fn open(&self) -> Answer {
         let (asked, offset) = (self.location.object()?, self.query.number("offset")?.unwrap_or(0));
-        let length = self.query.number("length")?.unwrap_or(u64::MAX);
+        let length = self.query.number("length")?;
         let Some(version) = self.query.text("version") else {
             let data = self.service.call(Service::read_object, asked.clone()).await?;
             check_offset(&data, offset, offset > 0)?;
+            let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length });
+            if let Some(url) = cached.filter(|url| !self.is_secure || url.starts_with("https:")) {
+                return self.redirect(url);
+            }
             return self.redirect(
                 self.second_step(&[("version", &self.service.service.version_of(&asked, &data))])?,
             );
         };
         let data = self.service.call(Service::read_version, ReadVersion(asked, version.to_owned())).await?;
         check_offset(&data, offset, false)?;
-        let left = offset..data.object.entry.size.min(offset.saturating_add(length));
+        let left = offset..data.object.entry.size.min(offset.saturating_add(length.unwrap_or(u64::MAX)));
         let headers = [
             (CONTENT_TYPE, "application/octet-stream".to_owned()),
             (CONTENT_LENGTH, (left.end - offset).to_string()),

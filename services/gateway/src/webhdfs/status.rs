@@ -13,7 +13,7 @@ use super::query::invalid;
 use super::{Answer, Call, json_response};
 
 /// Jobs split files by it.
-pub(super) const BLOCK_BYTES: u64 = 128 << 20;
+pub(super) const BLOCK_BYTES: u64 = braid_metadata::EXTENT_BYTES;
 pub(super) const REPLICATION: u64 = 1;
 
 /// What the keys of these attributes begin with.

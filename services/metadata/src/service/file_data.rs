@@ -31,20 +31,20 @@ type Version = (String, u64, String, i64, String, i64);
 
 /// Replaces a file, and deletes the files that have become parts of it.
 #[derive(Clone)]
-struct Replace {
-    link: wire::LinkUpload,
+struct Replace<'a> {
+    at: &'a FileAddress,
+    /// Where the file is now.
+    path: ObjectPath,
     /// With their generations.
-    parts: Vec<(ObjectPath, u64)>,
+    parts: &'a [(ObjectPath, u64)],
 }
 
-impl Permissions for Replace {
+impl Permissions for Replace<'_> {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        let (repository, branch) = (self.link.repository.as_str(), self.link.branch.as_str());
-        let deletes = self
-            .parts
-            .iter()
-            .map(|(path, _)| Action::DeleteObject.on(Resource::Object(repository, branch, path.as_str())));
-        self.link.permissions().into_iter().chain(deletes).collect()
+        let (repository, branch) = (self.at.repository.as_str(), self.at.branch.as_str());
+        let deletes = self.parts.iter().map(|(path, _)| (Action::DeleteObject, path));
+        let all = [(Action::WriteObject, &self.path)].into_iter().chain(deletes);
+        all.map(|(action, path)| action.on(Resource::Object(repository, branch, path.as_str()))).collect()
     }
 }
 
@@ -146,7 +146,7 @@ impl Service {
         how: Rewrite,
         outdated: &str,
     ) -> Result<(), Error> {
-        let file = self.read_file(caller, at, &at.path).await?;
+        let (begun, file) = (self.clock.now(), self.read_file(caller, at, &at.path).await?);
         let wire::Object { entry, generation, .. } = file.object.clone();
         let (mut pieces, mut tail, mut parts) =
             (vec![(file, entry.size)], Source::from(Bytes::new()), Vec::new());
@@ -180,17 +180,51 @@ impl Service {
         let metadata = entry.metadata.into_iter().filter(|(key, _)| key != outdated).collect();
         let (mut link, location) = upload.into_link(Staging { metadata, ..Staging::default() });
         link.0.link.if_generation = Some(generation);
-        let stage = |Replace { link, parts }, by: RequestContext| async move {
-            let (record, link) = self.link_operation(link, Route::Direct).await?;
+        discarding(self.replace(caller, at, link.0, &parts, begun).await, location).await
+    }
+
+    /// Stages a file's new content. As in HDFS, it follows a file that was renamed since the write had `begun`.
+    async fn replace(
+        &self,
+        caller: &Caller,
+        at: &FileAddress,
+        link: wire::LinkUpload,
+        parts: &[(ObjectPath, u64)],
+        begun: Time,
+    ) -> Result<(), Error> {
+        let (path, generation) = (link.link.path.clone(), link.link.if_generation.unwrap_or_default());
+        let (record, link) = &self.link_operation(link, Route::Direct).await?;
+        let stage = |Replace { path: now, .. }, by: RequestContext| async move {
             let delete = |(path, generation)| StagedOperation::Delete {
                 path,
                 condition: Condition::IfGeneration(generation),
             };
-            let operations: Vec<_> = [link].into_iter().chain(parts.into_iter().map(delete)).collect();
-            self.catalog.stage_in(&record, &at.branch, &operations, &by).await.map(drop)
+            let mut operations: Vec<_> =
+                [link.clone()].into_iter().chain(parts.iter().cloned().map(delete)).collect();
+            if let StagedOperation::Link { path, .. } = &mut operations[0] {
+                *path = now;
+            }
+            self.catalog.stage_in(record, &at.branch, &operations, &by).await.map(drop)
         };
-        let call = call!("grpc.file_system.rewrite_file", at.repository);
-        discarding(self.write(caller, call, Replace { link: link.0, parts }, stage).await, location).await
+        let write = |path| {
+            self.write(
+                caller,
+                call!("grpc.file_system.rewrite_file", at.repository),
+                Replace { at, path, parts },
+                stage,
+            )
+        };
+        match write(path.clone()).await {
+            Err(error) if error.code() == Code::PreconditionFailed && !error.may_have_happened() => {
+                write(
+                    Box::pin(self.catalog.renamed_since(record, &at.branch, (&path, generation), begun))
+                        .await?
+                        .ok_or(error)?,
+                )
+                .await
+            }
+            written => written,
+        }
     }
 
     async fn read_file(

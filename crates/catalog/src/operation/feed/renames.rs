@@ -1,0 +1,65 @@
+//! Where a file has gone, by the newest events.
+
+use braid_types::{BranchName, Entry, Event, EventKind, ObjectPath, Result, Time};
+
+use super::read::earliest;
+use crate::context::Context;
+use crate::record::RepositoryRecord;
+
+/// Number of events that are searched.
+const RECENT: u64 = 10_000;
+
+impl Context {
+    /// Returns the path that renames since a time have given to one version of an object, if they are among the newest events.
+    /// Clocks differ, so a write there must still name the generation.
+    pub async fn renamed_since(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        (path, generation): (&ObjectPath, u64),
+        since: Time,
+    ) -> Result<Option<ObjectPath>> {
+        let end = self.catch_up(repository).await?;
+        let (mut offset, mut events) = (
+            end.saturating_sub(RECENT).max(earliest(&self.snapshot().await?, &repository.id).await?),
+            Vec::new(),
+        );
+        while offset < end {
+            let read = self.read_events(repository, offset).await?;
+            offset += read.len() as u64;
+            events.extend(
+                read.into_iter().filter(|event| event.reference == branch.as_str() && event.time >= since),
+            );
+        }
+        Ok(follow(&events, path.as_str(), generation)
+            .filter(|found| found != path.as_str())
+            .and_then(|found| ObjectPath::new(found).ok()))
+    }
+}
+
+/// A rename of a file is a deletion, and a write of the same version by the same request.
+fn follow(events: &[Event], path: &str, generation: u64) -> Option<String> {
+    let is_version =
+        |entry: &Option<Entry>| entry.as_ref().is_some_and(|entry| entry.generation() == generation);
+    let mut path = path.to_owned();
+    for event in events {
+        match event.kind {
+            EventKind::DirectoryMoved if path.starts_with(&event.source) => {
+                path.replace_range(..event.source.len(), &event.path);
+            }
+            EventKind::ObjectDeleted if event.path == path && is_version(&event.old) => {
+                let is_twin =
+                    |other: &&Event| (&other.user, &other.request_id) == (&event.user, &event.request_id);
+                let mut written: Vec<_> =
+                    events.iter().filter(is_twin).filter(|other| is_version(&other.new)).collect();
+                if written.len() > 1 {
+                    written.retain(|other| other.path.rsplit('/').next() == path.rsplit('/').next());
+                }
+                let [only] = written[..] else { return None };
+                path.clone_from(&only.path);
+            }
+            _ => {}
+        }
+    }
+    Some(path)
+}
