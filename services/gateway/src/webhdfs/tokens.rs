@@ -19,7 +19,7 @@ use crate::shared::Shared;
 /// Lifetime of a token that a job asks for, in seconds, unless the caller's credentials end sooner.
 const LIFETIME: u32 = 24 * 3600;
 
-const NO_CREDENTIALS: &str = "the request has no token: set HADOOP_TOKEN to what `braid token hadoop --gateway URL` prints, where \
+const NO_CREDENTIALS: &str = "the request has neither a token nor an access key. For Hadoop, set HADOOP_TOKEN to what `braid token hadoop --gateway URL` prints, where \
     URL has the host and the port of this file system";
 
 /// Authenticates a request by its `Authorization` header, its delegation token or its certificate. Cookies count for nothing.

@@ -1,10 +1,13 @@
 //! A new object from the data of others, by a multipart upload. Large pieces are copied within the object store.
 
 use std::io;
+use std::time::Duration;
 
-use braid_objects::{PartPlace, Source};
+use braid_objects::{ObjectError, PartPlace, Source};
 use braid_types::{Code, Error};
+use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
+use md5::{Digest, Md5};
 
 use super::{BucketLocation, DataError, ObjectData};
 
@@ -16,6 +19,9 @@ const WRITTEN_PART: usize = 8 << 20;
 const COPIED_PART: u64 = 256 << 20;
 const MOST_COPIES: u64 = 2000;
 const COPIES_AT_ONCE: usize = 8;
+/// Attempts of each request to the store, and the pause between them.
+const ATTEMPTS: u32 = 6;
+const PAUSE: Duration = Duration::from_millis(100);
 
 /// An object, and how many of its first bytes are taken.
 pub(crate) type Piece = (ObjectData, u64);
@@ -32,13 +38,55 @@ struct Composition<'a> {
 /// Returns the pieces and the tail as one source.
 pub(super) fn chained(pieces: Vec<Piece>, tail: Source) -> Source {
     let length = tail.length().map(|tail| tail + pieces.iter().map(|(_, length)| length).sum::<u64>());
-    let open = |(data, length): Piece| async move {
-        let source = data.source(Some(0..length)).await;
-        source
-            .map(Source::into_checked)
+    let read = |(data, length): Piece| async move {
+        verified(&data, length)
+            .await
             .map_err(|error| io::Error::other(error.about(data.object.path.as_str())))
     };
-    Source::new(stream::iter(pieces).then(open).try_flatten().chain(tail.into_checked()), length)
+    Source::new(stream::iter(pieces).then(read).chain(tail.into_checked()), length)
+}
+
+/// Reads the first bytes of an object. They get a new checksum, which would hide any damage on the way. So they must have the
+/// object's MD5, or be read twice alike.
+async fn verified(data: &ObjectData, length: u64) -> Result<Bytes, DataError> {
+    let mut last = None;
+    for _ in 0..ATTEMPTS {
+        let read = || async {
+            Ok(Bytes::from(data.read(Some(0..length)).await?.try_collect::<Vec<_>>().await?.concat()))
+        };
+        let bytes = retrying(read).await?;
+        if hex::encode(Md5::digest(&bytes)) == data.object.entry.checksum
+            || last.replace(bytes.clone()).is_some_and(|last| last == bytes)
+        {
+            return Ok(bytes);
+        }
+    }
+    let path = data.object.path.as_str();
+    Err(DataError::Refused(Error::new(
+        Code::Corrupt,
+        path,
+        format!("the object store sends other bytes of '{path}' each time"),
+    )))
+}
+
+/// Repeats a request while the store is not available.
+async fn retrying<T, F: Future<Output = Result<T, DataError>>>(
+    request: impl Fn() -> F,
+) -> Result<T, DataError> {
+    for _ in 1..ATTEMPTS {
+        match request().await {
+            Err(DataError::Store(
+                ObjectError::Timeout { .. }
+                | ObjectError::Unavailable { .. }
+                | ObjectError::Unknown { .. }
+                | ObjectError::BrokenOff { .. },
+            )) => {
+                tokio::time::sleep(PAUSE).await;
+            }
+            ended => return ended,
+        }
+    }
+    request().await
 }
 
 /// Writes the pieces and the tail. Returns the object's size and entity tag.
@@ -48,7 +96,8 @@ pub(super) async fn compose(
     pieces: Vec<Piece>,
     tail: Source,
 ) -> Result<(u64, String), DataError> {
-    let upload = to.store.start_upload(&to.key, content_type).await?;
+    let upload =
+        retrying(|| async { Ok(to.store.start_upload(&to.key, content_type.clone()).await?) }).await?;
     let written = Composition { to, upload: &upload, parts: Vec::new(), buffer: Vec::new(), size: 0 }
         .write(pieces, tail)
         .await;
@@ -67,7 +116,7 @@ impl<'a> Composition<'a> {
             let lacking =
                 if self.buffer.is_empty() { 0 } else { LEAST_PART.saturating_sub(self.buffer.len() as u64) };
             let read = if length < lacking + LEAST_PART { length } else { lacking };
-            self.push(data.source(Some(0..read)).await?).await?;
+            self.push(verified(&data, read).await?.into()).await?;
             if read < length {
                 self.flush().await?;
                 self.copy(&data, read, length).await?;
@@ -75,7 +124,15 @@ impl<'a> Composition<'a> {
         }
         self.push(tail).await?;
         self.flush().await?;
-        Ok((self.size, self.to.store.complete_upload(&self.to.key, self.upload, &self.parts).await?.etag))
+        let (BucketLocation { store, key, .. }, upload, parts) = (self.to, self.upload, &self.parts);
+        let complete = || async move {
+            match store.complete_upload(key, upload, parts).await {
+                // An attempt whose response was lost has completed it. Nothing else writes this key.
+                Err(ObjectError::NoSuchUpload { .. }) => Ok(store.head(key).await?.etag),
+                completed => Ok(completed?.etag),
+            }
+        };
+        Ok((self.size, retrying(complete).await?))
     }
 
     /// Returns the place of the part that follows `skipped` new ones.
@@ -104,9 +161,11 @@ impl<'a> Composition<'a> {
 
     async fn flush(&mut self) -> Result<(), DataError> {
         if !self.buffer.is_empty() {
-            let (part, bytes) = (self.part(0), bytes::Bytes::from(std::mem::take(&mut self.buffer)));
+            let (part, bytes) = (self.part(0), Bytes::from(std::mem::take(&mut self.buffer)));
             self.size += bytes.len() as u64;
-            self.parts.push((part.number, self.to.store.put_part(part, bytes.into()).await?.etag));
+            let put =
+                retrying(|| async { Ok(self.to.store.put_part(part, bytes.clone().into()).await?) }).await?;
+            self.parts.push((part.number, put.etag));
         }
         Ok(())
     }
@@ -117,7 +176,7 @@ impl<'a> Composition<'a> {
         for index in 0..count {
             let (part, from) = (self.part(index), start + index * each);
             copies.push(async move {
-                data.copy_to_part(Some(from..end.min(from + each)), to, part)
+                retrying(|| data.copy_to_part(Some(from..end.min(from + each)), to, part))
                     .await
                     .map(|put| (part.number, put.etag))
             });

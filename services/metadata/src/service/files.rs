@@ -9,7 +9,7 @@ use braid_catalog::{
 };
 use braid_objects::Source;
 use braid_policy::{Action, PathFilter, Resource};
-use braid_types::{AttributeEdit, BranchName, Code, Error, FilePath, RefExpression, RepositoryName};
+use braid_types::{AttributeEdit, BranchName, Code, Entry, Error, FilePath, RefExpression, RepositoryName};
 use braid_wire as wire;
 use futures::{TryStreamExt, stream};
 
@@ -19,6 +19,9 @@ use crate::caller::Caller;
 use crate::permissions::authorize;
 use crate::stream::{Batches, items_of};
 use crate::uploads::{Route, mismatch, staged};
+
+/// The content type of S3A's markers. With another, both would conflict in a merge.
+const MARKER_TYPE: &str = "application/x-directory";
 
 /// A path on a branch.
 #[derive(Debug, Clone)]
@@ -249,7 +252,8 @@ impl Service {
                 Arc::new(BranchRights(caller.principal.clone(), repository.name.clone(), branch.clone()))
             };
             let guard = (!caller.principal.rights.is_full()).then(rights);
-            let change = FileChange { operation, marker: self.marker(repository).await?, guard };
+            let marker = Entry { content_type: MARKER_TYPE.to_owned(), ..self.marker(repository).await? };
+            let change = FileChange { operation, marker, guard };
             self.catalog.change_files(repository, branch, &change, link, by).await
         })
     }

@@ -33,6 +33,9 @@ const DRAIN: Duration = Duration::from_secs(30);
 /// Delay after a connection could not be accepted, as when the process has too many open files.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
+/// Most connections at once. Further ones wait to be accepted.
+const CONNECTIONS: usize = 4096;
+
 struct Port {
     cache: DataCache,
     keys: GrantKeys,
@@ -54,7 +57,7 @@ impl DataServer {
             tokio::select! {
                 () = &mut closed => break,
                 Some(_) = connections.join_next() => {}
-                accepted = listener.accept() => match accepted {
+                accepted = listener.accept(), if connections.len() < CONNECTIONS => match accepted {
                     Ok((stream, _)) => {
                         connections.spawn(Arc::clone(&port).serve(Connection::new(stream, tls.as_ref())));
                     }
