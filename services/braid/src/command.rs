@@ -210,7 +210,8 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 26] = [
+    const NO_TEXT: [&str; 27] = [
+        "data-url",
         "http",
         "endpoint",
         "access-key-id",

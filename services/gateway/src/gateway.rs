@@ -12,8 +12,9 @@ use crate::s3::{self, S3Gateway};
 use crate::shared::{Parts, Settings, Shared};
 use crate::{rest, webhdfs};
 
-/// The protocols that are chosen by the path of a request. S3 is chosen by its signature or its host.
-const PROTOCOLS: [Protocol; 2] = [rest::PROTOCOL, webhdfs::PROTOCOL];
+/// The protocols that are chosen by the path of a request. S3 is chosen by its signature or its host. The last one answers
+/// what no route takes.
+const PROTOCOLS: [Protocol; 2] = [webhdfs::PROTOCOL, rest::PROTOCOL];
 
 /// Returns whether one of the gateway's [routes](Gateway::routes) is responsible for `path`.
 pub fn serves_path(path: &str) -> bool {

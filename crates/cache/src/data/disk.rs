@@ -37,7 +37,7 @@ impl Disk {
             Self { folder, index: Mutex::new(Eviction::new(limit)), is_failing: AtomicBool::new(false) };
         for shard in 0..=u8::MAX {
             let shard = disk.shard(shard);
-            DirBuilder::new().recursive(true).mode(0o700).create(&shard)?;
+            create_folder(&shard)?;
             for file in fs::read_dir(shard)? {
                 if let Some(block) = file?.file_name().to_str().and_then(parse_name) {
                     disk.add(block);
@@ -96,7 +96,11 @@ impl Disk {
     }
 
     fn write_and_add(&self, block: BlockId, content: &[u8]) {
-        let written = File::create(self.path(block)).and_then(|mut file| {
+        let path = self.path(block);
+        // The folder may have been removed, to empty the cache.
+        let again =
+            |_| create_folder(path.parent().unwrap_or(&self.folder)).and_then(|()| File::create(&path));
+        let written = File::create(&path).or_else(again).and_then(|mut file| {
             file.write_all(content)?;
             file.write_all(&trailer(block, content))
         });
@@ -133,6 +137,10 @@ impl Disk {
     fn path(&self, block: BlockId) -> PathBuf {
         self.shard(block.object.0[0] ^ block.number as u8).join(name(block))
     }
+}
+
+fn create_folder(path: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
 
 fn show_size(index: &Eviction) {

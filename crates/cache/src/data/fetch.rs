@@ -3,6 +3,7 @@
 use std::collections::{HashMap, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_objects::Stores;
 use braid_types::{Code, Error};
@@ -18,11 +19,12 @@ use super::peers::Peer;
 use super::store::read_blocks;
 use super::worker::{Block, Blocks};
 
-/// The most requests to the object store at a time.
+/// The most fetches from the object store at a time.
 const STORE_REQUESTS: usize = 64;
 
-/// Attempts at the object store. Each goes on at the first block that is missing.
-const STORE_ATTEMPTS: usize = 3;
+/// Attempts at the object store, and the pause after the first. It doubles.
+const STORE_ATTEMPTS: usize = 7;
+const FIRST_PAUSE: Duration = Duration::from_millis(25);
 
 /// Where missing blocks come from, and whether they stay.
 #[derive(Debug, Clone)]
@@ -136,6 +138,7 @@ impl Run {
                 }
                 return;
             }
+            tokio::time::sleep(FIRST_PAUSE * (1 << (attempt - 1))).await;
         }
     }
 

@@ -5,17 +5,43 @@ use std::ops::Range;
 use braid_objects::{ByteStream, ObjectError, Stores, split_address};
 use braid_types::{Code, Error};
 use bytes::{Bytes, BytesMut};
+use futures::future::try_join;
 use futures::{StreamExt, stream};
+use md5::{Digest, Md5};
 
 use super::object::{BLOCK_BYTES, DataObject};
 use super::worker::{Block, Blocks};
 
-/// Streams blocks of an object with one request.
+/// Reads blocks of an object. Damage on the way would stay in the cache, and stores have no checksums of ranges. So the blocks
+/// must be the whole object and have its MD5, or be read twice alike.
 pub(super) async fn read_blocks(
     stores: &dyn Stores,
     object: &DataObject,
     blocks: &Range<u64>,
 ) -> Result<Blocks, Error> {
+    let read = || read_once(stores, object, blocks);
+    let (first, second) = if *blocks == (0..object.blocks()) && !object.checksum.contains('-') {
+        let first = read().await?;
+        let md5 = first.0.iter().fold(Md5::new(), Md5::chain_update).finalize();
+        let second = if hex::encode(md5) == object.checksum { first.clone() } else { read().await? };
+        (first, second)
+    } else {
+        try_join(read(), read()).await?
+    };
+    if first != second {
+        let message = format!("the object store sent other bytes of '{}' each time", object.address);
+        return Err(Error::new(Code::Unavailable, &object.address, message));
+    }
+    let (contents, may_keep) = first;
+    Ok(stream::iter(contents).map(move |content| Ok(Block { content, may_keep })).boxed())
+}
+
+/// Reads blocks with one request. Also returns whether they may be kept.
+async fn read_once(
+    stores: &dyn Stores,
+    object: &DataObject,
+    blocks: &Range<u64>,
+) -> Result<(Vec<Bytes>, bool), Error> {
     let address = &object.address;
     let out_of_reach = || {
         let message = format!("physical address '{address}' is not in a storage that this worker reaches");
@@ -26,16 +52,17 @@ pub(super) async fn read_blocks(
     let span = object.span(blocks);
     let reading = store.read(key, Some(span.clone().into())).await.map_err(|error| error.about(address))?;
     let may_keep = object.check(&reading.meta)?;
-    let body = Body {
+    let mut body = Body {
         address: address.clone(),
         chunks: reading.body,
         held: Bytes::new(),
         left: span.end - span.start,
     };
-    let blocks = stream::try_unfold(body, move |mut body| async move {
-        Ok(body.next_block().await?.map(|content| (Block { content, may_keep }, body)))
-    });
-    Ok(blocks.boxed())
+    let mut contents = Vec::new();
+    while let Some(content) = body.next_block().await? {
+        contents.push(content);
+    }
+    Ok((contents, may_keep))
 }
 
 /// A response of the store, which is cut into blocks.

@@ -20,11 +20,11 @@ const HADOOP: &str = "hadoop";
 #[command(
     after_help = "Prints a bearer token for Braid and lakeFS's API, and keys for S3 tools. They have only those of \
 your rights that the options allow, and end when your key or your user is deleted. `hadoop` prints a writer's token for \
-WebHDFS instead.
+WebHDFS instead, as the value of HADOOP_TOKEN.
 
 Examples:
   braid token writer --repo lake --ref job-42 --path out/ --lifetime 2h
-  export HADOOP_TOKEN=$(braid token hadoop --gateway http://127.0.0.1:8000 --lifetime 12h)"
+  braid token hadoop --gateway http://127.0.0.1:8000 --lifetime 12h"
 )]
 pub struct Token {
     /// What the job may do at most

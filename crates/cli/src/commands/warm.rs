@@ -94,8 +94,9 @@ impl Warm {
         // Data goes first, so that a refusal comes at once.
         let data = if self.data { Some(warm_data(&mut session, request).await?) } else { None };
         let warmed = session.client.warm(Request { repository, reference, prefix }).await?;
+        let is_partial = data.as_ref().is_some_and(|data| data.unkept_bytes > 0);
         session.console.show(&Warmed { ranges: warmed.ranges, data }).await?;
-        Ok(Exit::Done)
+        Ok(if is_partial { Exit::Partial } else { Exit::Done })
     }
 }
 
@@ -108,14 +109,15 @@ async fn warm_data(session: &mut Session<'_>, request: WarmData) -> Result<Warme
         spinner.set_message(&data);
     }
     session.console.bar.finish_and_clear();
-    if data.bytes > data.limit_bytes {
+    if data.bytes + data.unkept_bytes > data.limit_bytes {
         let limit = Size(data.limit_bytes);
         session.console.note(format_args!("the workers cache at most {limit}, so not all of the data stays"));
     }
     if data.unkept_bytes > 0 {
         let unkept = Size(data.unkept_bytes);
         session.console.note(format_args!(
-            "{unkept} was not kept: a worker's disk failed, or linked objects have other entity tags than recorded"
+            "{unkept} was not kept: the cache is full of data in use, a worker or its disk has failed, or linked objects \
+             have other entity tags than recorded"
         ));
     }
     Ok(data)

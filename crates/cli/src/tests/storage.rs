@@ -212,6 +212,10 @@ async fn warmed_data_is_summed_up_and_an_older_server_refuses_it() {
         ["1 range in the cache", "2 objects with 3.0 MiB in the data cache, 1.0 MiB of it new"]
     );
     assert!(shown.stderr.contains("at most 2.0 MiB"), "{}", shown.stderr);
+    let progress = vec![proto::WarmDataProgress { unkept_bytes: 1, ..Default::default() }];
+    lake.on("ObjectService/WarmData", Reply::ok(&proto::WarmDataResponse { progress }));
+    lake.on("ObjectService/Warm", Reply::ok(&proto::WarmResponse { ranges: 1 }));
+    assert_eq!(ran(&lake, &["warm", "braid://lake/main", "--data"]).await.exit, Exit::Partial);
     lake.on(
         "ObjectService/WarmData",
         Reply::error(Error::new(Code::Unimplemented, "server", "no such call")),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_cache::DataObject;
+use braid_objects::{Failure, Operation};
 use braid_types::{AddressType, Entry, Time};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -35,9 +36,13 @@ async fn only_missing_blocks_are_fetched_in_growing_pieces() {
     let worker = lake.worker().await;
     let url = lake.open_url(&worker, &lake.put("a", &data).await);
     get(&format!("{url}&offset={}", 24 * MIB - 8)).await.assert_is(200, &data[24 * MIB - 8..]);
-    assert_eq!((lake.gets(), lake.requests.counts().read), (1, MIB as u64));
+    assert_eq!((lake.gets(), lake.requests.counts().read), (2, 2 * MIB as u64));
     get(&url).await.assert_is(200, &data);
-    assert_eq!((lake.gets(), lake.requests.counts().read), (1 + 6, 24 * MIB as u64), "1, 1, 2, 4, 8, 7");
+    assert_eq!(
+        (lake.gets(), lake.requests.counts().read),
+        (2 * 7, 48 * MIB as u64),
+        "1, 1, 1, 2, 4, 8, 7, twice each"
+    );
 }
 
 #[tokio::test]
@@ -48,7 +53,7 @@ async fn a_reader_that_stalls_does_not_make_the_whole_file_come() {
     let mut stalled = send("GET", &url, "").await;
     stalled.read_exact(&mut [0; 1000]).await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
-    assert!(lake.requests.counts().read <= 64 * MIB as u64);
+    assert!(lake.requests.counts().read <= 2 * 64 * MIB as u64);
 }
 
 #[tokio::test]
@@ -72,16 +77,42 @@ async fn a_damaged_block_is_fetched_again() {
         let before = lake.gets();
         for _ in 0..2 {
             get(&url).await.assert_is(200, &data);
-            assert_eq!(lake.gets(), before + 1);
+            assert_eq!(lake.gets(), before + 2);
         }
     }
+}
+
+#[tokio::test]
+async fn a_bit_that_flips_on_the_way_from_the_store_is_neither_served_nor_kept() {
+    for size in [1000, 9 * MIB] {
+        let (lake, data) = (Lake::new(), content(size));
+        let worker = lake.worker().await;
+        let url = lake.download_url(&worker, &lake.put("a", &data).await);
+        lake.store.fail(Operation::Get, 1, Failure::FlippedBit);
+        for _ in 0..2 {
+            get(&url).await.assert_is(200, &data);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_cache_whose_folder_was_removed_fills_again() {
+    let (lake, data) = (Lake::new(), content(2 * MIB));
+    let worker = lake.worker().await;
+    fs::remove_dir_all(worker.folder.path()).unwrap();
+    get(&lake.download_url(&worker, &lake.put("a", &data).await)).await.assert_is(200, &data);
+    assert_eq!(worker.files().len(), 2);
 }
 
 #[tokio::test]
 async fn a_disk_that_takes_nothing_costs_only_time() {
     let (lake, data) = (Lake::new(), content(2 * MIB));
     let (worker, object) = (lake.worker().await, lake.put("a", &data).await);
-    fs::remove_dir_all(worker.folder.path()).unwrap();
+    for shard in
+        fs::read_dir(worker.folder.path()).unwrap().map(|entry| entry.unwrap().path()).collect::<Vec<_>>()
+    {
+        fs::remove_dir(&shard).and_then(|()| fs::write(&shard, "")).unwrap();
+    }
     get(&lake.download_url(&worker, &object)).await.assert_is(200, &data);
     assert!(!node(&[&worker]).await.warm(&object, 0..2).await.unwrap().are_kept);
 }
