@@ -85,7 +85,7 @@ def test_no_token_is_in_a_log(only_braid, cluster):
         ask(braid, "GETFILESTATUS", f"{MAIN}/missing"),
         ask(braid, "UNKNOWN", MAIN),
         ask(braid, "OPEN", f"{MAIN}/a", offset="x"),
-        ask(braid, "OPEN", f"{MAIN}/a", login={"delegation": braid.token[:-8]}),
+        ask(braid, "OPEN", f"{MAIN}/a", login={"delegation": braid.token[:200]}),
     ]
     assert all(refusal(response) for response in refusals)
 
