@@ -101,7 +101,7 @@ pub use page::{Names, Page, PageRequest};
 pub use part_workers::PartWorkers;
 pub use protection::{DirectChange, Protection};
 pub use record::check::{
-    Approval, CheckResult, CheckRun, CommitStatus, HookUser, RequiredChecks, new_run_id,
+    Approval, CheckResult, CheckRun, Comment, CommitStatus, HookUser, RequiredChecks, new_run_id,
 };
 pub use record::setting::RetentionRules;
 pub use record::{

@@ -8,7 +8,7 @@
 //! | `B` | backup | [`backup`] |
 //! | `O` | what tells a restored installation from its original | [`backup`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
-//! | `H`, `K` | checks: prepared commits, runs, approvals, statuses | [`check`] |
+//! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
 //! | `T` | the owner of a busy branch, and the requests to it | [`turn`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |

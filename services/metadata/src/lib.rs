@@ -53,7 +53,7 @@ pub use admission::LoadSettings;
 pub use audit::AuditSettings;
 pub use backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
-pub use braid_catalog::{Settings as CatalogSettings, spread_layout};
+pub use braid_catalog::{Comment, Settings as CatalogSettings, spread_layout};
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
 pub use checks::RestApi;
@@ -64,9 +64,9 @@ pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
 pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
 pub use service::requests::{
-    BeginUpload, CopyData, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators, ListDownloads,
-    ListGrants, ListWorkers, LogIn, ReadTreeFile, StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI,
-    WithChecksums,
+    AddComment, BeginUpload, CopyData, DeleteComment, FinishBrowserLogin, GetOwnUser, GetServerInfo,
+    ListComments, ListCoordinators, ListDownloads, ListGrants, ListWorkers, LogIn, ReadTreeFile,
+    StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{BrowserLogin, BrowserRedirect, ListedDownload, Reply, Service};
 pub use stream::{Batches, Messages};

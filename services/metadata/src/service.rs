@@ -12,6 +12,7 @@ mod backups;
 pub(crate) mod call;
 mod checks;
 mod cluster;
+mod comments;
 mod commits;
 mod data;
 mod data_cache;

@@ -1,5 +1,6 @@
-//! What goes with checks: runs, approvals and statuses, what checks read of trees, and the hooks after changes.
+//! What goes with checks: runs, approvals, comments and statuses, what checks read of trees, and the hooks after changes.
 
+mod comments;
 mod due_hooks;
 mod reviews;
 pub(crate) mod runs;

@@ -20,6 +20,8 @@ pub(crate) enum CheckKey {
     CommitRun = b'c',
     /// `run id` → [`RunLogs`].
     Logs = b'l',
+    /// `pull request id | comment id` → [`Comment`].
+    Comment = b'm',
     /// [`due_key`] → [`DueHooks`].
     DueHooks = b'n',
     /// `commit id` → [`PreparedCommit`].
@@ -229,6 +231,23 @@ pub struct Approval {
     pub time: i64,
 }
 
+/// A user's comment on a pull request.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Comment {
+    /// Its id. Later comments have higher ids.
+    #[prost(string, tag = "1")]
+    pub id: String,
+    /// The user.
+    #[prost(string, tag = "2")]
+    pub user: String,
+    /// The text, in Markdown.
+    #[prost(string, tag = "3")]
+    pub text: String,
+    /// In Unix seconds.
+    #[prost(int64, tag = "4")]
+    pub time: i64,
+}
+
 /// What a user, such as a CI system, reports about a commit.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct CommitStatus {
@@ -281,6 +300,7 @@ rows! {
     RunLogs: "logs of checks",
     DueHooks: "record of due hooks",
     Approval: "approval",
+    Comment: "comment",
     CommitStatus: "status of a commit",
     CheckTurns: "record of turns for checks",
 }

@@ -181,6 +181,9 @@ fixed! {
     wire::ListPullRequests => [ListPullRequests: Repository(repository)];
     wire::GetPullRequest => [ReadPullRequest: Repository(repository)];
     wire::CreatePullRequest => [WritePullRequest: Repository(repository)];
+    local::AddComment => [WritePullRequest: Repository(repository)];
+    local::DeleteComment => [WritePullRequest: Repository(repository)];
+    local::ListComments => [ReadPullRequest: Repository(repository)];
     wire::UpdatePullRequest => [WritePullRequest: Repository(repository)];
     // It is checked again once the destination is known.
     wire::MergePullRequest => [WritePullRequest: Repository(repository), MergeBranch: SomeRef(repository)];

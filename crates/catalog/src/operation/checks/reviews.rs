@@ -15,7 +15,7 @@ use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::{Reads, scan_all};
 
-/// Maximum number of approvals of a pull request, and of statuses of a commit.
+/// Maximum number of approvals or comments of a pull request, and of statuses of a commit.
 const MOST: usize = 1_000;
 
 impl Context {
@@ -114,7 +114,7 @@ impl Context {
     }
 }
 
-async fn check_room(reads: &dyn Reads, range: KeyRange, key: &Bytes) -> Result<()> {
+pub(super) async fn check_room(reads: &dyn Reads, range: KeyRange, key: &Bytes) -> Result<()> {
     let keys = scan_all(reads, range, |key, _| Ok(key.clone())).await?;
     if keys.len() < MOST || keys.contains(key) {
         return Ok(());
@@ -122,6 +122,6 @@ async fn check_room(reads: &dyn Reads, range: KeyRange, key: &Bytes) -> Result<(
     Err(Error::new(
         Code::LimitExceeded,
         "",
-        format!("there are {MOST} approvals or statuses already, which is the limit"),
+        format!("there are {MOST} approvals, comments or statuses already, which is the limit"),
     ))
 }

@@ -1,0 +1,94 @@
+//! Comments on pull requests. Each is a row of its own, so that they never conflict.
+
+use braid_types::{Code, Error, PullId, RepositoryName, Result, Time, xid};
+
+use super::reviews::check_room;
+use crate::attempt::{Attempt, finish, retry};
+use crate::context::Context;
+use crate::load::{load_repository, load_writable};
+use crate::operation::refs::pulls::load_pull;
+use crate::record::Row;
+use crate::record::check::{CheckKey, Comment};
+use crate::record::request::Answer;
+use crate::request_context::RequestContext;
+use crate::view::scan_all;
+
+/// Maximum size of a comment.
+const COMMENT_BYTES: usize = 16 << 10;
+
+impl Context {
+    /// Adds a comment to a pull request, which need not be open.
+    pub async fn add_comment(
+        &self,
+        name: &RepositoryName,
+        pull: PullId,
+        text: &str,
+        by: &RequestContext,
+    ) -> Result<()> {
+        if text.trim().is_empty() || text.len() > COMMENT_BYTES {
+            let message = format!("a comment needs some text, and has at most {COMMENT_BYTES} bytes");
+            return Err(Error::new(Code::InvalidArgument, "text", message));
+        }
+        let request = by.of("add comment", &[name.as_str(), &pull.to_string(), text]);
+        let now = self.now();
+        let id = comment_id(now, self.random().bytes());
+        let comment = Comment { id, user: by.principal.clone(), text: text.to_owned(), time: now.seconds };
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            let repository = load_writable(&txn, name).await?;
+            load_pull(&txn, &repository, pull).await?;
+            let key = CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), comment.id.as_bytes()]);
+            check_room(&txn, CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]), &key).await?;
+            txn.put(key, comment.to_row());
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// Deletes one of the caller's own comments.
+    pub async fn delete_comment(
+        &self,
+        name: &RepositoryName,
+        pull: PullId,
+        id: &str,
+        by: &RequestContext,
+    ) -> Result<()> {
+        let request = by.of("delete comment", &[name.as_str(), &pull.to_string(), id]);
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if request.replay(self, &*txn).await?.is_some() {
+                return Ok(Attempt::Done(()));
+            }
+            let repository = load_writable(&txn, name).await?;
+            let range = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
+            let comments = scan_all(&txn, range, |_, row| Comment::from_row(row)).await?;
+            if !comments.iter().any(|comment| comment.id == id && comment.user == by.principal) {
+                let message = format!("pull request {pull} has no such comment by '{}'", by.principal);
+                return Err(Error::new(Code::InvalidArgument, "comment", message));
+            }
+            txn.delete(CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), id.as_bytes()]));
+            request.record(self, &mut *txn, Answer::Done);
+            finish(txn, name.as_str()).await
+        })
+        .await
+    }
+
+    /// Returns the comments on a pull request, the oldest first.
+    pub async fn comments(&self, name: &RepositoryName, pull: PullId) -> Result<Vec<Comment>> {
+        let snapshot = self.snapshot().await?;
+        let range = CheckKey::Comment.range(&load_repository(&snapshot, name).await?.id, &[pull.as_bytes()]);
+        scan_all(&snapshot, range, |_, row| Comment::from_row(row)).await
+    }
+}
+
+fn comment_id(time: Time, random: [u8; 6]) -> String {
+    let millis = time.since(Time::default()).as_millis() as u64;
+    let mut id = [0; 12];
+    id[..6].copy_from_slice(&millis.to_be_bytes()[2..]);
+    id[6..].copy_from_slice(&random);
+    xid::encode(id)
+}
