@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use braid_metadata::{Batches, Caller, PendingUpload, Reply, Service, Staging};
+use braid_metadata::{Batches, BeginUpload, Caller, PendingUpload, Reply, Service, Staging};
 use braid_types::{Error, RepositoryName};
 use braid_wire::{Branch, ListBranches, ListRepositories, Object, Page, Repository};
+use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
 
@@ -16,18 +17,21 @@ type Items<'a, T> = BoxStream<'a, Result<T, Error>>;
 
 /// The service and an authenticated caller.
 #[derive(Clone)]
-pub(crate) struct BoundService {
-    pub(crate) service: Arc<Service>,
-    pub(crate) caller: Caller,
+pub struct BoundService {
+    /// The service.
+    pub service: Arc<Service>,
+    /// The caller.
+    pub caller: Caller,
 }
 
 impl BoundService {
-    pub(crate) fn call<R, T>(&self, method: Method<R, T>, request: R) -> Reply<'_, T> {
+    /// Calls a method of the service.
+    pub fn call<R, T>(&self, method: Method<R, T>, request: R) -> Reply<'_, T> {
         method(&self.service, &self.caller, request)
     }
 
     /// Calls a method that streams, and returns its items one by one.
-    pub(crate) async fn stream<R, T: Send + 'static>(
+    pub async fn stream<R, T: Send + 'static>(
         &self,
         method: Method<R, Batches<T>>,
         request: R,
@@ -45,8 +49,16 @@ impl BoundService {
         self.service.finish_upload(&self.caller, upload, staging)
     }
 
+    /// Writes and stages an object whose data is in memory.
+    pub async fn put(&self, begin: BeginUpload, data: Bytes) -> Result<Object, Error> {
+        let path = begin.target.path.clone();
+        let mut upload = self.call(Service::begin_upload, begin).await?;
+        upload.write(data.into()).await.map_err(|error| error.about(path.as_str()))?;
+        self.finish_upload(upload, Staging::default()).await
+    }
+
     /// Returns the same for lists that show no generations and are continued by name.
-    pub(crate) fn for_listing(&self) -> Self {
+    pub fn for_listing(&self) -> Self {
         let mut listing = self.clone();
         (listing.caller.omits_generations, listing.caller.pages_by_name) = (true, true);
         listing

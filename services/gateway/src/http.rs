@@ -17,7 +17,7 @@ use braid_meters::Operations;
 use braid_types::Error;
 use http::Method;
 
-pub(crate) use self::authentication::{Anonymous, SESSION_COOKIE, cookie};
+pub(crate) use self::authentication::Anonymous;
 use self::headers::RequestIds;
 use crate::shared::Shared;
 

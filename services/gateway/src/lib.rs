@@ -9,13 +9,17 @@ mod gateway;
 mod http;
 mod rest;
 mod s3;
+mod samples;
 mod scripts;
+pub mod session;
 mod shared;
 mod webhdfs;
 
 #[cfg(test)]
 mod tests;
 
+pub use bound_service::BoundService;
 pub use gateway::{Gateway, serves_path, unavailable};
 pub use s3::{S3Gateway, presigned_by, signer};
+pub use samples::add_samples;
 pub use shared::{Parts, Settings};

@@ -28,7 +28,6 @@ mod pulls;
 mod query;
 mod repositories;
 mod route;
-mod samples;
 mod search;
 mod settings;
 mod setup;

@@ -1,11 +1,10 @@
 //! Sample data for a repository to try things on.
 
-use braid_metadata::{BeginUpload, Service, Staging};
-use braid_types::ObjectPath;
+use braid_metadata::{BeginUpload, Service};
+use braid_types::{Error, ObjectPath};
 use braid_wire::{CommitBranch, Repository, UploadTarget};
 use bytes::Bytes;
 
-use super::error::ApiError;
 use crate::bound_service::BoundService;
 
 /// The commit message that lakeFS uses for its samples.
@@ -40,9 +39,15 @@ const SAMPLES: [Sample; 5] = [
 ];
 
 /// Puts the samples onto the default branch of a fresh repository, and commits them.
-pub(crate) async fn fill(service: &BoundService, repository: &Repository) -> Result<(), ApiError> {
+pub async fn add_samples(service: &BoundService, repository: &Repository) -> Result<(), Error> {
     for sample in &SAMPLES {
-        write(service, repository, sample).await?;
+        let target = UploadTarget {
+            path: ObjectPath::new(sample.path)?,
+            content_type: sample.content_type.to_owned(),
+            size: None,
+        };
+        let (repository, branch) = (repository.name.clone(), repository.default_branch.clone());
+        service.put(BeginUpload { repository, branch, target }, Bytes::from_static(sample.data)).await?;
     }
     let commit = CommitBranch {
         repository: repository.name.clone(),
@@ -53,18 +58,5 @@ pub(crate) async fn fill(service: &BoundService, repository: &Repository) -> Res
         date: None,
     };
     service.call(Service::commit, commit).await?;
-    Ok(())
-}
-
-async fn write(service: &BoundService, repository: &Repository, sample: &Sample) -> Result<(), ApiError> {
-    let target = UploadTarget {
-        path: ObjectPath::new(sample.path)?,
-        content_type: sample.content_type.to_owned(),
-        size: None,
-    };
-    let (repository, branch) = (repository.name.clone(), repository.default_branch.clone());
-    let mut upload = service.call(Service::begin_upload, BeginUpload { repository, branch, target }).await?;
-    upload.write(Bytes::from_static(sample.data).into()).await.map_err(|error| error.about(sample.path))?;
-    service.finish_upload(upload, Staging::default()).await?;
     Ok(())
 }

@@ -6,17 +6,13 @@ use axum::extract::{FromRequestParts, Request};
 use braid_metadata::Warnings;
 use braid_tls::Peer;
 use braid_types::Error;
-use http::HeaderMap;
-use http::header::COOKIE;
 use http::request::Parts;
 
 use super::App;
 use crate::bound_service::BoundService;
 use crate::scripts::ScriptUser;
+use crate::session;
 use crate::shared::Shared;
-
-/// The session cookie, named as in lakeFS.
-pub(crate) const SESSION_COOKIE: &str = "internal_auth_session";
 
 /// Returns an authenticated request, with the service bound to its caller in its extensions.
 pub(crate) async fn authenticate(
@@ -28,8 +24,8 @@ pub(crate) async fn authenticate(
     let principal = match request.extensions_mut().remove() {
         Some(ScriptUser(principal)) => principal,
         None => {
-            let headers = request.headers();
-            app.parts.service.authenticate(headers, cookie(headers, SESSION_COOKIE), &peer).await?
+            let (headers, token) = (request.headers(), session::token(&request));
+            app.parts.service.authenticate(headers, token, &peer).await?
         }
     };
     let mut service = app.service_for(principal, warnings);
@@ -56,10 +52,4 @@ impl FromRequestParts<App> for Anonymous {
             is_encrypted: peer.is_encrypted(),
         })
     }
-}
-
-pub(crate) fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str> {
-    let values = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
-    let mut pairs = values.flat_map(|value| value.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find(|(name, _)| *name == wanted).map(|(_, value)| value)
 }

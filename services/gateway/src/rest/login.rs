@@ -17,7 +17,8 @@ use super::body::JsonBody;
 use super::error::ApiError;
 use super::query::Query;
 use super::setup::Key;
-use crate::http::{Anonymous, SESSION_COOKIE, cookie};
+use crate::http::Anonymous;
+use crate::session::{self, cookie, set_cookie};
 
 /// Holds the secrets of a code flow.
 const FLOW_COOKIE: &str = "braid-oidc";
@@ -43,18 +44,12 @@ impl From<&Login> for Token {
     }
 }
 
-fn secure(is_secure: bool) -> &'static str {
-    if is_secure { "; Secure" } else { "" }
-}
-
 fn session_cookie(app: &App, login: &Login, is_secure: bool) -> String {
-    let (token, age) = (login.token.expose(), login.expires_at.since(app.parts.clock.now()).as_secs());
-    format!("{SESSION_COOKIE}={token}; Path=/; Max-Age={age}; HttpOnly; SameSite=Strict{}", secure(is_secure))
+    session::begin(login, app.parts.clock.now(), is_secure)
 }
 
-/// The browser must send it when the issuer's site sends it back, so it cannot be `Strict`.
-fn flow_cookie(value: &str, seconds: u32, is_secure: bool) -> String {
-    format!("{FLOW_COOKIE}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{}", secure(is_secure))
+fn flow_cookie(value: &str, seconds: u64, is_secure: bool) -> String {
+    set_cookie(FLOW_COOKIE, value, seconds, is_secure)
 }
 
 fn redirect(location: String, cookies: impl IntoIterator<Item = String>) -> Response {

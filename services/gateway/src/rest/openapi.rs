@@ -28,7 +28,7 @@ pub(crate) use operations::{again, operations};
 
 use super::config::API_VERSION;
 use super::error::Message;
-use crate::http::SESSION_COOKIE;
+use crate::session::SESSION_COOKIE;
 use complete::{Access, completed};
 
 /// Builds the whole description from the public and the authenticated operations.

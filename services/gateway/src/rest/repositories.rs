@@ -19,7 +19,6 @@ use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
 use super::route::Segments;
-use super::samples;
 use super::view::{Listed, RepositoryList, RepositoryView};
 use crate::bound_service::BoundService;
 
@@ -101,7 +100,7 @@ async fn create(
     };
     let mut made = service.call(Service::create_repository, create).await?;
     if asked.sample_data {
-        samples::fill(&service, &made).await?;
+        crate::add_samples(&service, &made).await?;
     }
     if asked.read_only {
         made = service

@@ -15,7 +15,8 @@ use super::App;
 use super::body::JsonBody;
 use super::error::ApiError;
 use super::view::NewKeyView;
-use crate::http::{Anonymous, SESSION_COOKIE};
+use crate::http::Anonymous;
+use crate::session::SESSION_COOKIE;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
