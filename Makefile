@@ -1,6 +1,6 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access test-clients-checks bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
+.PHONY: test-pages bench-pages cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access test-clients-checks bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
@@ -17,6 +17,7 @@ help:
 	@echo "make test-tikv PD=HOST:PORT  the same tests on a real TiKV cluster, with keys of their own, which are removed afterwards"
 	@echo "make test-upgrade BEFORE=FILE  two nodes of an older program are replaced under load, and put back; needs Python"
 	@echo "make test-zones     three zones in network namespaces: bytes between them, then one is cut off and lost; needs root and Python; takes BEFORE"
+	@echo "make test-pages     the web pages in Chromium; needs Node.js; PICTURES=DIR saves each page in both themes and at both widths"
 	@echo "make test-clients   lakeFS's own clients, S3 clients and Spark against a started server; needs Python, apt, Java 17 and Maven"
 	@echo "make test-clients-access  rights, sign-in and TLS with published clients and an OIDC issuer; needs Python and npm"
 	@echo "make test-clients-checks  required checks and hooks, also beside lakeFS's server; needs Python and Go"
@@ -49,6 +50,7 @@ help:
 	@echo "make bench-cpu      the nodes' CPU time for a call, over the embedded store and over TiKV; takes BEFORE"
 	@echo "make bench-durability  lag of copies from S3 Express at RATE=300 commits a second, and after a crash; takes BEFORE"
 	@echo "make bench-hadoop   WebHDFS beside S3A and a real HDFS; PARTS='rename commit metadata reads memory'; needs Python, Java 17 and Maven"
+	@echo "make bench-pages    pages of a million objects, a million changes and 100,000 commits beside small ones; needs Python"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"
 	@echo "make bench-txn      benchmarks of transactions on both backends, on a lake of 1,000,000 entries; ENTRIES=100000 makes a short run"
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
@@ -128,6 +130,9 @@ test-tikv:
 
 test-clients-checks:
 	tests/clients/checks/run.sh
+
+test-pages:
+	tests/pages/run.sh
 
 test-clients-access:
 	tests/clients/access/run.sh
@@ -276,6 +281,9 @@ bench-durability:
 	$(ON_CLUSTER) benches/cluster/durability.py
 
 # With BRAID, TiKV's protocol server is in TIKV_TEST_SERVER.
+bench-pages:
+	$(if $(BRAID),,cargo build --release -p braid && BRAID=$(RELEASE_PROGRAMS)/braid) benches/cluster/run benches/pages/main.py
+
 bench-hadoop:
 	$(if $(BRAID),,cargo build --release -p braid -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
 	    BRAID=$(RELEASE_PROGRAMS)/braid TIKV_TEST_SERVER=$(RELEASE_PROGRAMS)/examples/tikv-test-server) benches/hadoop/run $(PARTS)

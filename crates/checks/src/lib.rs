@@ -27,4 +27,4 @@ pub use required::{
     DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
 };
 pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
-pub use script::{SCRIPT_ARGUMENT, check_syntax, serve_script};
+pub use script::{SCRIPT_ARGUMENT, check_syntax, outgrows, serve_script};

@@ -72,9 +72,14 @@ impl Issuers {
         configs.iter().enumerate().map(issuer).collect::<Result<_, _>>().map(Self)
     }
 
+    /// Returns the issuers at which people sign in.
+    pub fn all_for_people(&self) -> impl Iterator<Item = &Issuer> {
+        self.0.iter().filter(|issuer| issuer.config.client_id.is_some())
+    }
+
     /// Returns the issuer with this name at which people sign in; with an empty name, the only one.
     pub fn for_people(&self, name: &str) -> Result<&Issuer, Error> {
-        let all = || self.0.iter().filter(|issuer| issuer.config.client_id.is_some());
+        let all = || self.all_for_people();
         let named: Vec<&Issuer> =
             all().filter(|issuer| name.is_empty() || issuer.config.name == name).collect();
         if let [only] = named[..] {

@@ -70,10 +70,13 @@ pub enum Command {
 
 impl Braid {
     /// Parses the command line of this process. On error, exits as clap does, and prints the command's
-    /// examples if an argument is missing or invalid. A process that a server has started for a script runs that, and exits.
+    /// examples if an argument is missing or invalid. A process that a server has started for a script or a preview does that, and exits.
     pub fn of_process() -> Self {
         if std::env::args_os().skip(1).eq([braid_checks::SCRIPT_ARGUMENT]) {
             std::process::exit(braid_checks::serve_script().map_or(1, |()| 0));
+        }
+        if std::env::args_os().skip(1).eq([braid_preview::PARQUET_ARGUMENT]) {
+            std::process::exit(braid_preview::serve_parquet().map_or(1, |()| 0));
         }
         let mut root = Self::definition();
         let line = config_file::complete(std::env::args_os().collect(), &root);

@@ -4,6 +4,7 @@
 mod folder;
 mod lake;
 mod screen;
+mod showcase;
 mod story;
 
 use std::path::PathBuf;
@@ -11,6 +12,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use anyhow::Context;
+use braid_auth::NewKey;
 use braid_cli::{Environment, GlobalOptions};
 use braid_client::{Client, ClientConfig, Credentials};
 use braid_types::{SystemClock, SystemRandom};
@@ -37,7 +39,7 @@ pub struct Demo {
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
 
-    /// Keep the server running at the end, and show commands to try
+    /// Keep the server running at the end, with a repository to look at in its web pages, and show commands to try
     #[arg(long)]
     keep: bool,
 
@@ -95,9 +97,11 @@ impl Demo {
 
     /// Runs against the in-process server.
     async fn here(&self, server: &Server, source: Files) -> anyhow::Result<()> {
-        let stage = Stage { client: client_of(server).await?, place: server.grpc_address().to_string() };
+        let key = server.create_key("demo").await?;
+        let stage = Stage { client: client_of(server, &key)?, place: server.grpc_address().to_string() };
         let lake = Box::pin(self.tell(&stage, source)).await?;
         if self.keep {
+            Box::pin(showcase::create(&server.service_of(&key).await?)).await?;
             keep_up(server, &lake).await?;
         }
         Ok(())
@@ -144,18 +148,23 @@ async fn keep_up(server: &Server, lake: &Lake) -> anyhow::Result<()> {
     println!("  braid log braid://{repository}/main");
     println!("  braid diff braid://{repository}/v1 main");
     println!("  braid get braid://{repository}/v1/ restored");
+    println!(
+        "Or sign in with that key at {}: the repository 'lakes' has a pull request to review.",
+        server.pages_url()
+    );
     signal.await;
     Ok(())
 }
 
 fn config(data: PathBuf) -> ServerConfig {
-    ServerConfig { storage: StorageConfig::LocalOverHttp, ..ServerConfig::in_folder(data) }
+    let mut config = ServerConfig { storage: StorageConfig::LocalOverHttp, ..ServerConfig::in_folder(data) };
+    config.operation.hooks.program = crate::operation_options::own_program();
+    config
 }
 
-async fn client_of(server: &Server) -> anyhow::Result<Client> {
-    let key = server.create_key("demo").await?;
+fn client_of(server: &Server, key: &NewKey) -> anyhow::Result<Client> {
     let config = ClientConfig {
-        credentials: Some(Credentials::new(key.id, key.secret.expose())?),
+        credentials: Some(Credentials::new(key.id.clone(), key.secret.expose())?),
         ..ClientConfig::new(format!("http://{}", server.grpc_address()))
     };
     client(&config)

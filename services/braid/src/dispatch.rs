@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unavailable};
 use braid_metadata::LoadSettings;
+use braid_pages::Pages;
 use braid_s3_server::S3Endpoint;
 use futures::future::BoxFuture;
 use tokio::sync::Semaphore;
@@ -27,6 +28,8 @@ enum Destination {
     Api,
     /// The gateway's S3 API.
     S3,
+    /// The web pages.
+    Pages,
     /// The local store's own endpoint.
     Store,
     /// The metrics of the process.
@@ -49,12 +52,13 @@ pub(crate) struct GatewaySlot(Arc<OnceLock<Protocols>>);
 struct Protocols {
     routes: Router,
     s3: S3Gateway,
+    pages: Pages,
 }
 
 impl GatewaySlot {
-    /// Serves `gateway` from now on.
-    pub(crate) fn fill(&self, gateway: &Gateway) {
-        let protocols = Protocols { routes: gateway.routes(), s3: gateway.s3() };
+    /// Serves `gateway` and `pages` from now on.
+    pub(crate) fn fill(&self, gateway: &Gateway, pages: Pages) {
+        let protocols = Protocols { routes: gateway.routes(), s3: gateway.s3(), pages };
         assert!(self.0.set(protocols).is_ok(), "a process has one gateway");
     }
 
@@ -110,11 +114,12 @@ impl Dispatch {
         let permit = Arc::clone(&self.room).try_acquire_owned();
         let answering = async {
             match destination {
-                Destination::Api | Destination::S3 if permit.is_err() => {
+                Destination::Api | Destination::S3 | Destination::Pages if permit.is_err() => {
                     overloaded(destination, request.uri())
                 }
                 Destination::Api => self.api(request).await,
                 Destination::S3 => self.s3(request).await,
+                Destination::Pages => self.pages(request).await,
                 Destination::Meters if self.monitors => what_is_counted().await,
                 Destination::Meters => StatusCode::NOT_FOUND.into_response(),
                 Destination::Store => match self.store {
@@ -139,6 +144,13 @@ impl Dispatch {
         match slot.0.get() {
             Some(protocols) => answered(protocols.routes.clone().call(request).await),
             None => unavailable(request.uri().path(), "the server is starting"),
+        }
+    }
+
+    async fn pages(self, request: Request<Body>) -> Response<Body> {
+        match self.gateway.and_then(|slot| slot.0.get().map(|protocols| protocols.pages.clone())) {
+            Some(pages) => pages.answer(request).await,
+            None => braid_pages::unavailable("the server is starting"),
         }
     }
 
@@ -175,8 +187,10 @@ impl Service<Request<Body>> for Dispatch {
 fn overloaded(destination: Destination, uri: &Uri) -> Response<Body> {
     ::metrics::counter!("braid_requests_shed_total", "api" => "http", "reason" => "queue_full").increment(1);
     let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "the server is overloaded: try again later");
-    if destination == Destination::Api {
-        return unavailable(uri.path(), message);
+    match destination {
+        Destination::Api => return unavailable(uri.path(), message),
+        Destination::Pages => return braid_pages::unavailable(message),
+        _ => {}
     }
     let error = format!("<Error><Code>SlowDown</Code><Message>{message}</Message></Error>");
     (status, [(CONTENT_TYPE, "application/xml")], error).into_response()
@@ -210,6 +224,7 @@ fn destination(
         Some(_) => Destination::S3,
         None if by_host() => Destination::S3,
         None if serves_path(uri.path()) => Destination::Api,
+        None if has_gateway && braid_pages::serves(uri, headers) => Destination::Pages,
         None if uri.path() == "/metrics" => Destination::Meters,
         None => Destination::Store,
     }
@@ -273,6 +288,8 @@ mod tests {
             ),
             ("/api/v1/user", Some("AWS BRDA1:c2ln"), Destination::S3),
             ("/lake/main/x?X-Amz-Credential=BRDA1/2026", None, Destination::S3),
+            ("/ui/r/lake/", None, Destination::Pages),
+            ("/", None, Destination::Store),
             ("/metrics", None, Destination::Meters),
             ("/metrics", Some("AWS BRDA1:c2ln"), Destination::S3),
             ("/metrics/x", None, Destination::Store),

@@ -73,7 +73,7 @@ fn hook_memory(text: &str) -> Result<usize, &'static str> {
 }
 
 /// Returns this program. On Linux that holds even after its file was replaced.
-fn own_program() -> Option<PathBuf> {
+pub(crate) fn own_program() -> Option<PathBuf> {
     Some(PathBuf::from("/proc/self/exe"))
         .filter(|link| link.exists())
         .or_else(|| std::env::current_exe().ok())

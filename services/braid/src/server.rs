@@ -8,7 +8,7 @@ use anyhow::Context;
 use braid_auth::installation::InstallationError;
 use braid_auth::{Keys, NewKey};
 use braid_cache::{CacheOptions, RangeMemory};
-use braid_gateway::Gateway;
+use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
 use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
 use braid_objects::Stores;
@@ -59,6 +59,20 @@ struct Tasks {
 }
 
 impl Server {
+    /// Returns the address of the web pages.
+    pub(crate) fn pages_url(&self) -> String {
+        format!("{}{}", self.http.url(), braid_pages::ROOT)
+    }
+
+    /// Returns the service as the owner of an access key calls it.
+    pub(crate) async fn service_of(&self, key: &NewKey) -> anyhow::Result<BoundService> {
+        let principal = self.keys.authenticate(&key.id, key.secret.expose(), None).await?;
+        Ok(BoundService {
+            service: Arc::clone(&self.service),
+            caller: braid_metadata::Caller::new(principal),
+        })
+    }
+
     /// Starts the services in `config`. Health and readiness are served at once. Waits until the key-value
     /// store is reachable, then serves gRPC.
     pub async fn start(mut config: ServerConfig) -> anyhow::Result<Self> {
@@ -110,11 +124,16 @@ impl Server {
             if let Some(local) = &local_cluster {
                 local.jobs.compute_with(&metadata);
             }
+            let pages = braid_pages::Pages::new(braid_pages::Parts {
+                service: metadata.service(),
+                clock: Arc::clone(&parts.clock),
+                program: config.operation.hooks.program.clone(),
+            });
             let protocols = over(&metadata, parts, settings, &config);
             let script_api = protocols.for_scripts();
             metadata.set_rest_api(&script_api);
             if let Some(slot) = gateway {
-                slot.fill(&protocols);
+                slot.fill(&protocols, pages);
             }
             anyhow::Ok((keys, first_key, local_cluster, metadata, script_api))
         };

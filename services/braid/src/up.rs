@@ -97,6 +97,7 @@ impl Up {
             println!("Braid {} is up.", env!("CARGO_PKG_VERSION"));
             println!("  gRPC  {}", server.grpc_url());
             println!("  HTTP  {}", server.http.url());
+            println!("  pages {}", server.pages_url());
             server.http.print_monitoring();
             println!("  data  {}", data.display());
             print_first_key(server);

@@ -103,7 +103,7 @@ fn broken(error: io::Error) -> String {
 }
 
 /// Completes when a process has more memory than `limit`. Only Linux tells.
-async fn outgrows(process: u32, limit: usize) {
+pub async fn outgrows(process: u32, limit: usize) {
     let resident = || {
         let sizes = std::fs::read_to_string(format!("/proc/{process}/statm")).ok()?;
         Some(sizes.split(' ').nth(1)?.parse::<usize>().ok()? * rustix::param::page_size())

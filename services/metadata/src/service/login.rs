@@ -112,6 +112,11 @@ impl Service {
         self.read(caller, call!("grpc.login.poll_device_login").unrepeated(), request, handle)
     }
 
+    /// Returns the names of the issuers at which people sign in.
+    pub fn issuers_for_people(&self) -> Vec<&str> {
+        self.issuers.all_for_people().map(braid_oidc::Issuer::name).collect()
+    }
+
     /// Begins the code flow.
     pub fn start_browser_login<'a>(
         &'a self,

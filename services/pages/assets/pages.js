@@ -1,0 +1,175 @@
+// What the pages do beyond links and forms. All of them work without it.
+
+const REPEAT_MILLISECONDS = 2000;
+const UNREACHABLE = 'The server does not answer.';
+
+/** @param {Response} response */
+async function parse(response) {
+  return new DOMParser().parseFromString(await response.text(), 'text/html');
+}
+
+/**
+ * Returns an alert with the problem on a page, or with `otherwise`.
+ * @param {Document | null} page
+ * @param {string} otherwise
+ */
+function problem(page, otherwise) {
+  const alert = document.createElement('p');
+  alert.className = 'notice bad';
+  alert.role = 'alert';
+  alert.append(...(page?.getElementById('problem')?.childNodes ?? [otherwise]));
+  return alert;
+}
+
+/**
+ * Replaces the content of each slot by that of the same name on another page.
+ * @param {Document} page
+ * @param {string} [only]
+ */
+function fill(page, only) {
+  for (const fresh of page.querySelectorAll(only ? `[data-slot="${only}"]` : '[data-slot]')) {
+    const slot = document.querySelector(`[data-slot="${fresh.getAttribute('data-slot')}"]`);
+    if (!slot || slot === fresh) continue;
+    if (slot.hasAttribute('data-prepend')) {
+      slot.prepend(...fresh.children);
+      while (slot.children.length > 500) slot.lastElementChild?.remove();
+    } else {
+      slot.replaceChildren(...fresh.childNodes);
+    }
+    enhance(slot);
+  }
+}
+
+/**
+ * Fills the slots from the page that a link leads to.
+ * @param {Element} link
+ */
+async function load(link) {
+  const repeats = link.hasAttribute('data-repeat');
+  if (link.hasAttribute('data-asked')) return;
+  link.toggleAttribute('data-asked');
+  do {
+    if (repeats) await new Promise((resolve) => setTimeout(resolve, REPEAT_MILLISECONDS));
+    if (repeats && document.hidden) continue;
+    const response = await fetch(link.getAttribute('href') ?? '').catch(() => null);
+    const page = response && (await parse(response).catch(() => null));
+    if (repeats && (!page || response.status >= 500)) continue;
+    if (response?.redirected || (repeats && response?.ok && !page?.querySelector('[data-repeat]'))) return location.reload();
+    if (!page || !response.ok) return link.replaceWith(problem(page, UNREACHABLE));
+    fill(page);
+    if (!repeats) link.remove();
+  } while (link.isConnected);
+}
+
+/** @param {Element} block */
+function addCopyButton(block) {
+  const [button, text] = [document.createElement('button'), block.textContent ?? ''];
+  Object.assign(button, { type: 'button', className: 'small', textContent: 'Copy' });
+  button.addEventListener('click', async () => {
+    await navigator.clipboard.writeText(text);
+    button.textContent = 'Copied';
+  });
+  block.prepend(button);
+}
+
+/** @param {ParentNode} part */
+function enhance(part) {
+  for (const link of part.querySelectorAll('[data-load]')) if (!link.closest('.picker')) load(link);
+  // Browsers have a clipboard only by HTTPS and on loopback.
+  if (navigator.clipboard) part.querySelectorAll('[data-copy]').forEach(addCopyButton);
+  for (const time of part.querySelectorAll('[data-clock]')) {
+    const date = new Date(time.getAttribute('datetime') ?? '');
+    const isToday = date.toDateString() === new Date().toDateString();
+    time.textContent = isToday ? date.toLocaleTimeString() : date.toLocaleDateString();
+  }
+}
+
+/**
+ * Sends a form, and shows a refusal in it, so that what was typed stays.
+ * @param {HTMLFormElement} form
+ * @param {HTMLElement | null} button
+ */
+async function send(form, button) {
+  const body = new URLSearchParams([...new FormData(form, button)].map(([key, value]) => [key, String(value)]));
+  const buttons = [...form.querySelectorAll('button')];
+  form.querySelector('[role="alert"]')?.remove();
+  for (const each of buttons) each.disabled = true;
+  const address = button?.getAttribute('formaction') ?? form.getAttribute('action') ?? '';
+  const response = await fetch(address, { method: 'POST', body }).catch(() => null);
+  if (response?.redirected) return location.assign(response.url);
+  const page = response && (await parse(response).catch(() => null));
+  const alert = problem(page, `${UNREACHABLE} The change may have been made: look before you try again.`);
+  form.append(alert);
+  for (const each of buttons) each.disabled = false;
+  button?.focus();
+  alert.scrollIntoView({ block: 'nearest' });
+}
+
+/** @param {HTMLFormElement} form */
+async function filter(form) {
+  const query = () => String(new URLSearchParams([...new FormData(form)].map(([key, value]) => [key, String(value)])));
+  const asked = query();
+  const page = await parse(await fetch(`${form.getAttribute('action')}?${asked}`));
+  if (asked === query()) fill(page, form.dataset.filter);
+}
+
+/** @param {EventTarget | null} [except] */
+function closeMenus(except) {
+  for (const menu of document.querySelectorAll('.menu[open]')) {
+    if (!(except instanceof Node && menu.contains(except))) menu.removeAttribute('open');
+  }
+}
+
+document.addEventListener('submit', async (event) => {
+  const { target: form, submitter } = event;
+  if (!(form instanceof HTMLFormElement) || form.hasAttribute('data-plain') || submitter?.hasAttribute('data-plain')) return;
+  if (form.dataset.filter) {
+    event.preventDefault();
+    await filter(form);
+    form.nextElementSibling?.querySelector('a')?.click();
+  } else if (form.method === 'post') {
+    event.preventDefault();
+    await send(form, submitter);
+  }
+});
+
+document.addEventListener('input', ({ target }) => {
+  if (!(target instanceof HTMLInputElement) || !target.form) return;
+  if (target.form.dataset.filter) filter(target.form);
+  const boxes = [...target.form.querySelectorAll('input')].filter((input) => input.name === 'item');
+  if (target.hasAttribute('data-all')) for (const box of boxes) box.checked = target.checked;
+  target.form.querySelector('[data-count]')?.replaceChildren(`${boxes.filter((box) => box.checked).length} selected`);
+});
+
+document.addEventListener('click', (event) => {
+  closeMenus(event.target);
+  if (event.target instanceof Element && event.target.hasAttribute('data-back') && history.length > 1) {
+    event.preventDefault();
+    history.back();
+  }
+});
+
+document.addEventListener('focusin', (event) => closeMenus(event.target));
+
+document.addEventListener('keydown', (event) => {
+  if (event.key !== 'Escape') return;
+  document.querySelector('.menu[open]')?.querySelector('summary')?.focus();
+  closeMenus();
+});
+
+for (const picker of document.querySelectorAll('.picker')) {
+  picker.addEventListener('toggle', async () => {
+    const link = picker.querySelector('[data-load]');
+    if (link) await load(link);
+    if (picker.hasAttribute('open')) [...picker.querySelectorAll('input')].pop()?.focus();
+  });
+}
+
+// The browser may show this page again as it was left.
+addEventListener('pageshow', () => {
+  for (const button of document.querySelectorAll('button')) button.disabled = false;
+});
+
+const tab = document.querySelector('.tabs [aria-current]');
+if (tab instanceof HTMLElement) tab.parentElement?.scrollTo(tab.offsetLeft - innerWidth / 3, 0);
+enhance(document);

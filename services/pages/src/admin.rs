@@ -1,0 +1,10 @@
+//! Administering the installation and its repositories.
+
+pub(crate) mod access;
+pub(crate) mod audit;
+pub(crate) mod collection;
+pub(crate) mod feed;
+pub(crate) mod groups;
+pub(crate) mod settings;
+pub(crate) mod users;
+pub(crate) mod workers;

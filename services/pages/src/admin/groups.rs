@@ -1,0 +1,108 @@
+//! Groups and their members.
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::{Action, Resource};
+use braid_types::Time;
+use braid_wire::{
+    AddGroupMember, CreateGroup, DeleteGroup, GetGroup, Group, ListGroupMembers, ListGroups,
+    RemoveGroupMember, Subject,
+};
+
+use super::access::Rights;
+use super::users::{self, List};
+use crate::confirm::{Question, is_confirmed};
+use crate::fields::invalid;
+use crate::link::Link;
+use crate::visit::{Answer, Pager, ROWS, Visit, done};
+
+#[derive(Template)]
+#[template(path = "group.html")]
+struct Page {
+    group: Group,
+    action: Link,
+    members: Vec<(String, Link)>,
+    rights: Rights,
+    may_add: bool,
+    may_remove: bool,
+    may_delete: bool,
+    pager: Pager,
+}
+
+pub(super) fn link(name: &str) -> Link {
+    Link::top("group").with("name", name)
+}
+
+fn is_built_in(group: &Group) -> bool {
+    group.created_at == Time::default()
+}
+
+pub(crate) async fn list(visit: &Visit) -> Answer {
+    let (filter, mut asked) = (visit.query.text("q"), ListGroups::default());
+    (asked.prefix, asked.after, asked.page_size) =
+        (filter.clone(), visit.query.get("after").to_owned(), Some(ROWS as u32 + 1));
+    let mut groups = visit.call(Service::list_groups, asked).await?.groups;
+    let pager = visit.cut(&mut groups, |group| group.name.clone());
+    let row = |group: Group| {
+        (
+            group.name.clone(),
+            link(&group.name),
+            if is_built_in(&group) { "built in".to_owned() } else { group.description },
+        )
+    };
+    let (hint, may_create) = (
+        "Members have the roles and policies of their group.",
+        visit.may(Action::CreateGroup, Resource::Group("*")),
+    );
+    let rows = groups.into_iter().map(row).collect();
+    visit.page("Groups", &List { title: "Groups", noun: "group", hint, filter, rows, may_create, pager })
+}
+
+pub(crate) async fn create(visit: &Visit) -> Answer {
+    done(
+        &link(&visit.call(Service::create_group, CreateGroup::new(visit.form.text("name"), "")).await?.name),
+        "created",
+    )
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    let (name, mut asked) = (visit.query.get("name"), ListGroupMembers::default());
+    let (group, may) = (visit.call(Service::get_group, GetGroup::new(name)).await?, |action| {
+        visit.may(action, Resource::Group(name))
+    });
+    (asked.group, asked.after, asked.page_size) =
+        (name.to_owned(), visit.query.get("after").to_owned(), Some(ROWS as u32 + 1));
+    let mut members = visit.call(Service::list_group_members, asked).await?.users;
+    let page = Page {
+        action: link(name),
+        pager: visit.cut(&mut members, |user| user.name.clone()),
+        members: members.into_iter().map(|user| (user.name.clone(), users::link(&user.name))).collect(),
+        rights: Rights::of(visit, &Subject::Group(name.to_owned())).await?,
+        may_add: may(Action::AddGroupMember),
+        may_remove: may(Action::RemoveGroupMember),
+        may_delete: may(Action::DeleteGroup) && !is_built_in(&group),
+        group,
+    };
+    visit.page(name, &page)
+}
+
+pub(crate) async fn change(visit: &Visit) -> Answer {
+    let (name, form) = (visit.query.get("name"), &visit.form);
+    match form.get("do") {
+        "add" => visit.call(Service::add_group_member, AddGroupMember::new(name, form.text("user"))).await?,
+        "remove" => {
+            visit.call(Service::remove_group_member, RemoveGroupMember::new(name, form.get("user"))).await?
+        }
+        "delete" if is_confirmed(visit) => {
+            visit.call(Service::delete_group, DeleteGroup::new(name)).await?;
+            return done(&Link::top("groups"), "removed");
+        }
+        "delete" => {
+            let text = "Its members lose the rights that it gives them.";
+            return Question::new(format!("Delete the group {name}?"), text, "Delete group", &link(name))
+                .ask(visit);
+        }
+        other => return Err(invalid(format!("a group has no action '{other}'"))),
+    }
+    done(&link(name), "saved")
+}

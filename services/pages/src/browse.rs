@@ -1,0 +1,14 @@
+//! Looking at repositories, folders and objects.
+
+pub(crate) mod archive;
+pub(crate) mod blame;
+mod decoders;
+pub(crate) mod folder;
+pub(crate) mod object;
+pub(crate) mod picker;
+pub(crate) mod preview;
+pub(crate) mod repositories;
+pub(crate) mod search;
+mod snippets;
+
+pub(crate) use decoders::Decoders;

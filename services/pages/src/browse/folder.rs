@@ -1,0 +1,200 @@
+//! A page of a folder. The sizes of folders and the last commits can take long, so they come in a second request.
+
+use std::time::Duration;
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::Action;
+use braid_preview::{Kind, one_line};
+use braid_types::{Code, ObjectPath, PathPrefix, Result};
+use braid_wire::{GetCommit, GetUsage, ListItemView, ListObjects, Object};
+use futures::{StreamExt, stream};
+use tokio::time::{Instant, timeout_at};
+
+use super::preview::{self, Preview};
+use crate::change::uncommitted;
+use crate::format::{self, counted, slot};
+use crate::link::{Link, encoded};
+use crate::place::{Bar, CommitLine, Place};
+use crate::review::log::last_commit;
+use crate::visit::{Answer, Pager, ROWS, Visit, redirect, unless};
+
+/// Time for the sizes and last commits of a page. What is not known by then stays empty.
+const DETAILS: Duration = Duration::from_secs(4);
+/// Number of rows whose details are looked for at once.
+const AT_ONCE: usize = 4;
+/// Maximum size of a picture in the grid, and of a README below the list.
+const THUMBNAIL_BYTES: u64 = 8 << 20;
+const README_BYTES: u64 = 64 << 10;
+
+#[derive(Template)]
+#[template(path = "folder.html")]
+struct Page<'a> {
+    place: &'a Place<'a>,
+    path: &'a str,
+    bar: Bar,
+    head: CommitLine,
+    has_changes: bool,
+    rows: Vec<Row>,
+    attributes: Vec<(String, String)>,
+    is_grid: bool,
+    /// The other of the list and the grid.
+    other_view: Option<Link>,
+    readme: Option<(String, Link, Preview)>,
+    may_read: bool,
+    may_download_all: bool,
+    may_write: bool,
+    may_delete: bool,
+    may_import: bool,
+    details: Option<Link>,
+    pager: Pager,
+}
+
+struct Row {
+    path: String,
+    name: String,
+    value: String,
+    slot: String,
+    icon: &'static str,
+    link: Option<Link>,
+    picture: Option<Link>,
+    size: String,
+    /// The number of objects in a folder, once it is known.
+    objects: String,
+    last: Option<CommitLine>,
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    let (place, prefix) = (&visit.place().await?, visit.query.prefix("path")?);
+    let path = prefix.as_str();
+    if !path.is_empty() && !path.ends_with('/') {
+        return Ok(redirect(&place.path_link(path)));
+    }
+    let (mut items, last) = list(place, &prefix).await?;
+    let marker = items.first().is_some_and(|(name, _)| name == path).then(|| items.remove(0).1).flatten();
+    let mut rows: Vec<Row> =
+        items.into_iter().map(|(name, object)| row(place, path, name, object.as_ref())).collect();
+    let details = visit.details();
+    if details.is_none() {
+        add_details(place, &mut rows).await;
+    }
+    let head = GetCommit { repository: visit.repository().clone(), reference: place.reference.clone() };
+    let (is_grid, plain) = (visit.query.get("view") == "grid", visit.here_without(&["view", "details"]));
+    let may_write = place.is_open() && place.may_within(Action::WriteObject, path);
+    let page = Page {
+        bar: place.bar("", path),
+        head: visit.commit_line(&visit.call(Service::get_commit, head).await?),
+        has_changes: uncommitted::has_any(place).await?,
+        attributes: marker.into_iter().flat_map(|marker| marker.entry.metadata).collect(),
+        other_view: match is_grid {
+            true => Some(plain),
+            false => rows.iter().any(|row| row.picture.is_some()).then(|| plain.with("view", "grid")),
+        },
+        readme: if visit.query.has("after") {
+            None
+        } else {
+            readme(place, path, &rows, last.is_some()).await?
+        },
+        may_read: place.may_within(Action::ReadObject, path),
+        may_download_all: !rows.is_empty() && place.may_on(Action::ReadObject, path),
+        may_delete: place.is_open() && place.may_within(Action::DeleteObject, path),
+        may_import: may_write && visit.may_somewhere_in_storage(Action::ImportFromStorage),
+        details: details.filter(|_| !is_grid && !rows.is_empty()),
+        pager: visit.pager(last.as_deref()),
+        place,
+        path,
+        rows,
+        is_grid,
+        may_write,
+    };
+    visit.page(&page.bar.crumbs.last, &page)
+}
+
+/// Returns the paths of a page with their objects, and the last one if more follow.
+async fn list(
+    place: &Place<'_>,
+    prefix: &PathPrefix,
+) -> Result<(Vec<(String, Option<Object>)>, Option<String>)> {
+    let asked = ListObjects {
+        repository: place.repository.name.clone(),
+        reference: place.reference.clone(),
+        prefix: prefix.clone(),
+        delimiter: Some("/".to_owned()),
+        after: place.visit.query.after()?,
+        page_size: Some(ROWS as u32),
+        page_token: None,
+    };
+    let (page, mut items) = (place.visit.call(Service::list_objects_in_place, asked).await?, Vec::new());
+    page.items.visit(0..page.items.count(), &mut |item| {
+        let object = if let ListItemView::Object(object) = item { Some(object.to_object()) } else { None };
+        items.push(object.transpose().map(|object| (item.name().to_owned(), object)));
+    })?;
+    Ok((items.into_iter().collect::<Result<_>>()?, page.next_after()?))
+}
+
+fn row(place: &Place<'_>, folder: &str, path: String, object: Option<&Object>) -> Row {
+    let can_open = object.is_none() || place.may_on(Action::ReadObject, &path);
+    let kind = object.map(|object| (Kind::of(&path, &object.entry.content_type), object.entry.size));
+    Row {
+        name: one_line(&path[folder.len()..]),
+        value: encoded(&path),
+        slot: slot(&path),
+        icon: kind.map_or("folder", |(kind, _)| preview::icon(kind)),
+        link: can_open.then(|| place.path_link(&path)),
+        picture: (can_open && matches!(kind, Some((Kind::Picture(_), ..=THUMBNAIL_BYTES))))
+            .then(|| place.link("picture", &path)),
+        size: kind.map(|(_, size)| format::size(size)).unwrap_or_default(),
+        objects: String::new(),
+        last: None,
+        path,
+    }
+}
+
+async fn add_details(place: &Place<'_>, rows: &mut [Row]) {
+    let deadline = Instant::now() + DETAILS;
+    let sizes: Vec<_> =
+        rows.iter_mut().filter(|row| row.path.ends_with('/')).map(|row| add_size(place, row)).collect();
+    timeout_at(deadline - DETAILS / 2, stream::iter(sizes).buffer_unordered(AT_ONCE).count()).await.ok();
+    let commits: Vec<_> = rows.iter_mut().map(|row| add_commit(place, row)).collect();
+    timeout_at(deadline, stream::iter(commits).buffer_unordered(AT_ONCE).count()).await.ok();
+}
+
+async fn add_size(place: &Place<'_>, row: &mut Row) -> Result<()> {
+    let (repository, reference) = (place.repository.name.clone(), place.reference.clone());
+    let usage = place
+        .visit
+        .call(Service::get_usage, GetUsage { repository, reference, prefix: PathPrefix::new(&row.path)? })
+        .await?;
+    (row.objects, row.size) = (counted(usage.objects, "object"), format::size(usage.bytes));
+    Ok(())
+}
+
+async fn add_commit(place: &Place<'_>, row: &mut Row) -> Result<()> {
+    row.last = last_commit(place, &row.path).await?;
+    Ok(())
+}
+
+async fn readme(
+    place: &Place<'_>,
+    folder: &str,
+    rows: &[Row],
+    has_more: bool,
+) -> Result<Option<(String, Link, Preview)>> {
+    let listed =
+        rows.iter().find(|row| row.name.eq_ignore_ascii_case("README.md")).map(|row| row.path.clone());
+    let path = listed.or_else(|| has_more.then(|| format!("{folder}README.md")));
+    let Some(path) =
+        path.filter(|path| place.may_on(Action::ReadObject, path) && ObjectPath::existing(path).is_ok())
+    else {
+        return Ok(None);
+    };
+    let Some(data) = unless(Code::ObjectNotFound, preview::open(place.visit, &place.reference, &path).await)?
+    else {
+        return Ok(None);
+    };
+    let shown = match data.object.entry.size {
+        ..=README_BYTES => preview::of(place, &data, false).await,
+        _ => Preview::message("It is long: open it to read it."),
+    };
+    Ok(Some((path[folder.len()..].to_owned(), place.path_link(&path), shown)))
+}

@@ -1,0 +1,129 @@
+//! The page of an object, and its data as a picture.
+
+use askama::Template;
+use axum::body::Body;
+use axum::response::IntoResponse;
+use braid_policy::Action;
+use braid_preview::Kind;
+use braid_types::{Entry, inline};
+use futures::TryStreamExt;
+use http::StatusCode;
+use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH};
+
+use super::preview::{self, Content, PICTURE_BYTES, Preview};
+use super::snippets::Source;
+use crate::fields::invalid;
+use crate::format::{self, When, counted, slot};
+use crate::link::{Link, encoded};
+use crate::place::{Bar, CommitLine, Place, parent};
+use crate::review::log::last_commit;
+use crate::visit::{Answer, Visit, within};
+
+#[derive(Template)]
+#[template(path = "object.html")]
+struct Page<'a> {
+    place: &'a Place<'a>,
+    path: &'a str,
+    folder: &'a str,
+    value: String,
+    bar: Bar,
+    entry: &'a Entry,
+    size: String,
+    exact_size: String,
+    written: When,
+    address: &'a str,
+    last: Option<CommitLine>,
+    preview: Preview,
+    /// The other of the preview and the source text.
+    other_view: Option<(&'static str, Link)>,
+    snippets: [(&'static str, String); 3],
+    download: Link,
+    may_delete: bool,
+    may_move: bool,
+    details: Option<Link>,
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    let (place, path) = (&visit.place().await?, visit.query.get("path"));
+    let data = preview::open(visit, &place.reference, path).await?;
+    let (entry, kind, as_source) =
+        (&data.object.entry, preview::kind(&data), visit.query.get("view") == "source");
+    let (preview, details) = (preview::of(place, &data, as_source).await, visit.details());
+    let (repository, reference) = (visit.repository().as_str(), place.reference.text());
+    let delimiter = if let Content::Table(table) = &preview.content { table.delimiter } else { None };
+    let source = Source {
+        origin: &visit.origin(),
+        repository,
+        reference,
+        path,
+        kind,
+        delimiter,
+        encoding: preview.encoding,
+    };
+    let plain = visit.here_without(&["view", "details"]);
+    let may_delete = place.is_open() && !path.ends_with('/') && place.may_on(Action::DeleteObject, path);
+    let page = Page {
+        folder: parent(path),
+        value: encoded(path),
+        bar: place.bar("", path),
+        size: format::size(entry.size),
+        exact_size: counted(entry.size, "byte"),
+        written: visit.when(entry.mtime),
+        address: if entry.address.starts_with(inline::PREFIX) { "in its entry" } else { &entry.address },
+        last: if details.is_none() {
+            within(10, "the search for the last commit", last_commit(place, path)).await?
+        } else {
+            None
+        },
+        other_view: match kind {
+            _ if as_source => Some(("Preview", plain)),
+            Kind::Markdown | Kind::Csv | Kind::Picture("image/svg+xml") => {
+                Some(("Source", plain.with("view", "source")))
+            }
+            _ => None,
+        },
+        snippets: source.snippets(),
+        download: Link::rest(&format!("repositories/{repository}/refs/{}/objects", encoded(reference)))
+            .with("path", path),
+        may_move: may_delete && place.may_within(Action::WriteObject, ""),
+        place,
+        path,
+        entry,
+        preview,
+        may_delete,
+        details,
+    };
+    visit.page(&page.bar.crumbs.last, &page)
+}
+
+/// Streams a picture with a type from a fixed list, in a sandbox.
+pub(crate) async fn picture(visit: &Visit) -> Answer {
+    let path = visit.query.get("path").to_owned();
+    let data = preview::open(visit, &visit.query.parsed("ref")?, &path).await?;
+    let (entry, Kind::Picture(content_type)) = (&data.object.entry, preview::kind(&data)) else {
+        return Err(invalid("the object is not a picture"));
+    };
+    if entry.size > PICTURE_BYTES {
+        return Err(preview::too_large_picture());
+    }
+    let tag = format!("\"{}\"", slot(&[entry.address.as_str(), &entry.checksum].concat()));
+    let is_known = visit.headers.get(IF_NONE_MATCH).is_some_and(|known| *known == tag);
+    let headers = [
+        (ETAG, tag),
+        (CACHE_CONTROL, "private, no-cache".to_owned()),
+        (CONTENT_TYPE, content_type.to_owned()),
+    ];
+    let mut response = if is_known {
+        (StatusCode::NOT_MODIFIED, headers).into_response()
+    } else {
+        let chunks = data.read(None).await.map_err(|error| error.about(&path))?;
+        (
+            headers,
+            [(CONTENT_LENGTH, entry.size)],
+            Body::from_stream(chunks.map_err(move |error| error.about(&path))),
+        )
+            .into_response()
+    };
+    braid_s3_server::protocol::forbid_scripts(response.headers_mut());
+    Ok(response)
+}

@@ -1,0 +1,68 @@
+//! The list of repositories, and creating one.
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::{Action, Resource};
+use braid_wire::{CreateRepository, ListRepositories, Repository};
+
+use crate::format::When;
+use crate::link::Link;
+use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
+
+#[derive(Template)]
+#[template(path = "repositories.html")]
+struct List {
+    rows: Vec<(Repository, Link, When)>,
+    filter: String,
+    may_create: bool,
+    pager: Pager,
+}
+
+#[derive(Template)]
+#[template(path = "new_repository.html")]
+struct Form {
+    may_choose_storage: bool,
+    may_import: bool,
+}
+
+pub(crate) async fn list(visit: &Visit) -> Answer {
+    let (filter, after) = (visit.query.text("q").to_lowercase(), visit.query.optional_text("after"));
+    let asked = ListRepositories {
+        prefix: filter.clone(),
+        page_size: Some(ROWS as u32 + 1),
+        page_token: None,
+        after,
+    };
+    let may_list = visit.may(Action::ListRepositories, Resource::SomeRepository);
+    let page = when_allowed(may_list, || visit.call(Service::list_repositories, asked)).await?;
+    let mut found = page.map(|page| page.items).unwrap_or_default();
+    let pager = visit.cut(&mut found, |repository| repository.name.to_string());
+    let row = |found: Repository| {
+        let (link, created) = (Link::of(&found.name, ""), visit.when(found.created_at));
+        (found, link, created)
+    };
+    let may_create = visit.may(Action::CreateRepository, Resource::SomeRepository);
+    visit
+        .page("Repositories", &List { rows: found.into_iter().map(row).collect(), filter, may_create, pager })
+}
+
+pub(crate) async fn form(visit: &Visit) -> Answer {
+    let form = Form {
+        may_choose_storage: visit.may_somewhere_in_storage(Action::AttachStorageNamespace),
+        may_import: visit.may_somewhere_in_storage(Action::ImportFromStorage),
+    };
+    visit.page("New repository", &form)
+}
+
+pub(crate) async fn create(visit: &Visit) -> Answer {
+    let form = &visit.form;
+    let (name, storage_namespace) = (form.parsed("name")?, form.optional_text("storage"));
+    let asked = CreateRepository { name, storage_namespace, default_branch: form.optional("branch")? };
+    let repository = visit.call(Service::create_repository, asked).await?;
+    if form.get("start") == "samples" {
+        braid_gateway::add_samples(&visit.service, &repository)
+            .await
+            .map_err(braid_types::Error::that_may_have_happened)?;
+    }
+    done(&Link::of(&repository.name, if form.get("start") == "import" { "import" } else { "" }), "created")
+}

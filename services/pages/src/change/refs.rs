@@ -1,0 +1,154 @@
+//! Branches and tags: listing, creating and deleting them.
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::{Action, Resource};
+use braid_types::{BranchName, CommitId, Result, TagName};
+use braid_wire::{
+    CreateBranch, CreateTag, DeleteBranch, DeleteTag, GetCommit, GetRepository, ListTags, Repository,
+};
+use futures::future::try_join_all;
+
+use crate::confirm::{Question, is_confirmed};
+use crate::link::Link;
+use crate::place::CommitLine;
+use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
+
+/// What differs between the two pages.
+struct Kind {
+    noun: &'static str,
+    title: &'static str,
+    create: Action,
+    delete: Action,
+    /// What such a ref is for.
+    purpose: &'static str,
+}
+
+const BRANCH: Kind = Kind {
+    noun: "branch",
+    title: "Branches",
+    create: Action::CreateBranch,
+    delete: Action::DeleteBranch,
+    purpose: "A branch is a version that you can change without disturbing anyone. It copies no data.",
+};
+const TAG: Kind = Kind {
+    noun: "tag",
+    title: "Tags",
+    create: Action::CreateTag,
+    delete: Action::DeleteTag,
+    purpose: "A tag gives a commit a name that never moves, such as the data that a model was trained on.",
+};
+
+#[derive(Template)]
+#[template(path = "refs.html")]
+struct Page<'a> {
+    kind: &'a Kind,
+    action: Link,
+    filter: String,
+    /// The ref that a new one starts at, if the user may create one.
+    source: Option<String>,
+    rows: Vec<Row>,
+    pager: Pager,
+}
+
+struct Row {
+    name: String,
+    link: Link,
+    is_default: bool,
+    commit: Option<CommitLine>,
+    compare: Option<Link>,
+    delete: Option<Link>,
+}
+
+pub(crate) async fn branches(visit: &Visit) -> Answer {
+    let asked = visit.branch_list(&visit.query.text("q"), visit.query.optional_text("after"), ROWS + 1);
+    let branches = visit.call(Service::list_branches, asked).await?.items;
+    page(
+        visit,
+        &BRANCH,
+        branches.into_iter().map(|branch| (branch.name.to_string(), branch.commit_id)).collect(),
+    )
+    .await
+}
+
+pub(crate) async fn tags(visit: &Visit) -> Answer {
+    let (repository, prefix, after) =
+        (visit.repository().clone(), visit.query.text("q"), visit.query.optional_text("after"));
+    let asked = ListTags { repository, prefix, page_size: Some(ROWS as u32 + 1), page_token: None, after };
+    let tags = visit.call(Service::list_tags, asked).await?.items;
+    page(visit, &TAG, tags.into_iter().map(|tag| (tag.name.to_string(), tag.commit_id)).collect()).await
+}
+
+async fn page(visit: &Visit, kind: &Kind, mut refs: Vec<(String, CommitId)>) -> Answer {
+    let repository =
+        visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() }).await?;
+    let pager = visit.cut(&mut refs, |(name, _)| name.clone());
+    let rows: Vec<_> =
+        refs.into_iter().map(|(name, commit)| row(visit, &repository, kind, name, commit)).collect();
+    let may_create =
+        !repository.read_only && visit.may(kind.create, Resource::SomeRef(repository.name.as_str()));
+    let source = may_create
+        .then(|| visit.query.optional_text("ref").unwrap_or_else(|| repository.default_branch.to_string()));
+    let (action, filter) = (visit.link(visit.route.name), visit.query.text("q"));
+    visit.page(kind.title, &Page { kind, action, filter, source, rows: try_join_all(rows).await?, pager })
+}
+
+async fn row(
+    visit: &Visit,
+    repository: &Repository,
+    kind: &Kind,
+    name: String,
+    commit: CommitId,
+) -> Result<Row> {
+    let asked = GetCommit { repository: repository.name.clone(), reference: commit.to_hex().parse()? };
+    let commit =
+        when_allowed(visit.commit_link(&commit).is_some(), || visit.call(Service::get_commit, asked)).await?;
+    let is_default = name == repository.default_branch.as_str();
+    let may_delete = !is_default && !repository.read_only && visit.may_on_ref(kind.delete, &name);
+    Ok(Row {
+        link: visit.link("").with("ref", &name),
+        commit: commit.map(|commit| visit.commit_line(&commit)),
+        compare: (!is_default).then(|| visit.link("compare").with("ref", &name)),
+        delete: may_delete.then(|| visit.link(&format!("delete-{}", kind.noun)).with("name", &name)),
+        is_default,
+        name,
+    })
+}
+
+pub(crate) async fn create_branch(visit: &Visit) -> Answer {
+    let (name, source) = (visit.form.parsed("name")?, visit.form.parsed("source")?);
+    let asked = CreateBranch { repository: visit.repository().clone(), name, source, hidden: false };
+    let branch = visit.call(Service::create_branch, asked).await?;
+    done(&visit.link("").with("ref", branch.name), "created")
+}
+
+pub(crate) async fn create_tag(visit: &Visit) -> Answer {
+    let (name, reference) = (visit.form.parsed("name")?, visit.form.parsed("source")?);
+    visit
+        .call(Service::create_tag, CreateTag { repository: visit.repository().clone(), name, reference })
+        .await?;
+    done(&visit.link("tags"), "created")
+}
+
+pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
+    let (branch, back) = (visit.query.parsed::<BranchName>("name")?, visit.link("branches"));
+    if !is_confirmed(visit) {
+        let text = "Its uncommitted changes are lost. Commits that were not merged can be removed by a later collection.";
+        return Question::new(format!("Delete the branch {branch}?"), text, "Delete branch", &back)
+            .ask(visit);
+    }
+    visit
+        .call(Service::delete_branch, DeleteBranch { repository: visit.repository().clone(), branch })
+        .await?;
+    done(&back, "removed")
+}
+
+pub(crate) async fn delete_tag(visit: &Visit) -> Answer {
+    let (tag, back) = (visit.query.parsed::<TagName>("name")?, visit.link("tags"));
+    if !is_confirmed(visit) {
+        let text = "Programs that read by this name will fail, and a later collection can remove its commit.";
+        return Question::new(format!("Delete the tag {tag}?"), text, "Delete tag", &back).ask(visit);
+    }
+    visit.call(Service::delete_tag, DeleteTag { repository: visit.repository().clone(), tag }).await?;
+    done(&back, "removed")
+}

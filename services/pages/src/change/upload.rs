@@ -1,0 +1,158 @@
+//! Uploads. The script sends the data straight to the object store, and asks here for URLs and for the staging.
+
+use std::collections::BTreeMap;
+
+use askama::Template;
+use axum::Json;
+use axum::response::IntoResponse;
+use braid_metadata::Service;
+use braid_types::{BranchName, ObjectPath, Result, content_type};
+use braid_wire::{
+    self as wire, AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload,
+    CreateUpload, LinkUpload, PartTarget, PresignParts, UploadAddress, UploadTarget,
+};
+use http::header::CONTENT_SECURITY_POLICY;
+use http::{HeaderValue, Uri};
+use serde_json::{Value, json};
+
+use crate::assets::{self, Asset};
+use crate::fields::invalid;
+use crate::link::{Link, encoded};
+use crate::place::Bar;
+use crate::visit::{Answer, Visit};
+
+#[derive(Template)]
+#[template(path = "upload.html")]
+struct Page<'a> {
+    bar: Bar,
+    /// The folder, encoded.
+    folder: String,
+    steps: Link,
+    /// Where the data goes if the store does not take it from a browser.
+    gateway: Link,
+    back: Link,
+    changes: Link,
+    origin: String,
+    script: &'a Asset,
+}
+
+pub(crate) async fn form(visit: &Visit) -> Answer {
+    let (place, folder) = (visit.place().await?, visit.query.get("path"));
+    let branch =
+        place.branch.clone().ok_or_else(|| invalid("only a branch takes uploads: choose one first"))?;
+    let gateway = Link::rest(&format!("repositories/{}/branches/{branch}/objects", visit.repository()));
+    let store = store_origin(visit, branch, folder).await?;
+    let page = Page {
+        bar: Bar { pinned: None, ..place.bar("", folder) },
+        folder: encoded(folder),
+        steps: place.link("upload", ""),
+        gateway,
+        back: place.path_link(folder),
+        changes: place.link("changes", "").with("done", "uploaded"),
+        origin: visit.origin(),
+        script: &assets::UPLOAD,
+    };
+    let mut response = visit.page("Upload", &page)?;
+    response.headers_mut().extend(
+        HeaderValue::from_str(&assets::policy(&store)).map(|policy| (CONTENT_SECURITY_POLICY, policy)),
+    );
+    Ok(response)
+}
+
+/// Learns the store's origin from a URL that is never used.
+async fn store_origin(visit: &Visit, branch: BranchName, folder: &str) -> Result<String> {
+    let target = UploadTarget {
+        path: ObjectPath::new(format!("{folder}_"))?,
+        content_type: String::new(),
+        size: None,
+    };
+    let asked =
+        CreateUpload { repository: visit.repository().clone(), branch, target, without_headers: false };
+    let url = visit.call(Service::create_upload, asked).await?.url.parse::<Uri>().unwrap_or_default();
+    // A policy cannot name an IPv6 address.
+    let host = url.authority().filter(|host| {
+        host.as_str().bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-:".contains(&byte))
+    });
+    Ok(url.scheme_str().zip(host).map(|(scheme, host)| format!("{scheme}://{host}")).unwrap_or_default())
+}
+
+/// Does one step of an upload, and answers in JSON.
+pub(crate) async fn step(visit: &Visit) -> Answer {
+    let form = &visit.form;
+    let (repository, branch, path) =
+        (visit.repository().clone(), visit.query.parsed("ref")?, ObjectPath::new(form.get("path"))?);
+    let content_type = content_type::by_path(path.as_str()).unwrap_or(form.get("type")).to_owned();
+    let (size, metadata) = (form.number("size")?, BTreeMap::new());
+    let answer = match form.get("step") {
+        "put" => {
+            let asked = CreateUpload {
+                repository,
+                branch,
+                target: UploadTarget { path, content_type, size },
+                without_headers: false,
+            };
+            let upload = visit.call(Service::create_upload, asked).await?;
+            json!({"url": upload.url, "headers": upload.headers, "intent": upload.intent})
+        }
+        "link" => {
+            let (intent, checksum, size) = (form.text("intent"), form.text("etag"), size.unwrap_or_default());
+            let link = wire::Link {
+                path,
+                intent,
+                checksum,
+                size,
+                content_type,
+                metadata,
+                if_absent: false,
+                if_etag: None,
+                if_generation: None,
+            };
+            visit.call(Service::link_upload, LinkUpload { repository, branch, link }).await?;
+            json!({})
+        }
+        "begin" => {
+            let asked = CreateMultipartUpload { repository, branch, path, content_type, metadata };
+            json!({"upload": visit.call(Service::create_multipart_upload, asked).await?.upload_id})
+        }
+        _ => {
+            multipart_step(visit, UploadAddress { repository, branch, path, upload_id: form.text("upload") })
+                .await?
+        }
+    };
+    Ok(Json(answer).into_response())
+}
+
+async fn multipart_step(visit: &Visit, upload: UploadAddress) -> Result<Value> {
+    let form = &visit.form;
+    match form.get("step") {
+        "part" => {
+            let parts = vec![PartTarget { number: form.number("number")?.unwrap_or_default(), size: None }];
+            let signed = visit.call(Service::presign_parts, PresignParts { upload, parts }).await?;
+            return Ok(signed
+                .first()
+                .map(|part| json!({"url": part.url, "headers": part.headers}))
+                .unwrap_or_default());
+        }
+        "complete" => {
+            let parts = form
+                .get("etags")
+                .split(',')
+                .zip(1..)
+                .map(|(etag, number)| CompletedPart { number, etag: etag.to_owned() });
+            let (parts, metadata) = (parts.collect(), BTreeMap::new());
+            let asked = CompleteMultipartUpload {
+                upload,
+                parts,
+                content_type: None,
+                metadata,
+                if_absent: false,
+                if_etag: None,
+                if_generation: None,
+            };
+            visit.call(Service::complete_multipart_upload, asked).await?;
+        }
+        "abort" => visit.call(Service::abort_multipart_upload, AbortMultipartUpload { upload }).await?,
+        other => return Err(invalid(format!("an upload has no step '{other}'"))),
+    }
+    Ok(json!({}))
+}

@@ -1,0 +1,88 @@
+//! Numbers, times and names as pages show them.
+
+use std::fmt::{self, Write};
+
+use braid_types::{CommitId, Time};
+use sha2::{Digest, Sha256};
+
+/// Escapes every value in a template.
+#[derive(Clone, Copy)]
+pub(crate) struct Escaper;
+
+impl askama::filters::Escaper for Escaper {
+    fn write_escaped_str<W: Write>(&self, mut out: W, text: &str) -> fmt::Result {
+        braid_preview::escape(text, &mut out)
+    }
+}
+
+/// A time, for the macro `when`.
+pub(crate) struct When {
+    pub(crate) exact: String,
+    pub(crate) rough: String,
+}
+
+impl When {
+    pub(crate) fn new(time: Time, now: Time) -> Self {
+        let exact = time.whole_seconds().to_string();
+        let rough = match now.seconds.saturating_sub(time.seconds) {
+            -60..60 => "just now".to_owned(),
+            seconds @ 60..3600 => format!("{} ago", counted(seconds as u64 / 60, "minute")),
+            seconds @ 3600..86_400 => format!("{} ago", counted(seconds as u64 / 3600, "hour")),
+            seconds @ 86_400..2_592_000 => format!("{} ago", counted(seconds as u64 / 86_400, "day")),
+            _ => exact.split('T').next().unwrap_or_default().to_owned(),
+        };
+        Self { exact, rough }
+    }
+}
+
+pub(crate) fn number(value: u64) -> String {
+    let digits = value.to_string();
+    let groups: Vec<_> = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy).collect();
+    groups.join(",")
+}
+
+/// Returns a number with its noun, whose plural ends in `s`.
+pub(crate) fn counted(value: u64, noun: &str) -> String {
+    format!("{} {noun}{}", number(value), if value == 1 { "" } else { "s" })
+}
+
+pub(crate) fn size(bytes: u64) -> String {
+    match bytes.checked_ilog2().unwrap_or(0) / 10 {
+        0 => format!("{bytes} B"),
+        power => {
+            let unit = ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"][power as usize - 1];
+            format!("{:.1} {unit}", bytes as f64 / (1_u64 << (10 * power)) as f64)
+        }
+    }
+}
+
+pub(crate) fn short(commit: &CommitId) -> String {
+    commit.to_hex()[..8].to_owned()
+}
+
+/// Returns the first line of a message, of a length that a list can show.
+pub(crate) fn summary(message: &str) -> String {
+    let line = message.lines().find(|line| !line.trim().is_empty()).unwrap_or("(no message)");
+    let end = line.floor_char_boundary(200);
+    [&line[..end], if end < line.len() { "…" } else { "" }].concat()
+}
+
+/// Returns the name of the part of a page that belongs to a path. Scripts replace it with that of another response.
+pub(crate) fn slot(path: &str) -> String {
+    Sha256::digest(path)[..6].iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_and_times_are_short() {
+        assert_eq!([0, 1023, 1536, u64::MAX].map(size), ["0 B", "1023 B", "1.5 KiB", "16.0 EiB"]);
+        assert_eq!([1, 1_234_567].map(|value| counted(value, "row")), ["1 row", "1,234,567 rows"]);
+        let now = Time::from_seconds(1_790_000_000);
+        let rough = [5, 7300, 9_000_000, -90_000]
+            .map(|age| When::new(Time::from_seconds(now.seconds - age), now).rough);
+        assert_eq!(rough, ["just now", "2 hours ago", "2026-06-09", "2026-09-22"]);
+    }
+}

@@ -1,0 +1,132 @@
+//! What is around every page: the header, the tabs, and the notice of what was just done.
+
+use askama::Template;
+use axum::response::{Html, IntoResponse, Response};
+use braid_policy::{Action, Resource};
+use braid_types::{Code, Error};
+use http::StatusCode;
+
+use crate::assets::{self, Asset};
+use crate::link::Link;
+use crate::visit::Visit;
+
+/// An address names a notice by its key, so that no link can put other words on a page.
+pub(crate) const NOTICES: [(&str, &str); 12] = [
+    ("created", "Created."),
+    ("saved", "Saved."),
+    ("removed", "Deleted."),
+    ("uploaded", "Uploaded. The change is not committed yet."),
+    ("moved", "Moved. The change is not committed yet."),
+    ("deleted", "Deleted. The change is not committed yet."),
+    ("committed", "Committed."),
+    ("discarded", "The changes were discarded."),
+    ("reverted", "Reverted by this new commit."),
+    ("merged", "Merged."),
+    ("conflicts", "Nothing was merged yet, because both sides changed the same paths."),
+    ("signed-out", "You are signed out."),
+];
+
+pub(crate) struct Tab {
+    pub(crate) label: &'static str,
+    pub(crate) link: Link,
+    pub(crate) is_current: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Frame {
+    user: Option<(String, Link)>,
+    repository: Option<(String, Link)>,
+    tabs: Vec<Tab>,
+    notice: Option<&'static str>,
+}
+
+#[derive(Template)]
+#[template(path = "frame.html")]
+struct Framed<'a> {
+    frame: Frame,
+    title: &'a str,
+    content: String,
+    style: &'a Asset,
+    script: &'a Asset,
+    icon: &'a Asset,
+}
+
+impl Frame {
+    /// Returns the frame for someone who has not signed in.
+    pub(crate) fn bare() -> Self {
+        Self::default()
+    }
+
+    pub(crate) fn of(visit: &Visit) -> Self {
+        let notice =
+            NOTICES.iter().find(|(key, _)| *key == visit.query.get("done")).map(|(_, notice)| *notice);
+        if visit.user().is_empty() {
+            return Self { notice, ..Self::bare() };
+        }
+        Self {
+            user: Some((visit.user().to_owned(), Link::top("user").with("name", visit.user()))),
+            repository: visit.repository.as_ref().map(|name| (name.to_string(), Link::of(name, ""))),
+            tabs: if visit.repository.is_some() { repository_tabs(visit) } else { top_tabs(visit) },
+            notice,
+        }
+    }
+
+    pub(crate) fn for_error(visit: &Visit, error: &Error) -> Self {
+        let frame = Self { notice: None, ..Self::of(visit) };
+        if error.code() == Code::RepositoryNotFound {
+            Self { repository: None, tabs: top_tabs(visit), ..frame }
+        } else {
+            frame
+        }
+    }
+
+    pub(crate) fn around(self, status: StatusCode, title: &str, content: &impl Template) -> Response {
+        let (style, script, icon) = (&*assets::STYLE, &*assets::SCRIPT, &*assets::ICON);
+        let page = Framed { frame: self, title, content: content.to_string(), style, script, icon };
+        (status, Html(page.to_string())).into_response()
+    }
+}
+
+fn top_tabs(visit: &Visit) -> Vec<Tab> {
+    let may = |action| visit.may(action, Resource::Installation);
+    let all = [
+        ("Repositories", "", true),
+        ("Users", "users", may(Action::ListUsers)),
+        ("Groups", "groups", may(Action::ListGroups)),
+        ("Audit log", "audit", may(Action::ReadAudit)),
+        ("Workers", "workers", may(Action::ReadCluster)),
+    ];
+    let offered = all.into_iter().filter(|(.., is_offered)| *is_offered);
+    offered
+        .map(|(label, page, _)| Tab { label, link: Link::top(page), is_current: page == visit.route.tab })
+        .collect()
+}
+
+fn repository_tabs(visit: &Visit) -> Vec<Tab> {
+    let somewhere = |action| visit.may(action, Resource::SomeRef(visit.repository().as_str()));
+    let may = |action| visit.may_in_repository(action);
+    let (reference, none) = (visit.query.get("ref"), "");
+    let all = [
+        ("Objects", "", reference, true),
+        ("Uncommitted", "changes", reference, true),
+        ("Commits", "commits", reference, somewhere(Action::ReadBranch)),
+        ("Branches", "branches", reference, somewhere(Action::ListBranches)),
+        ("Tags", "tags", reference, somewhere(Action::ListTags)),
+        ("Compare", "compare", reference, true),
+        ("Pull requests", "pulls", none, may(Action::ListPullRequests)),
+        ("Checks", "checks", none, may(Action::ReadAction)),
+        ("Activity", "activity", none, somewhere(Action::WatchEvents)),
+        (
+            "Settings",
+            "settings",
+            none,
+            may(Action::GetBranchProtectionRules) || may(Action::GetGarbageCollectionRules),
+        ),
+    ];
+    let tab = |(label, page, reference, _)| Tab {
+        label,
+        link: visit.link(page).with("ref", reference),
+        is_current: page == visit.route.tab,
+    };
+    all.into_iter().filter(|(.., is_offered)| *is_offered).map(tab).collect()
+}

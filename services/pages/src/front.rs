@@ -1,0 +1,157 @@
+//! What every request for a page passes: its route, the check of its origin, its session, and the headers of the response.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use axum::body::{Body, to_bytes};
+use axum::response::Response;
+use braid_gateway::{BoundService, session};
+use braid_metadata::{Caller, Service};
+use braid_meters::Operations;
+use braid_tls::Peer;
+use braid_types::{Clock, Code, Error, Result};
+use futures::future::BoxFuture;
+use http::header::{
+    ACCEPT, AUTHORIZATION, CACHE_CONTROL, CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+};
+use http::{HeaderMap, HeaderValue, Method, Request, Uri};
+
+use crate::browse::Decoders;
+use crate::fields::{Fields, invalid};
+use crate::frame::Frame;
+use crate::link::{Link, ROOT};
+use crate::routes::{self, Route, Scope};
+use crate::visit::{Answer, Visit, redirect};
+use crate::{assets, problem};
+
+/// Maximum size of a form, and of one that is sent before the sign-in.
+const FORM_BYTES: usize = 4 << 20;
+const OPEN_FORM_BYTES: usize = 16 << 10;
+
+/// Dependencies of the pages.
+pub struct Parts {
+    /// The service of this process.
+    pub service: Arc<Service>,
+    /// The clock.
+    pub clock: Arc<dyn Clock>,
+    /// The program that decodes Parquet when it is given [`braid_preview::PARQUET_ARGUMENT`].
+    pub program: Option<PathBuf>,
+}
+
+/// The pages. Clones share their caches.
+#[derive(Clone)]
+pub struct Pages(Arc<App>);
+
+pub(crate) struct App {
+    pub(crate) service: Arc<Service>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) decoders: Decoders,
+    operations: Operations,
+}
+
+/// Returns whether a request without an S3 signature is for the pages. The root is theirs only for browsers.
+pub fn serves(uri: &Uri, headers: &HeaderMap) -> bool {
+    let is_browser = || headers.get(ACCEPT).is_some_and(|types| types.as_bytes().starts_with(b"text/html"));
+    uri.path().starts_with(ROOT) || uri.path() == "/ui" || (uri.path() == "/" && is_browser())
+}
+
+/// Returns the page for a request that cannot be served now.
+pub fn unavailable(message: &str) -> Response {
+    secured(problem::page(Frame::bare(), &Error::new(Code::Unavailable, "", message), None))
+}
+
+impl Pages {
+    /// Creates the pages.
+    pub fn new(Parts { service, clock, program }: Parts) -> Self {
+        let operations = Operations::new("pages", routes::ALL.iter().map(|route| (route.key(), route.key())));
+        Self(Arc::new(App { service, clock, decoders: Decoders::new(program), operations }))
+    }
+
+    /// Answers a request that the pages [serve](serves).
+    pub fn answer(self, request: Request<Body>) -> BoxFuture<'static, Response> {
+        Box::pin(async move {
+            let path = request.uri().path();
+            if let Some(asset) = assets::at(path) {
+                return secured(asset);
+            }
+            let Some(path) = path.strip_prefix(ROOT) else { return redirect(&Link::top("")) };
+            let (route, repository) = routes::find(request.method(), path);
+            let (waiting, repository) =
+                (self.0.operations.begin(&route.key()), repository.map(str::to_owned));
+            let response = self.visit(route, repository, request).await;
+            waiting.answered().ended(response.status().as_u16());
+            secured(response)
+        })
+    }
+
+    async fn visit(
+        &self,
+        route: &'static Route,
+        repository: Option<String>,
+        request: Request<Body>,
+    ) -> Response {
+        let (head, body) = request.into_parts();
+        let request = Request::from_parts(head, ());
+        let visit = match self.admit(route, repository, &request, body).await {
+            Ok(visit) => visit,
+            Err(error) if error.code() == Code::Unauthenticated && request.method() != Method::POST => {
+                let here = request.uri().path_and_query().map_or(ROOT, |here| here.as_str());
+                return redirect(&Link::top("sign-in").with("next", if here == ROOT { "" } else { here }));
+            }
+            Err(error) => return problem::page(Frame::bare(), &error, None),
+        };
+        let answer: Answer = (route.handler)(&visit).await;
+        answer.unwrap_or_else(|error| {
+            problem::page(Frame::for_error(&visit, &error), &error, visit.repository.as_ref())
+        })
+    }
+
+    async fn admit(
+        &self,
+        route: &'static Route,
+        repository: Option<String>,
+        request: &Request<()>,
+        body: Body,
+    ) -> Result<Visit> {
+        if session::is_forged(request) {
+            let message = "the form was sent by a page of another site, so nothing was changed";
+            return Err(Error::new(Code::PermissionDenied, "origin", message));
+        }
+        let (service, headers, token) = (&self.0.service, request.headers(), session::token(request));
+        let peer = request.extensions().get::<Peer>().cloned().unwrap_or_default();
+        let (principal, most) = if route.scope == Scope::Open {
+            (service.anonymous(service.client_address(headers, &peer)), OPEN_FORM_BYTES)
+        } else if token.is_some() || headers.contains_key(AUTHORIZATION) || peer.certificate().is_some() {
+            (service.authenticate(headers, token, &peer).await?, FORM_BYTES)
+        } else {
+            return Err(Error::new(Code::Unauthenticated, "", "the session has ended"));
+        };
+        let form = to_bytes(body, most)
+            .await
+            .map_err(|_| invalid("the form is too large, or it did not arrive whole"))?;
+        let is_proxied_tls = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+        Ok(Visit {
+            app: Arc::clone(&self.0),
+            service: BoundService { service: Arc::clone(service), caller: Caller::new(principal) }
+                .for_listing(),
+            route,
+            repository: repository.map(|name| name.parse()).transpose()?,
+            query: Fields::parse(request.uri().query().unwrap_or_default().as_bytes()),
+            form: Fields::parse(&form),
+            uri: request.uri().clone(),
+            headers: headers.clone(),
+            is_secure: peer.is_encrypted() || is_proxied_tls,
+        })
+    }
+}
+
+/// Adds the headers that a response has unless it has set stricter or more exact ones.
+fn secured(mut response: Response) -> Response {
+    let headers = response.headers_mut();
+    let policy = || HeaderValue::from_str(&assets::policy("")).expect("the policy is ASCII");
+    headers.entry(CONTENT_SECURITY_POLICY).or_insert_with(policy);
+    headers.entry(CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
+    headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(REFERRER_POLICY, HeaderValue::from_static("same-origin"));
+    response
+}

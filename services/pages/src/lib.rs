@@ -1,0 +1,24 @@
+//! The web pages: HTML from the server, with plain links and forms.
+//!
+//! A page parses a request, calls the [`Service`](braid_metadata::Service) and fills a template. The service checks the
+//! rights; pages look at them only to leave out what a user may not do.
+
+mod admin;
+mod assets;
+mod browse;
+mod change;
+mod confirm;
+mod fields;
+mod format;
+mod frame;
+mod front;
+mod link;
+mod place;
+mod problem;
+mod review;
+mod routes;
+mod sign_in;
+mod visit;
+
+pub use front::{Pages, Parts, serves, unavailable};
+pub use link::ROOT;

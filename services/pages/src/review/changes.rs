@@ -1,0 +1,307 @@
+//! The list of what differs between two refs. Its cost follows its rows: a large folder is skipped, and counted in a second
+//! request.
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::{Action, Resource};
+use braid_preview::one_line;
+use braid_types::{DiffMode, PathPrefix, PrefixChanges, RefExpression, Result};
+use braid_wire::{DiffEntry, DiffItem, DiffKind, ListDiff};
+
+use crate::format::{self, number, slot};
+use crate::link::{Link, encoded};
+use crate::place::Crumbs;
+use crate::visit::{Pager, ROWS, Visit, within};
+
+/// Number of objects whose changes are shown below the list.
+const PREVIEWS: usize = 10;
+
+pub(crate) struct Sides {
+    pub(crate) left: RefExpression,
+    pub(crate) right: RefExpression,
+    pub(crate) mode: DiffMode,
+}
+
+#[derive(Template)]
+#[template(path = "changes.html")]
+pub(crate) struct ChangeList {
+    crumbs: Crumbs,
+    rows: Vec<Row>,
+    /// Set if the page has all changes.
+    total: Option<Counts>,
+    is_selectable: bool,
+    details: Option<Link>,
+    pager: Pager,
+}
+
+struct Row {
+    path: String,
+    name: String,
+    slot: String,
+    link: Option<Link>,
+    /// `None` for a folder.
+    kind: Option<&'static str>,
+    size: String,
+    /// Those of a folder, once they are known.
+    counts: Option<Counts>,
+    is_conflict: bool,
+    is_nested: bool,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Counts {
+    added: u64,
+    changed: u64,
+    removed: u64,
+    conflicts: u64,
+}
+
+impl Counts {
+    fn of<'a>(entries: impl IntoIterator<Item = &'a DiffEntry>) -> Self {
+        entries.into_iter().fold(Self::default(), |sum, entry| Self {
+            added: sum.added + u64::from(entry.kind == DiffKind::Added),
+            changed: sum.changed + u64::from(entry.kind == DiffKind::Changed),
+            removed: sum.removed + u64::from(entry.kind == DiffKind::Removed),
+            conflicts: sum.conflicts + u64::from(entry.conflict),
+        })
+    }
+
+    /// Returns those that are not 0, each with its word.
+    fn parts(&self) -> Vec<(String, &'static str)> {
+        let all = [
+            (self.added, "added"),
+            (self.changed, "changed"),
+            (self.removed, "removed"),
+            (self.conflicts, "conflicting"),
+        ];
+        all.into_iter().filter(|(count, _)| *count > 0).map(|(count, word)| (number(count), word)).collect()
+    }
+}
+
+impl Row {
+    /// Returns the value of its box. The marker of a folder has none, because it would stand for the whole folder.
+    fn value(&self) -> Option<String> {
+        (self.kind.is_none() || !self.path.ends_with('/')).then(|| encoded(&self.path))
+    }
+}
+
+impl Sides {
+    fn request(
+        &self,
+        visit: &Visit,
+        prefix: &PathPrefix,
+        after: Option<PathPrefix>,
+        count: usize,
+    ) -> ListDiff {
+        let (repository, left, right) = (visit.repository().clone(), self.left.clone(), self.right.clone());
+        let (mode, prefix, page_size) = (self.mode, prefix.clone(), Some(count as u32));
+        ListDiff {
+            repository,
+            left,
+            right,
+            mode,
+            prefix,
+            delimiter: None,
+            after,
+            page_size,
+            page_token: None,
+        }
+    }
+
+    /// Returns the next paths that differ. There are fewer than `count` only at the end.
+    pub(crate) async fn paths(
+        &self,
+        visit: &Visit,
+        prefix: &PathPrefix,
+        mut after: Option<PathPrefix>,
+        count: usize,
+    ) -> Result<Vec<DiffEntry>> {
+        let mut entries = Vec::new();
+        loop {
+            let page = visit
+                .call(Service::list_diff, self.request(visit, prefix, after, count - entries.len()))
+                .await?;
+            let is_last = page.next_page_token.is_none() || page.items.is_empty();
+            entries.extend(
+                page.items
+                    .into_iter()
+                    .filter_map(|item| if let DiffItem::Entry(entry) = item { Some(entry) } else { None }),
+            );
+            if is_last || entries.len() >= count {
+                return Ok(entries);
+            }
+            after = entries.last().map(|last| PathPrefix::new(last.path.as_str())).transpose()?;
+        }
+    }
+
+    /// Returns the page that shows how one object has changed.
+    pub(crate) fn link(&self, visit: &Visit, path: &str) -> Option<Link> {
+        let may = |side: &RefExpression| {
+            visit.may(Action::ReadObject, Resource::Object(visit.repository().as_str(), side.base(), path))
+        };
+        (may(&self.left) && may(&self.right))
+            .then(|| visit.link("change").with("old", &self.left).with("new", &self.right).with("path", path))
+    }
+}
+
+/// Makes the rows of one folder.
+struct Rows<'a> {
+    visit: &'a Visit,
+    sides: &'a Sides,
+    prefix: PathPrefix,
+    /// This page without a folder.
+    root: Link,
+}
+
+impl Rows<'_> {
+    /// Returns the folder directly below the prefix that a path is in.
+    fn folder_of<'p>(&self, path: &'p str) -> Option<&'p str> {
+        let start = self.prefix.as_str().len();
+        path.get(start..)?.find('/').map(|slash| &path[..=start + slash])
+    }
+
+    fn folder(&self, path: &str, counts: Option<Counts>) -> Row {
+        let (name, link) =
+            (one_line(&path[self.prefix.as_str().len()..]), Some(self.root.with("path", path)));
+        let (kind, size) = (None, String::new());
+        Row {
+            path: path.to_owned(),
+            name,
+            slot: slot(path),
+            link,
+            kind,
+            size,
+            counts,
+            is_conflict: false,
+            is_nested: false,
+        }
+    }
+
+    fn object(&self, entry: &DiffEntry) -> Row {
+        let (path, folder) = (entry.path.as_str(), self.folder_of(entry.path.as_str()));
+        let name = &path[folder.unwrap_or(self.prefix.as_str()).len()..];
+        let sizes =
+            [&entry.left, &entry.right].into_iter().flatten().map(|object| format::size(object.entry.size));
+        Row {
+            path: path.to_owned(),
+            name: if name.is_empty() { "(the folder itself)".to_owned() } else { one_line(name) },
+            slot: slot(path),
+            link: self.sides.link(self.visit, path),
+            kind: Some(match entry.kind {
+                DiffKind::Added => "added",
+                DiffKind::Changed => "changed",
+                DiffKind::Removed => "removed",
+            }),
+            size: sizes.collect::<Vec<_>>().join(" → "),
+            counts: None,
+            is_conflict: entry.conflict,
+            is_nested: folder.is_some(),
+        }
+    }
+
+    /// Returns every path, below the sum of its folder.
+    fn all(&self, entries: &[DiffEntry]) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for group in entries
+            .chunk_by(|one, next| self.folder_of(one.path.as_str()) == self.folder_of(next.path.as_str()))
+        {
+            rows.extend(
+                self.folder_of(group[0].path.as_str())
+                    .map(|folder| self.folder(folder, Some(Counts::of(group)))),
+            );
+            rows.extend(group.iter().map(|entry| self.object(entry)));
+        }
+        rows
+    }
+
+    /// Returns the position behind a row.
+    fn behind(&self, path: &str) -> Result<PathPrefix> {
+        let end = self
+            .folder_of(path)
+            .map(|folder| format!("{folder}{}", char::MAX))
+            .filter(|end| end.as_str() > path);
+        PathPrefix::new(end.as_deref().unwrap_or(path))
+    }
+
+    /// Returns the objects and folders directly below the prefix, up to one more than a page.
+    async fn direct(&self, mut entries: Vec<DiffEntry>) -> Result<Vec<Row>> {
+        let mut rows: Vec<Row> = Vec::new();
+        loop {
+            for entry in &entries {
+                match self.folder_of(entry.path.as_str()) {
+                    Some(folder) if rows.last().is_some_and(|last| last.path == folder) => {}
+                    Some(folder) => rows.push(self.folder(folder, None)),
+                    None => rows.push(self.object(entry)),
+                }
+            }
+            let Some(last) = entries.get(ROWS).filter(|_| rows.len() <= ROWS) else { return Ok(rows) };
+            entries = self
+                .sides
+                .paths(self.visit, &self.prefix, Some(self.behind(last.path.as_str())?), ROWS + 1)
+                .await?;
+        }
+    }
+
+    async fn count(&self, rows: &mut [Row], after: Option<PathPrefix>) -> Result<()> {
+        let asked = ListDiff {
+            delimiter: Some("/".to_owned()),
+            ..self.sides.request(self.visit, &self.prefix, after, ROWS)
+        };
+        for item in
+            within(60, "counting the changes", self.visit.call(Service::list_diff, asked)).await?.items
+        {
+            if let DiffItem::CommonPrefix(PrefixChanges { prefix, added, removed, changed, conflicts }) = item
+                && let Some(row) = rows.iter_mut().find(|row| row.path == prefix.as_str())
+            {
+                row.counts = Some(Counts { added, changed, removed, conflicts });
+            }
+        }
+        Ok(())
+    }
+}
+
+impl ChangeList {
+    /// Lists the changes in the folder that the request names.
+    pub(crate) async fn of(visit: &Visit, sides: &Sides) -> Result<Self> {
+        let (prefix, after) = (visit.query.prefix("path")?, visit.query.after()?);
+        let maker = Rows { visit, sides, prefix, root: visit.here_without(&["path", "after", "details"]) };
+        let crumbs = Crumbs::new("All changes", maker.prefix.as_str(), &maker.root);
+        let start = after.as_ref().map(|after| maker.behind(after.as_str())).transpose()?;
+        let entries = sides.paths(visit, &maker.prefix, start, ROWS + 1).await?;
+        if entries.len() <= ROWS && after.is_none() {
+            let (rows, total) = (maker.all(&entries), Some(Counts::of(&entries)));
+            return Ok(Self {
+                crumbs,
+                rows,
+                total,
+                is_selectable: false,
+                details: None,
+                pager: Pager::default(),
+            });
+        }
+        let mut rows = maker.direct(entries).await?;
+        let (pager, details) = (visit.cut(&mut rows, |row| row.path.clone()), visit.details());
+        if details.is_none() {
+            maker.count(&mut rows, after).await?;
+        }
+        let details = details.filter(|_| rows.iter().any(|row| row.kind.is_none()));
+        Ok(Self { crumbs, rows, total: None, is_selectable: false, details, pager })
+    }
+
+    pub(crate) fn selectable(self, is_selectable: bool) -> Self {
+        Self { is_selectable, ..self }
+    }
+
+    /// Returns whether the refs do not differ at all.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows.is_empty() && self.crumbs.above.is_empty() && self.pager.first.is_none()
+    }
+
+    fn previews(&self) -> Vec<(String, &str, &Link)> {
+        let objects = self.rows.iter().filter(|row| row.kind.is_some() && !row.path.ends_with('/'));
+        objects
+            .filter_map(|row| Some((one_line(&row.path), row.slot.as_str(), row.link.as_ref()?)))
+            .take(PREVIEWS)
+            .collect()
+    }
+}

@@ -1,0 +1,112 @@
+//! Runs of checks with their logs, and the verdicts on a commit.
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::Action;
+use braid_types::{RefExpression, Result};
+use braid_wire::{CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};
+
+use crate::format::When;
+use crate::link::Link;
+use crate::visit::{Answer, Pager, ROWS, Visit, when_allowed};
+
+/// Number of runs beside a commit.
+const RUNS: u32 = 5;
+
+/// What checks and other systems have said of a commit.
+#[derive(Template)]
+#[template(path = "verdicts.html")]
+pub(super) struct Verdicts {
+    runs: Vec<Run>,
+    statuses: Vec<CommitStatus>,
+}
+
+struct Run {
+    run: CheckRun,
+    link: Link,
+    when: When,
+}
+
+#[derive(Template)]
+#[template(path = "checks.html")]
+struct List {
+    runs: Vec<Run>,
+    settings: Option<Link>,
+    pager: Pager,
+}
+
+#[derive(Template)]
+#[template(path = "check.html")]
+struct Page {
+    run: Run,
+    /// Where a trial was started.
+    back: Option<Link>,
+}
+
+impl Run {
+    fn new(visit: &Visit, run: CheckRun) -> Self {
+        Self { link: visit.link("check").with("id", &run.id), when: visit.when(run.started_at), run }
+    }
+
+    fn verdict(&self) -> &'static str {
+        if self.run.passed { "passed" } else { "failed" }
+    }
+
+    fn names(&self) -> String {
+        self.run.results.iter().map(|result| result.name.as_str()).collect::<Vec<_>>().join(", ")
+    }
+}
+
+impl Verdicts {
+    pub(super) async fn of(visit: &Visit, reference: &RefExpression) -> Result<Self> {
+        let mut asked = ListCheckRuns::new(visit.repository().clone());
+        (asked.reference, asked.page_size) = (Some(reference.clone()), Some(RUNS));
+        let runs = when_allowed(visit.may_in_repository(Action::ReadAction), || {
+            visit.call(Service::list_check_runs, asked)
+        })
+        .await?;
+        let runs = runs.into_iter().flat_map(|page| page.items).map(|run| Run::new(visit, run)).collect();
+        let statuses = visit
+            .call(Service::list_statuses, ListStatuses::new(visit.repository().clone(), reference.clone()))
+            .await?;
+        Ok(Self { runs, statuses: statuses.statuses })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.runs.is_empty() && self.statuses.is_empty()
+    }
+}
+
+pub(crate) async fn list(visit: &Visit) -> Answer {
+    let mut asked = ListCheckRuns::new(visit.repository().clone());
+    (asked.page_size, asked.page_token) = (Some(ROWS as u32), visit.query.optional_text("after"));
+    let page = visit.call(Service::list_check_runs, asked).await?;
+    let settings = visit.may_in_repository(Action::SetBranchProtectionRules).then(|| visit.link("settings"));
+    let (pager, runs) = (
+        visit.pager(page.next_page_token.as_deref()),
+        page.items.into_iter().map(|run| Run::new(visit, run)),
+    );
+    visit.page("Checks", &List { runs: runs.collect(), settings, pager })
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    let run = visit
+        .call(Service::get_check_run, GetCheckRun::new(visit.repository().clone(), visit.query.text("id")))
+        .await?;
+    visit.page("Run of checks", &Page { run: Run::new(visit, run), back: None })
+}
+
+/// Runs the checks of a merge without making it.
+pub(crate) async fn trial(visit: &Visit) -> Answer {
+    let (query, mut asked) =
+        (&visit.query, TryChecks::new(visit.repository().clone(), visit.query.parsed("base")?));
+    (asked.pull_request_id, asked.message) = (query.optional("pull")?, visit.form.text("message"));
+    let back = if let Some(id) = asked.pull_request_id {
+        visit.link("pull").with("id", id)
+    } else {
+        asked.source = Some(query.parsed("ref")?);
+        visit.link("compare").with("base", query.get("base")).with("ref", query.get("ref"))
+    };
+    let run = visit.call(Service::try_checks, asked).await?;
+    visit.page("Trial of checks", &Page { run: Run::new(visit, run), back: Some(back) })
+}

@@ -1,0 +1,200 @@
+//! How one object has changed: its lines, its picture, or its columns and rows.
+
+use std::collections::BTreeSet;
+
+use askama::Template;
+use braid_metadata::ObjectData;
+use braid_preview::{ColumnChange, Kind, LineKind, Table, TextDiff, one_line};
+use braid_types::{Code, Error, RefExpression, Result};
+
+use crate::browse::preview::{self, PICTURE_BYTES, compute};
+use crate::format::{self, number, slot};
+use crate::link::Link;
+use crate::problem::sentence;
+use crate::visit::{Answer, Visit, unless, within};
+
+/// Maximum size of a text that is compared.
+const TEXT_BYTES: u64 = 4 << 20;
+
+#[derive(Template)]
+#[template(path = "file_change.html")]
+struct Page {
+    name: String,
+    slot: String,
+    /// The versions that exist: the word for each, its page and its size.
+    versions: Vec<(&'static str, Link, String)>,
+    attributes: Vec<ColumnChange>,
+    shown: Shown,
+}
+
+#[derive(Default)]
+struct Shown {
+    pictures: Vec<(&'static str, Link)>,
+    table: Option<TableChange>,
+    text: Option<TextDiff>,
+    note: Option<String>,
+}
+
+struct TableChange {
+    rows: String,
+    columns: Vec<ColumnChange>,
+}
+
+struct Version {
+    word: &'static str,
+    reference: RefExpression,
+    data: ObjectData,
+}
+
+impl Version {
+    async fn open(visit: &Visit, key: &str, word: &'static str) -> Result<Option<Self>> {
+        let reference = visit.query.parsed(key)?;
+        let data =
+            unless(Code::ObjectNotFound, preview::open(visit, &reference, visit.query.get("path")).await)?;
+        Ok(data.map(|data| Self { word, reference, data }))
+    }
+
+    fn link(&self, visit: &Visit, page: &str) -> Link {
+        visit
+            .link(page)
+            .with("ref", self.reference.text().trim_end_matches('$'))
+            .with("path", &self.data.object.path)
+    }
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    let path = visit.query.get("path");
+    let versions =
+        [Version::open(visit, "old", "Before").await?, Version::open(visit, "new", "After").await?];
+    let Some(newest) = versions.iter().flatten().last() else {
+        return Err(Error::new(Code::ObjectNotFound, path, format!("neither version has '{path}'")));
+    };
+    let shown =
+        within(preview::SECONDS, "the comparison", compare(visit, preview::kind(&newest.data), &versions))
+            .await;
+    let version = |version: &Version| {
+        (version.word, version.link(visit, "object"), format::size(version.data.object.entry.size))
+    };
+    let page = Page {
+        name: one_line(path),
+        slot: slot(path),
+        versions: versions.iter().flatten().map(version).collect(),
+        attributes: attribute_changes(&versions),
+        shown: shown.unwrap_or_else(|error| Shown { note: Some(sentence(&error)), ..Shown::default() }),
+    };
+    visit.page(&page.name, &page)
+}
+
+fn attribute_changes(versions: &[Option<Version>; 2]) -> Vec<ColumnChange> {
+    let [old, new] =
+        versions.each_ref().map(|version| version.as_ref().map(|version| &version.data.object.entry));
+    let names: BTreeSet<&String> = old.iter().chain(&new).flat_map(|entry| entry.metadata.keys()).collect();
+    let attributes = names.into_iter().map(|name| {
+        let [before, after] = [old, new].map(|entry| entry?.metadata.get(name).cloned());
+        ColumnChange { name: name.clone(), before, after }
+    });
+    let content_type = old.zip(new).map(|(old, new)| ColumnChange {
+        name: "content type".to_owned(),
+        before: Some(old.content_type.clone()),
+        after: Some(new.content_type.clone()),
+    });
+    content_type.into_iter().chain(attributes).filter(|change| change.before != change.after).collect()
+}
+
+async fn compare(visit: &Visit, kind: Kind, versions: &[Option<Version>; 2]) -> Result<Shown> {
+    let noted = |note: &str| Ok(Shown { note: Some(note.to_owned()), ..Shown::default() });
+    let identity =
+        |version: &Version| (version.data.object.entry.size, version.data.object.entry.checksum.clone());
+    let largest =
+        versions.iter().flatten().map(|version| version.data.object.entry.size).max().unwrap_or_default();
+    match kind {
+        _ if versions[0].as_ref().map(identity) == versions[1].as_ref().map(identity) => {
+            noted("The data is the same.")
+        }
+        _ if largest == 0 => noted("The object is empty."),
+        Kind::Picture(_) if largest > PICTURE_BYTES => Err(preview::too_large_picture()),
+        Kind::Picture(_) => {
+            let pictures =
+                versions.iter().flatten().map(|version| (version.word, version.link(visit, "picture")));
+            Ok(Shown { pictures: pictures.collect(), ..Shown::default() })
+        }
+        Kind::Parquet => {
+            let mut tables = [empty_table(), empty_table()];
+            for (table, version) in tables.iter_mut().zip(versions) {
+                if let Some(version) = version {
+                    *table = visit.app.decoders.table(&version.data).await?;
+                }
+            }
+            Ok(Shown { table: Some(table_change(&tables)), ..Shown::default() })
+        }
+        _ if largest > TEXT_BYTES && kind != Kind::Csv => noted(&too_large()),
+        _ => {
+            let mut texts = [(String::new(), false), (String::new(), false)];
+            for (text, version) in texts.iter_mut().zip(versions) {
+                if let Some(version) = version {
+                    let Some((found, is_cut)) = preview::text(&version.data, TEXT_BYTES).await? else {
+                        return noted("This is not text, so its versions are not compared.");
+                    };
+                    *text = (found.text, is_cut);
+                }
+            }
+            compute(move || compare_texts(kind, texts)).await
+        }
+    }
+}
+
+fn compare_texts(kind: Kind, texts: [(String, bool); 2]) -> Shown {
+    let table = (kind == Kind::Csv)
+        .then(|| table_change(&texts.each_ref().map(|(text, is_cut)| braid_preview::csv(text, *is_cut))));
+    if texts.iter().any(|(_, is_cut)| *is_cut) {
+        return Shown { table, note: Some(too_large()), ..Shown::default() };
+    }
+    let [old, new] = texts.map(|(text, _)| {
+        (kind == Kind::Json).then(|| braid_preview::indent(&text)).flatten().unwrap_or(text)
+    });
+    let text = braid_preview::diff(&old, &new);
+    let note = match (text.hunks.is_empty(), text.is_cut) {
+        (true, _) => Some("The text is the same: only its encoding or its blanks differ."),
+        (_, true) => Some("More lines differ than are shown."),
+        _ => None,
+    };
+    Shown {
+        table,
+        text: Some(text).filter(|text| !text.hunks.is_empty()),
+        note: note.map(str::to_owned),
+        ..Shown::default()
+    }
+}
+
+fn too_large() -> String {
+    format!("The lines of objects above {} are not compared.", format::size(TEXT_BYTES))
+}
+
+fn empty_table() -> Table {
+    Table { row_count: Some(0), ..Table::default() }
+}
+
+fn table_change([old, new]: &[Table; 2]) -> TableChange {
+    let rows = match old.row_count.zip(new.row_count) {
+        Some((old, new)) if old == new => format!("{}, as before", number(new)),
+        Some((old, new)) => {
+            format!(
+                "{} → {} ({}{})",
+                number(old),
+                number(new),
+                if new > old { "+" } else { "−" },
+                number(old.abs_diff(new))
+            )
+        }
+        None => "too many to count here".to_owned(),
+    };
+    TableChange { rows, columns: old.column_changes(new) }
+}
+
+fn class(kind: &LineKind) -> &'static str {
+    match kind {
+        LineKind::Same => "same",
+        LineKind::Added => "added",
+        LineKind::Removed => "removed",
+    }
+}

@@ -1,0 +1,202 @@
+//! The page of a pull request: its changes, comments, approvals and checks.
+
+use askama::Template;
+use braid_metadata::{AddComment, Comment, DeleteComment, ListComments, Service};
+use braid_policy::Action;
+use braid_types::{Code, CommitId, DiffMode, Result, Time};
+use braid_wire::{
+    Approval, ApprovePullRequest, GetCommit, GetPullRequest, GetRepository, ListApprovals, PullRequest,
+    PullRequestStatus, ResolveRef, UpdatePullRequest,
+};
+
+use super::changes::{ChangeList, Sides};
+use super::checks::Verdicts;
+use super::merge::{MergeForm, Proposal};
+use super::{commit, pulls};
+use crate::browse::preview::compute;
+use crate::fields::invalid;
+use crate::format::When;
+use crate::link::Link;
+use crate::problem::sentence;
+use crate::visit::{Answer, Visit, redirect};
+
+#[derive(Template)]
+#[template(path = "pull.html")]
+struct Page<'a> {
+    pull: &'a PullRequest,
+    status: &'static str,
+    action: Link,
+    source: Link,
+    destination: Link,
+    merged: Option<Link>,
+    /// The description, and then the comments.
+    posts: Vec<Post>,
+    approvals: Vec<Approval>,
+    /// An error says why the changes cannot be shown.
+    review: Result<Review, String>,
+    may_write: bool,
+    may_approve: bool,
+    has_approved: bool,
+    merge: Option<MergeForm>,
+}
+
+struct Review {
+    head: CommitId,
+    changes: ChangeList,
+    verdicts: Verdicts,
+}
+
+struct Post {
+    user: String,
+    when: When,
+    /// HTML that is safe.
+    html: String,
+    /// The id of a comment that the user may delete.
+    own: Option<String>,
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    let (repository, id) = (visit.repository(), visit.query.parsed("id")?);
+    let pull =
+        &visit.call(Service::get_pull_request, GetPullRequest { repository: repository.clone(), id }).await?;
+    let is_read_only = visit
+        .call(Service::get_repository, GetRepository { repository: repository.clone() })
+        .await?
+        .read_only;
+    let approvals = visit.call(Service::list_approvals, ListApprovals::new(repository.clone(), id)).await?;
+    let review = match review(visit, pull).await {
+        Err(error)
+            if ![Code::RefNotFound, Code::BranchNotFound, Code::CommitNotFound, Code::PermissionDenied]
+                .contains(&error.code()) =>
+        {
+            return Err(error);
+        }
+        other => other.map_err(|error| sentence(&error)),
+    };
+    let may_write = !is_read_only && visit.may_in_repository(Action::WritePullRequest);
+    let head = review
+        .as_ref()
+        .ok()
+        .map(|review| review.head)
+        .filter(|_| may_write && pull.status == PullRequestStatus::Open);
+    let proposal = head.filter(|_| visit.may_on_ref(Action::MergeBranch, pull.destination.as_str()));
+    let source = pull.source.as_str().parse()?;
+    let page = Page {
+        status: pulls::status(pull),
+        action: visit.link("pull").with("id", id),
+        source: visit.link("").with("ref", &pull.source),
+        destination: visit.link("").with("ref", &pull.destination),
+        merged: pull.merged_commit_id.and_then(|id| visit.commit_link(&id)),
+        posts: posts(visit, pull, may_write).await?,
+        may_approve: head.is_some() && pull.author != visit.user(),
+        has_approved: approvals.iter().any(|approval| approval.current && approval.user == visit.user()),
+        merge: proposal.map(|head| {
+            Proposal { source, destination: pull.destination.clone(), head, pull: Some(id) }.form(visit)
+        }),
+        pull,
+        approvals,
+        review,
+        may_write,
+    };
+    visit.page(&pull.title, &page)
+}
+
+/// Returns what the source would change, or what its merge has changed.
+async fn review(visit: &Visit, pull: &PullRequest) -> Result<Review> {
+    let repository = visit.repository().clone();
+    let (head, sides) = match pull.merged_commit_id {
+        Some(id) => {
+            let merged = visit
+                .call(Service::get_commit, GetCommit { repository, reference: id.to_hex().parse()? })
+                .await?;
+            (id, commit::sides(&merged)?.ok_or_else(|| invalid("the merge has no parent"))?)
+        }
+        None => {
+            let sides = Sides {
+                left: pull.destination.as_str().parse()?,
+                right: pull.source.as_str().parse()?,
+                mode: DiffMode::ThreeDot,
+            };
+            (
+                visit
+                    .call(Service::resolve_ref, ResolveRef { repository, reference: sides.right.clone() })
+                    .await?
+                    .commit_id,
+                sides,
+            )
+        }
+    };
+    Ok(Review {
+        head,
+        verdicts: Verdicts::of(visit, &sides.right).await?,
+        changes: ChangeList::of(visit, &sides).await?,
+    })
+}
+
+async fn posts(visit: &Visit, pull: &PullRequest, may_write: bool) -> Result<Vec<Post>> {
+    let comments = visit
+        .call(Service::list_comments, ListComments { repository: visit.repository().clone(), pull: pull.id })
+        .await?;
+    let first = Comment {
+        id: String::new(),
+        user: pull.author.clone(),
+        text: pull.description.clone(),
+        time: pull.created_at.seconds,
+    };
+    let rendered = compute(|| {
+        [first]
+            .into_iter()
+            .chain(comments)
+            .map(|comment| (render(&comment.text), comment))
+            .collect::<Vec<_>>()
+    });
+    let post = |(html, Comment { id, user, time, .. })| {
+        let own = (may_write && !id.is_empty() && user == visit.user()).then_some(id);
+        Post { user, when: visit.when(Time::from_seconds(time)), html, own }
+    };
+    Ok(rendered.await?.into_iter().map(post).collect())
+}
+
+fn render(text: &str) -> String {
+    let page = |target, address: &str| {
+        Link::given(address).filter(|_| target == braid_preview::Target::Link).map(|link| link.to_string())
+    };
+    braid_preview::markdown(text, &page)
+        .unwrap_or_else(|| "<p>This text is too complex to be shown.</p>".to_owned())
+}
+
+pub(crate) async fn change(visit: &Visit) -> Answer {
+    let (repository, id, form) = (visit.repository().clone(), visit.query.parsed("id")?, &visit.form);
+    match form.get("do") {
+        "comment" => {
+            visit
+                .call(Service::add_comment, AddComment { repository, pull: id, text: form.text("text") })
+                .await?
+        }
+        "delete-comment" => {
+            visit
+                .call(
+                    Service::delete_comment,
+                    DeleteComment { repository, pull: id, id: form.text("comment") },
+                )
+                .await?
+        }
+        action @ ("approve" | "withdraw") => {
+            let mut approve = ApprovePullRequest::new(repository, id);
+            (approve.commit_id, approve.withdraw) = (Some(form.parsed("head")?), action == "withdraw");
+            visit.call(Service::approve_pull_request, approve).await?;
+        }
+        action @ ("close" | "reopen") => {
+            let status =
+                Some(if action == "close" { PullRequestStatus::Closed } else { PullRequestStatus::Open });
+            visit
+                .call(
+                    Service::update_pull_request,
+                    UpdatePullRequest { repository, id, title: None, description: None, status },
+                )
+                .await?;
+        }
+        other => return Err(invalid(format!("a pull request has no action '{other}'"))),
+    }
+    Ok(redirect(&visit.link("pull").with("id", id)))
+}

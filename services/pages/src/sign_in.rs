@@ -1,0 +1,67 @@
+//! Signing in with an access key or at an OIDC issuer, and signing out.
+
+use askama::Template;
+use axum::response::IntoResponse;
+use braid_gateway::session;
+use braid_metadata::{LogIn, Service};
+use braid_types::Error;
+use http::StatusCode;
+use http::header::SET_COOKIE;
+
+use crate::frame::Frame;
+use crate::link::Link;
+use crate::problem::sentence;
+use crate::visit::{Answer, Visit, done, redirect};
+
+/// The longest address that is kept on the way through an issuer.
+const NEXT_BYTES: usize = 1024;
+
+#[derive(Template)]
+#[template(path = "sign_in.html")]
+struct Page {
+    action: Link,
+    id: String,
+    issuers: Vec<(String, Link)>,
+    failure: Option<String>,
+}
+
+fn next(visit: &Visit) -> Link {
+    Link::given(visit.query.get("next")).unwrap_or_else(|| Link::top(""))
+}
+
+fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
+    let next = Some(next(visit))
+        .filter(|next| next.to_string().len() <= NEXT_BYTES)
+        .unwrap_or_else(|| Link::top(""));
+    let issuer =
+        |name: &str| (name.to_owned(), Link::rest("oidc/login").with("issuer", name).with("next", &next));
+    let page = Page {
+        action: visit.here_without(&[]),
+        id: visit.form.text("id"),
+        issuers: visit.app.service.issuers_for_people().into_iter().map(issuer).collect(),
+        failure: failure.map(sentence),
+    };
+    let status =
+        failure.and_then(|error| StatusCode::from_u16(error.code().http()).ok()).unwrap_or(StatusCode::OK);
+    Ok(Frame::of(visit).around(status, "Sign in", &page))
+}
+
+pub(crate) async fn form(visit: &Visit) -> Answer {
+    page(visit, None)
+}
+
+pub(crate) async fn by_key(visit: &Visit) -> Answer {
+    let key = LogIn { id: visit.form.text("id"), secret: visit.form.text("secret").into() };
+    match visit.call(Service::log_in, key).await {
+        Ok(login) => {
+            let cookie = session::begin(&login, visit.app.clock.now(), visit.is_secure);
+            Ok(([(SET_COOKIE, cookie)], redirect(&next(visit))).into_response())
+        }
+        Err(error) => page(visit, Some(&error)),
+    }
+}
+
+pub(crate) async fn sign_out(visit: &Visit) -> Answer {
+    Ok(([(SET_COOKIE, session::end(visit.is_secure))], done(&Link::top("sign-in"), "signed-out")?)
+        .into_response())
+}

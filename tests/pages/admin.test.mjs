@@ -1,0 +1,174 @@
+// Administering by clicks, imports, uploads to stores with and without CORS, and signing in by OIDC.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Session } from './browser.mjs';
+import { S3_KEYS, freePort, start, up } from './servers.mjs';
+
+async function session(t, ...options) {
+  const server = await up(...options);
+  t.after(() => server.stop());
+  server.run('repo create lake');
+  return [server, await Session.open(t, server, server.admin)];
+}
+
+/** Drops files on the page, as a browser does when the user drags them there. */
+async function drop({ page, context }, files) {
+  const tools = await context.newCDPSession(page);
+  const data = { items: [], files, dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver', 'drop']) await tools.send('Input.dispatchDragEvent', { type, x: 600, y: 400, data });
+}
+
+test('rights are given and taken, and the audit log shows it', async (t) => {
+  const [server, admin] = await session(t, ['--all-roles']);
+  const { page } = admin;
+  await admin.follow('Users');
+  await admin.fill({ Name: 'analyst' });
+  await admin.inspect('users');
+  await admin.press('Create user');
+  await admin.press('Create key');
+  await admin.inspect('new-key');
+  const [id, secret] = await page.locator('pre').evaluateAll((blocks) => blocks.map((block) => block.lastChild.textContent));
+  const analyst = await Session.open(t, server, { id, secret });
+  await analyst.sees('No repositories for you yet');
+
+  await admin.follow('Groups');
+  await admin.fill({ Name: 'ml' });
+  await admin.press('Create group');
+  await admin.fill({ User: 'analyst' });
+  await admin.press('Add member');
+  await admin.fill({ Repository: 'lake', Path: 'open/' });
+  await admin.press('Grant');
+  await admin.inspect('group');
+  await server.put('lake/main', { 'open/a': 'a', 'secret/b': 'b' }, 'Two folders');
+  await analyst.page.reload();
+  await analyst.follow('lake');
+  await analyst.sees('1 object');
+  for (const tab of ['Objects', 'Activity', 'Commits']) {
+    await analyst.follow(tab);
+    assert.doesNotMatch(await analyst.page.content(), /secret/);
+  }
+  await analyst.follow('Two folders');
+  assert.doesNotMatch(await analyst.page.content(), /secret/);
+  for (const address of ['object', 'archive']) {
+    assert.equal((await analyst.context.request.get(`/ui/r/lake/${address}?ref=main&path=secret/b`)).status(), 403);
+  }
+  await admin.press('Revoke');
+  await admin.follow('analyst');
+  await admin.inspect('user');
+  await admin.press('Delete key');
+  await admin.press('Delete key');
+  await analyst.page.reload();
+  await analyst.sees('Sign in to Braid');
+
+  await admin.follow('Audit log');
+  await admin.sees('auth:DeleteCredentials');
+  await admin.inspect('audit');
+  await page.getByLabel('Only refused').check();
+  await admin.press('Filter');
+  await admin.sees('lake/main/secret/b');
+  await admin.follow('Workers');
+  await admin.sees('active');
+  await admin.inspect('workers');
+  await page.locator('header summary').click();
+  await admin.press('Sign out');
+  assert.equal((await admin.context.request.get('/api/v1/user')).status(), 401);
+});
+
+test('settings take effect, the feed is live, and a plan says what a collection would free', async (t) => {
+  const [server, admin] = await session(t);
+  await admin.follow('lake');
+  await admin.follow('Activity');
+  const many = Object.fromEntries(Array.from({ length: 12 }, (_, index) => [`many/${index}`, 'x']));
+  server.run('branch create braid://lake/side');
+  await server.put('lake/side', many, 'Twelve');
+  server.run('merge braid://lake/side main');
+  await server.put('lake/main', { 'live.txt': 'x' }, 'After the merge');
+  await admin.sees('live.txt', 'After the merge', 'and more');
+  assert.equal(await admin.page.getByText('live.txt').count(), 1);
+  await admin.inspect('activity');
+
+  await admin.follow('Settings');
+  await admin.fill({ 'Branch names': 'main, release-*' });
+  await admin.press('Save protection');
+  await admin.fill({ 'Checks in YAML': 'checks:\n  - {name: frozen, branches: [main], type: icy}' });
+  assert.match(await admin.refused('Save checks'), /icy/);
+  await admin.fill({ 'Checks in YAML': 'checks:\n  - {name: frozen, branches: [main], type: frozen}' });
+  await admin.press('Save checks');
+  await admin.fill({ Days: '30', 'Branches with days': 'main: 90' });
+  await admin.press('Save retention');
+  assert.equal(await admin.page.getByLabel('Branches with days').inputValue(), 'main 90\n');
+  assert.match(server.run('check get lake'), /type: frozen/);
+  await admin.inspect('settings');
+  await admin.follow('Open garbage collection');
+  await admin.press('Start a collection');
+  await admin.press('Start collection');
+  await admin.sees('finished');
+  await admin.follow('See what it would free');
+  await admin.sees('Collections would free');
+  await admin.inspect('collection');
+  await admin.follow('Objects');
+  await admin.sees('Protected');
+  assert.equal(await admin.control('link', 'Upload').count(), 0);
+});
+
+test('dropped files and folders go straight to the store, large ones in parts', async (t) => {
+  const [server, admin] = await session(t);
+  const [folder, large, requests] = [join(server.folder, 'folder'), randomBytes(33 << 20), []];
+  mkdirSync(folder);
+  writeFileSync(join(folder, 'large.bin'), large);
+  writeFileSync(join(folder, 'é #1?.txt'), '');
+  admin.page.on('request', (request) => requests.push(`${request.method()} ${new URL(request.url()).pathname.split('/')[1]}`));
+  await admin.page.goto('/ui/r/lake/upload?ref=main&path=in%0A/');
+  await drop(admin, [folder]);
+  await admin.sees('2 of 2 files uploaded');
+  const paths = await server.paths('lake/main');
+  assert.deepEqual(paths, ['in\n/folder/large.bin', 'in\n/folder/é #1?.txt']);
+  assert.ok(large.equals(await server.read('lake/main', paths[0])));
+  assert.deepEqual(requests.filter((request) => /^PUT|api$/.test(request)), Array(3).fill('PUT braid.local'));
+});
+
+test('a bucket without CORS takes uploads through the gateway, and is imported with progress', async (t) => {
+  const port = await freePort();
+  const s3 = await start(process.env.BRAID, ['dev-s3', '--listen', `127.0.0.1:${port}`, '--bucket', 'bucket', '--latency', '0'], /REGION/);
+  const [server, admin] = await session(t, ['--storage', 's3://bucket/braid', '--s3-endpoint', `http://127.0.0.1:${port}`], S3_KEYS);
+  t.after(() => s3.stop());
+  await admin.follow('lake');
+  await admin.follow('Upload');
+  await admin.page.getByLabel('Choose files').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('data') });
+  await admin.sees('1 of 1 file uploaded', 'the data passes through Braid');
+  assert.equal(String(await server.read('lake/main', 'a.txt')), 'data');
+
+  await admin.page.goto('/ui/new');
+  await admin.fill({ Name: 'imported', Storage: 's3://bucket/own' });
+  await admin.page.getByLabel('already in a bucket').check();
+  await admin.press('Create repository');
+  await admin.fill({ Source: `${server.run('repo show lake').match(/s3:\S+/)}/data`, 'Into the folder': 'copy' });
+  await admin.press('Start import');
+  await admin.sees('finished', '1 object');
+  await admin.inspect('import');
+  assert.equal(String(await server.read('imported/main@', (await server.paths('imported/main'))[0])), 'data');
+});
+
+test('a link leads through the sign-in at an issuer to its page', async (t) => {
+  const [issuerPort, port] = [await freePort(), await freePort()];
+  const callback = `http://127.0.0.1:${port}/api/v1/oidc/callback`;
+  const issuer = await start(process.execPath, [join(import.meta.dirname, 'provider.mjs'), issuerPort, callback], /listening/);
+  t.after(() => issuer.stop());
+  writeFileSync(join(issuer.folder, 'secret'), 'the-secret-of-the-client');
+  const client = `client-id=braid&client-secret-file=${issuer.folder}/secret&redirect-uri=${callback}`;
+  const server = await up(['--oidc-issuers', `http://127.0.0.1:${issuerPort}?name=corp&groups-claim=groups&${client}`], {}, port);
+  t.after(() => server.stop());
+  for (const line of ['repo create lake', 'group create ml', 'grant reader --group ml --repo lake']) server.run(line);
+  const user = await Session.open(t, server);
+  await user.page.goto('/ui/r/lake/commits?ref=main');
+  await user.follow('Sign in with corp');
+  await user.page.locator('[name="login"]').fill('person');
+  await user.page.locator('[name="password"]').fill('any');
+  await user.press('Sign-in');
+  await user.press('Continue');
+  await user.sees('Repository created');
+  assert.equal(await user.page.locator('header summary').textContent(), 'corp:person');
+});

@@ -1,0 +1,120 @@
+// A user in Chromium. Every session fails on a violation of the content security policy, a script's error or a dialog.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before } from 'node:test';
+import axe from 'axe-core';
+import { chromium } from 'playwright-core';
+
+const WIDE = { width: 1280, height: 800 };
+const PHONE = { width: 390, height: 800 };
+let browser;
+
+// No name is resolved, so nothing leaves this machine.
+const args = ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
+before(async () => (browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args })));
+after(() => browser.close());
+
+export class Session {
+  static async open(test, server, key, options = {}) {
+    const session = new Session();
+    const context = await browser.newContext({ viewport: WIDE, baseURL: server.url, ...options });
+    const [page, faults] = [await context.newPage(), []];
+    page.setDefaultTimeout(60_000);
+    page.on('console', (message) => /Content Security Policy|integrity/i.test(message.text()) && faults.push(message.text()));
+    page.on('pageerror', (error) => faults.push(String(error)));
+    page.on('dialog', (dialog) => dialog.dismiss(faults.push(`a dialog: ${dialog.message()}`)));
+    page.on('request', (request) => {
+      if (/^https?:\/\/(?!127\.0\.0\.1:)/.test(request.url()) && page.url().includes('/ui/')) faults.push(request.url());
+    });
+    test.after(async () => {
+      await context.close();
+      assert.deepEqual(faults, []);
+    });
+    Object.assign(session, { page, context });
+    if (key) {
+      await page.goto('/');
+      await session.signIn(key);
+    }
+    return session;
+  }
+
+  async signIn(key) {
+    await this.fill({ 'Access key ID': key.id, 'Secret access key': key.secret });
+    await this.press('Sign in');
+  }
+
+  control(role, name) {
+    return this.page.getByRole(role, { name, exact: true }).first();
+  }
+
+  /** Does something that leads to another page, and waits for it. */
+  async leave(action) {
+    await Promise.all([this.page.waitForEvent('load'), action()]);
+  }
+
+  follow(name) {
+    return this.leave(() => this.control('link', name).click());
+  }
+
+  press(name) {
+    return this.leave(() => this.control('button', name).click());
+  }
+
+  /** Presses a button whose form is refused, and returns the words. */
+  async refused(name) {
+    await this.control('button', name).click();
+    return this.page.getByRole('alert').textContent();
+  }
+
+  async fill(fields) {
+    for (const [label, text] of Object.entries(fields)) await this.page.getByLabel(new RegExp(`^${label}(?! begins)`)).fill(text);
+  }
+
+  async select(...names) {
+    for (const name of names) await this.control('checkbox', `Select ${name}`).check();
+  }
+
+  async more(name) {
+    await this.page.locator('summary', { hasText: 'More' }).click();
+    if (name) await this.follow(name);
+  }
+
+  async choose(reference) {
+    await this.page.locator('.picker summary').first().click();
+    await this.page.getByRole('searchbox', { name: 'Branch, tag or commit' }).fill(reference);
+    await this.leave(() => this.page.keyboard.press('Enter'));
+  }
+
+  async sees(...texts) {
+    for (const text of texts) await this.page.locator('main').getByText(text).filter({ visible: true }).first().waitFor();
+  }
+
+  async download(action) {
+    const [download] = await Promise.all([this.page.waitForEvent('download'), action()]);
+    return Buffer.concat(await (await download.createReadStream()).toArray());
+  }
+
+  /** Waits until the parts that come in a second request are there. */
+  settle() {
+    return this.page.locator(':not(.popup) > [data-load]:not([data-repeat])').first().waitFor({ state: 'detached' });
+  }
+
+  /** Checks the page with axe, light and wide and then dark on a phone, where it must fit the screen. */
+  async inspect(name) {
+    const { page } = this;
+    const pictures = process.env.PICTURES;
+    const looks = [['light', PHONE, false], ['dark', WIDE, false], ['dark', PHONE, true], ['light', WIDE, true]];
+    await this.settle();
+    await page.evaluate(axe.source);
+    for (const [colorScheme, size, isChecked] of looks.filter((look) => look[2] || pictures)) {
+      await page.emulateMedia({ colorScheme });
+      await page.setViewportSize(size);
+      if (pictures) await page.screenshot({ path: join(pictures, `${name}-${colorScheme}-${size.width}.png`), fullPage: true, caret: 'initial' });
+      if (!isChecked) continue;
+      const { violations } = await page.evaluate("axe.run({ preload: false, resultTypes: ['violations'] })");
+      const serious = violations.filter(({ impact }) => ['serious', 'critical'].includes(impact));
+      assert.deepEqual(serious.map(({ id, nodes }) => `${name}, ${colorScheme}: ${id}: ${nodes[0].html} ${nodes[0].failureSummary}`), []);
+      assert.ok((await page.evaluate('document.documentElement.scrollWidth')) <= size.width, `${name} is wider than ${size.width}`);
+    }
+  }
+}

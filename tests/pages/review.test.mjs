@@ -1,0 +1,226 @@
+// The main job by clicks: look at a lake, change a branch, review the change and merge it.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { unzipSync } from 'fflate';
+import { parquetWriteBuffer } from 'hyparquet-writer';
+import { Session } from './browser.mjs';
+import { demo } from './servers.mjs';
+
+let server;
+before(async () => (server = await demo()));
+after(() => server.stop());
+
+const file = (name, text) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
+const parquet = (columns) => Buffer.from(parquetWriteBuffer({ columnData: Object.entries(columns).map(([name, data]) => ({ name, data })) }));
+
+test('a reader sees everything, and is offered no change', async (t) => {
+  const reader = await Session.open(t, server, server.createUser('reader', 'reader --repo lakes'));
+  const { page } = reader;
+  const offersNothing = async (name) => {
+    const changes = await page.locator('main form[method="post"] button').allTextContents();
+    assert.deepEqual(changes.filter((label) => label !== 'Download'), [], page.url());
+    assert.equal(await page.getByRole('link', { name: /^(Upload|New |Import|Users|Audit|Branch here|See what)/ }).count(), 0, page.url());
+    if (name) await reader.inspect(name);
+  };
+  assert.deepEqual(await page.locator('main tbody a').allTextContents(), ['lakes']);
+  await offersNothing();
+  await reader.follow('lakes');
+  await reader.sees('A repository to try things on', '2 objects', 'Describe the units');
+  await offersNothing('folder');
+  await reader.follow('lakes.parquet');
+  await reader.sees('107 rows', 'Baikal', 'Depth_m', 'pandas.read_parquet', 'Add sample data');
+  await offersNothing('parquet');
+  assert.deepEqual(await reader.download(() => reader.control('link', 'Download').click()), await server.read('lakes/main', 'lakes.parquet'));
+  await reader.follow('Pin commit');
+  assert.match(page.url(), /ref=[0-9a-f]{64}/);
+  await reader.follow('Objects');
+  await reader.follow('images/');
+  await reader.follow('Grid');
+  await page.locator('.tile img').first().evaluate((picture) => picture.decode());
+  await offersNothing('grid');
+  await reader.follow('deepest-lakes.png');
+  await offersNothing('picture');
+  await reader.follow('Objects');
+  await reader.choose('top');
+  await offersNothing();
+  await page.locator('.picker summary').click();
+  await reader.sees('v1');
+  await reader.inspect('picker');
+  await page.keyboard.press('Escape');
+  await page.getByRole('searchbox').fill('deepest -type:image/png');
+  await reader.leave(() => page.keyboard.press('Enter'));
+  await reader.sees('2 objects');
+  await offersNothing('search');
+  await reader.follow('ranking/deepest.csv');
+  await reader.sees('8 rows', 'Matano');
+  await offersNothing('csv');
+  await reader.follow('History');
+  assert.equal(await page.locator('.log li').count(), 2);
+  await reader.follow('Objects');
+  await reader.more('Blame');
+  await reader.sees('data/units.json');
+  await offersNothing('blame');
+  for (const tab of ['Uncommitted', 'Branches', 'Tags', 'Compare', 'Checks', 'Activity', 'Settings', 'Commits']) {
+    await reader.follow(tab);
+    await offersNothing();
+  }
+  await reader.follow('Draw the ranking');
+  await offersNothing();
+  await reader.follow('Pull requests');
+  await reader.follow('Rank eight lakes, with their continents');
+  await reader.sees('5 → 8 (+3)', 'continent');
+  await offersNothing();
+
+  const forced = await reader.context.request.post('/ui/r/lakes/branches', { form: { name: 'mine', source: 'main' } });
+  assert.equal(forced.status(), 403);
+  await page.goto('/ui/users');
+  await reader.sees(/lacks the permission auth:ListUsers/);
+  await reader.inspect('refused');
+});
+
+test('an administrator reviews the pull request of the demonstration, and merges it', async (t) => {
+  const admin = await Session.open(t, server);
+  await admin.page.goto('/ui/r/lakes/pulls');
+  await admin.inspect('sign-in');
+  await admin.signIn({ id: server.admin.id, secret: 'wrong' });
+  await admin.page.getByRole('alert').waitFor();
+  await admin.signIn(server.admin);
+  await admin.inspect('pulls');
+  await admin.follow('Rank eight lakes, with their continents');
+  await admin.sees('no conflicts', 'Nobody has approved it');
+  assert.match(await admin.refused('Merge into main'), /reviewed/);
+  await admin.follow('See the checks and their logs');
+  await admin.inspect('check');
+  await admin.page.goBack();
+  await admin.fill({ 'Your comment': 'The depths match **our survey**.' });
+  await admin.press('Comment');
+  await admin.press('Approve');
+  await admin.sees('our survey', 'approved');
+  await admin.inspect('pull');
+  await admin.press('Try the checks first');
+  await admin.sees('Nothing was merged');
+  assert.equal(await admin.page.locator('[data-status="failed"]').count(), 0);
+  await admin.follow('Back to the changes');
+  await admin.press('Delete comment');
+  assert.equal(await admin.page.getByText('our survey').count(), 0);
+  await admin.press('Merge into main');
+  await admin.sees('Merged.', '5 → 8 (+3)');
+  assert.match(String(await server.read('lakes/main', 'ranking/deepest.csv')), /Matano/);
+  await admin.follow('Checks');
+  await admin.inspect('checks');
+  await admin.follow('Commits');
+  await admin.inspect('commits');
+  await admin.follow('Branches');
+  await admin.inspect('branches');
+});
+
+test('an administrator creates a repository, changes a branch and resolves conflicts', async (t) => {
+  const admin = await Session.open(t, server, server.admin);
+  const { page } = admin;
+  await admin.inspect('repositories');
+  await admin.follow('New repository');
+  await admin.fill({ Name: 'No Good' });
+  assert.match(await admin.refused('Create repository'), /lower-case/);
+  await admin.inspect('new-repository');
+  await admin.fill({ Name: 'survey' });
+  await admin.press('Create repository');
+  await admin.inspect('empty-folder');
+  await admin.follow('Upload');
+  await admin.fill({ 'Into a new folder here': 'raw' });
+  await page.getByLabel('Choose files').setInputFiles(['a', 'b', 'c', 'd'].map((name) => file(`${name}.txt`, `${name}\n`)));
+  await admin.sees('4 of 4 files uploaded');
+  await admin.inspect('upload');
+  await admin.follow('Review and commit');
+  await admin.select('raw/d.txt');
+  await admin.inspect('uncommitted');
+  await admin.press('Discard selected');
+  await admin.press('Discard');
+  await admin.select('raw/a.txt');
+  await admin.fill({ 'Commit message': 'Only one' });
+  await admin.press('Commit selected');
+  assert.deepEqual(await server.paths('survey/main@'), ['raw/a.txt']);
+  await server.put('survey/main', { 't.parquet': parquet({ id: [1, 2], old: ['x', 'y'] }) });
+  await admin.fill({ 'Commit message': 'The rest' });
+  await admin.press('Commit all');
+  assert.deepEqual(await server.paths('survey/main@'), ['raw/a.txt', 'raw/b.txt', 'raw/c.txt', 't.parquet']);
+
+  await admin.follow('The rest');
+  await admin.inspect('commit');
+  await admin.follow('Branch here');
+  await admin.fill({ Name: 'work' });
+  await admin.press('Create branch');
+  await server.put('survey/work', { 'raw/a.txt': 'work', 'raw/b.txt': 'work', 'x/1': '1', 'x/2': '2', 'x/3': '3', 'x/y/4': '4' });
+  await server.put('survey/work', { 't.parquet': parquet({ id: [1, 2, 3], fresh: [true, false, true] }) });
+  await page.goto('/ui/r/survey/?ref=work&path=x/');
+  await admin.select('1', 'y/');
+  await admin.inspect('selection');
+  const archive = unzipSync(await admin.download(() => admin.control('button', 'Download').click()));
+  assert.deepEqual(Object.entries(archive).map(([name, data]) => `${name}=${Buffer.from(data)}`), ['1=1', 'y/4=4']);
+  await admin.press('Move');
+  await admin.fill({ 'To the folder': 'z' });
+  await admin.press('Move');
+  await page.goto('/ui/r/survey/?ref=work&path=x/');
+  await admin.select('all on this page');
+  await admin.press('Delete');
+  await admin.inspect('confirm');
+  await admin.press('Delete');
+  assert.deepEqual((await server.paths('survey/work')).slice(4), ['z/1', 'z/y/4']);
+  server.run('commit braid://survey/work -m Work');
+  await server.put('survey/main', { 'raw/a.txt': 'main', 'raw/b.txt': 'main' }, 'Main');
+
+  await admin.follow('Compare');
+  await admin.sees('2 conflicts', '2 → 3 (+1)', 'fresh', 'old');
+  await admin.inspect('compare');
+  await server.put('survey/work', { unseen: 'x' }, 'Unseen');
+  assert.match(await admin.refused('Merge into main'), /new commits/);
+  await page.reload();
+  await admin.press('Merge into main');
+  await admin.inspect('conflicts');
+  assert.match(await admin.refused('Merge into main'), /conflict/);
+  await page.getByLabel('Version to keep for raw/').selectOption('Take work');
+  await page.getByLabel('Version to keep for b.txt').selectOption('Keep main');
+  await admin.press('Merge into main');
+  const contents = async () => (await Promise.all(['raw/a.txt', 'raw/b.txt'].map((path) => server.read('survey/main', path)))).join();
+  assert.equal(await contents(), 'work,main');
+
+  await admin.leave(() => page.locator('.log strong a').first().click());
+  await admin.follow('Tag');
+  await admin.inspect('tags');
+  await admin.fill({ Name: 'v1' });
+  await admin.press('Create tag');
+  await admin.leave(() => page.locator('.commit a').click());
+  await admin.press('Revert');
+  await admin.press('Revert');
+  await admin.sees('Reverted');
+  assert.equal(await contents(), 'main,main');
+  await admin.follow('Branches');
+  await admin.press('Delete work');
+  await admin.press('Delete branch');
+  assert.doesNotMatch(server.run('branch list survey'), /work/);
+});
+
+test('a pull request is opened with the keyboard alone, and without scripts', async (t) => {
+  server.run('branch create braid://lakes/keys');
+  await server.put('lakes/keys', { 'note.txt': 'x' }, 'Note');
+  const user = await Session.open(t, server, server.admin, { javaScriptEnabled: false });
+  const { page } = user;
+  const enter = async (target) => {
+    for (let tabs = 0; !(await target.and(page.locator(':focus')).count()); tabs++) {
+      assert.ok(tabs < 60, `the keyboard does not reach ${target}`);
+      await page.keyboard.press('Tab');
+    }
+  };
+  const open = async (role, name) => {
+    await enter(user.control(role, name));
+    await user.leave(() => page.keyboard.press('Enter'));
+  };
+  for (const name of ['lakes', 'Compare']) await open('link', name);
+  await enter(page.locator('.picker summary').first());
+  await page.keyboard.press('Enter');
+  for (const name of ['Choose a branch, tag or commit', 'keys']) await open('link', name);
+  await enter(page.getByLabel('Title'));
+  await page.keyboard.type('By keyboard');
+  await open('button', 'Open pull request');
+  await open('button', 'Close without merging');
+  await user.sees('closed');
+});
