@@ -199,6 +199,30 @@ test('an administrator creates a repository, changes a branch and resolves confl
   assert.doesNotMatch(server.run('branch list survey'), /work/);
 });
 
+test('a review shows what would be merged, and a commit takes only what is selected', async (t) => {
+  server.run('repo create exact');
+  await server.put('exact/main', { f: 'a\n', n: 'x' }, 'Base');
+  server.run('branch create braid://exact/side');
+  await server.put('exact/side', { f: 'a\ncommitted\n' }, 'Side');
+  await server.put('exact/side', { f: 'a\nstaged\n', n: 'y', 'n/other': 'z' });
+  await server.put('exact/main', { f: 'first\na\n' }, 'Main');
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/r/exact/compare?ref=side');
+  await admin.settle();
+  assert.deepEqual(await admin.page.locator('.diff :is(.added, .removed) td:last-child').allTextContents(), ['committed']);
+  await admin.page.getByLabel('Squash').check();
+  await admin.press('Merge into main');
+  assert.ok(await admin.page.getByLabel('Squash').isChecked());
+  await admin.follow('Uncommitted');
+  await admin.select('n');
+  await admin.fill({ 'Commit message': 'Only the object' });
+  assert.match(await admin.refused('Commit selected'), /select both/);
+  await admin.follow('n/');
+  assert.equal(await admin.control('button', 'Commit all').count(), 0);
+  const archive = unzipSync(await (await admin.context.request.get('/ui/r/exact/archive?ref=side')).body());
+  assert.deepEqual(Object.keys(archive), ['f', 'n (object)', 'n/other']);
+});
+
 test('a pull request is opened with the keyboard alone, and without scripts', async (t) => {
   server.run('branch create braid://lakes/keys');
   await server.put('lakes/keys', { 'note.txt': 'x' }, 'Note');

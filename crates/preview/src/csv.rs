@@ -28,6 +28,7 @@ pub fn csv(text: &str, is_cut: bool) -> Table {
     let named = DELIMITERS.iter().find(|(known, _)| *known == delimiter).filter(|_| width > 1);
     Table {
         columns: names.iter().map(|name| Column { name: name.clone(), ..Column::default() }).collect(),
+        unlisted_columns: Records::new(text, delimiter).width().saturating_sub(names.len()),
         header: filled(names).collect(),
         row_count: (!is_cut).then_some((rows.len() + rest) as u64),
         rows: rows.into_iter().map(|row| filled(row).map(Some).collect()).collect(),
@@ -49,6 +50,15 @@ fn declared(text: &str) -> Option<(&str, u8)> {
 
 /// Returns the delimiter that gives the most records the same number of fields.
 fn guess(text: &str) -> u8 {
+    // One column of numbers with decimal commas.
+    let is_number = |line: &str| {
+        line.split(',').count() <= 2
+            && line.bytes().all(|byte| byte.is_ascii_digit() || b",.-".contains(&byte))
+    };
+    let mut lines = text.lines().take(SAMPLE);
+    if lines.next().is_some_and(|header| !header.contains([',', '\t', '|', '\r'])) && lines.all(is_number) {
+        return b';';
+    }
     let score = |delimiter: &u8| {
         let widths: Vec<usize> =
             Records::new(text, *delimiter).take(SAMPLE).map(|record| record.len()).collect();
@@ -65,12 +75,20 @@ struct Records<'a> {
     reader: Reader,
     rest: &'a [u8],
     field: Vec<u8>,
+    /// The number of fields that were read.
+    fields: usize,
 }
 
 impl<'a> Records<'a> {
     fn new(text: &'a str, delimiter: u8) -> Self {
         let reader = ReaderBuilder::new().delimiter(delimiter).build();
-        Self { reader, rest: text.as_bytes(), field: vec![0; text.len() + 1] }
+        Self { reader, rest: text.as_bytes(), field: vec![0; text.len() + 1], fields: 0 }
+    }
+
+    /// Returns the number of fields of the first record.
+    fn width(mut self) -> usize {
+        self.next();
+        self.fields
     }
 }
 
@@ -89,7 +107,7 @@ impl Iterator for Records<'_> {
                     if record.len() < KNOWN_COLUMNS {
                         record.push(cell(&String::from_utf8_lossy(&self.field[..length])));
                     }
-                    length = 0;
+                    (length, self.fields) = (0, self.fields + 1);
                     if record_end {
                         return Some(record);
                     }
@@ -124,6 +142,11 @@ mod tests {
             assert_eq!(csv(text, false).row_count, Some(1));
         }
         assert_eq!(lines("a,b\n\"x\n\"\"y\"\"\"\n1,2,3", false), ["a/b/", "x\n\"y\"//", "1/2/3"]);
+    }
+
+    #[test]
+    fn one_column_keeps_its_decimal_commas() {
+        assert_eq!(lines("price\n1,5\n2\n", false), ["price", "1,5", "2"]);
     }
 
     #[test]

@@ -14,6 +14,8 @@ const CELL_BYTES: usize = 1024;
 pub struct Table {
     /// The columns. Each field of a nested one is a column.
     pub columns: Vec<Column>,
+    /// The number of further columns.
+    pub unlisted_columns: usize,
     /// The names above the rows.
     pub header: Vec<String>,
     /// The first rows, each as long as the header. `None` is null.
@@ -55,6 +57,11 @@ pub struct ColumnChange {
 }
 
 impl Table {
+    /// Returns the number of all columns.
+    pub fn column_count(&self) -> u64 {
+        (self.columns.len() + self.unlisted_columns) as u64
+    }
+
     /// Returns how the columns of `after` differ from these.
     pub fn column_changes(&self, after: &Self) -> Vec<ColumnChange> {
         let [old, new] = [self, after].map(|table| {

@@ -30,8 +30,16 @@ fn guess(bytes: &[u8], is_cut: bool) -> &'static Encoding {
         (even, 0, _) if even > most => UTF_16BE,
         (.., Ok(_)) => UTF_8,
         (.., Err(error)) if is_cut && error.error_len().is_none() => UTF_8,
+        _ if is_mostly_utf8(bytes) => UTF_8,
         _ => WINDOWS_1252,
     }
+}
+
+/// One stray byte does not change the encoding of all other characters.
+fn is_mostly_utf8(bytes: &[u8]) -> bool {
+    let wide =
+        bytes.utf8_chunks().flat_map(|chunk| chunk.valid().chars()).filter(|character| !character.is_ascii());
+    wide.count() > bytes.utf8_chunks().filter(|chunk| !chunk.invalid().is_empty()).count()
 }
 
 #[cfg(test)]
@@ -56,6 +64,11 @@ mod tests {
     #[test]
     fn a_cut_within_a_character_does_not_change_the_encoding() {
         assert_eq!(decode(&"äö".as_bytes()[..3], true), Some(Text { text: "ä".to_owned(), encoding: None }));
+    }
+
+    #[test]
+    fn a_stray_byte_does_not_change_the_encoding() {
+        assert_eq!(decode(b"\xc3\xbc\xe9 \xc3\xbc", false).unwrap().text, "ü\u{fffd} ü");
     }
 
     #[test]

@@ -18,7 +18,7 @@ const subfolder = /** @type {HTMLInputElement} */ (element('#subfolder'));
 const waiting = [];
 const totals = { files: 0, done: 0, bytes: 0, sent: 0, running: 0 };
 let stopper = new AbortController();
-let isDirect = true;
+let isDirect = element('#upload').hasAttribute('data-direct');
 
 /** The store has not answered, or the browser may not read its answer. */
 class Blocked extends Error {}
@@ -123,8 +123,8 @@ async function upload(job) {
     if (!(error instanceof Blocked)) throw error;
   }
   await throughGateway(job);
+  if (isDirect) element('#cors').hidden = false;
   isDirect = false;
-  element('#cors').hidden = false;
 }
 
 /**

@@ -31,6 +31,14 @@ pub(crate) fn sentence(error: &Error) -> String {
     text
 }
 
+/// Turns the lasting failure of a part of a page into words, so that the rest is shown.
+pub(crate) fn in_words<T>(part: Result<T, Error>) -> Result<Result<T, String>, Error> {
+    match part {
+        Err(error) if error.is_retryable() => Err(error),
+        other => Ok(other.map_err(|error| sentence(&error))),
+    }
+}
+
 pub(crate) fn page(frame: Frame, error: &Error, repository: Option<&RepositoryName>) -> Response {
     let status = StatusCode::from_u16(error.code().http()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let title = match status.as_u16() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use parquet::basic::Compression;
+use parquet::basic::{Compression, ConvertedType};
 use parquet::errors::ParquetError;
 use parquet::file::reader::{ChunkReader, FileReader, SerializedFileReader};
 use parquet::record::Row;
@@ -44,6 +44,7 @@ pub(super) fn schema(file: &dyn FileReader) -> Table {
     table.notes.extend(
         (count > KNOWN_COLUMNS).then(|| format!("Only {KNOWN_COLUMNS} of {count} columns are listed.")),
     );
+    table.unlisted_columns = count.saturating_sub(KNOWN_COLUMNS);
     table.row_count = metadata.file_metadata().num_rows().try_into().ok();
     table.facts.push(format!("{groups} row group{}", if groups == 1 { "" } else { "s" }));
     table.facts.extend(codecs(file).into_iter().map(str::to_owned));
@@ -64,6 +65,13 @@ fn codecs(file: &dyn FileReader) -> BTreeSet<&'static str> {
     names.collect()
 }
 
+fn has_interval(field: &Type) -> bool {
+    match field {
+        Type::GroupType { fields, .. } => fields.iter().any(|field| has_interval(field)),
+        Type::PrimitiveType { basic_info, .. } => basic_info.converted_type() == ConvertedType::INTERVAL,
+    }
+}
+
 pub(super) fn with_rows(file: &dyn FileReader, mut table: Table) -> Result<Table, String> {
     if let Some(codec) = codecs(file).into_iter().find(|codec| ["Brotli", "LZO"].contains(codec)) {
         return Err(format!("it is compressed with {codec}, which previews do not read"));
@@ -72,6 +80,14 @@ pub(super) fn with_rows(file: &dyn FileReader, mut table: Table) -> Result<Table
     let fields: Vec<_> = root.get_fields().iter().take(SHOWN_COLUMNS).cloned().collect();
     if fields.len() < root.get_fields().len() {
         table.notes.push(format!("The rows show only the first {SHOWN_COLUMNS} columns."));
+    }
+    let (intervals, fields): (Vec<_>, Vec<_>) = fields.into_iter().partition(|field| has_interval(field));
+    let names = intervals.iter().map(|field| {
+        cell(&format!("The rows leave out '{}', because previews do not read intervals.", field.name()))
+    });
+    table.notes.extend(names);
+    if fields.is_empty() {
+        return Ok(table);
     }
     table.header = fields.iter().map(|field| cell(field.name())).collect();
     let projection =

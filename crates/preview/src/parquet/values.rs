@@ -1,6 +1,7 @@
 //! Parquet's values as text.
 
-use jiff::Timestamp;
+use jiff::SignedDuration;
+use jiff::civil::date;
 use parquet::basic::{ConvertedType, LogicalType, TimeUnit, Type as Physical};
 use parquet::record::Field;
 use parquet::schema::types::Type;
@@ -107,9 +108,13 @@ fn integer(value: i128, meaning: Meaning) -> Option<String> {
     let at = |unit: i128, format: &str| {
         let nanos = value.checked_mul(unit)?;
         let (seconds, rest) = (nanos.div_euclid(1_000_000_000), nanos.rem_euclid(1_000_000_000));
-        Some(Timestamp::new(seconds.try_into().ok()?, rest as i32).ok()?.strftime(format).to_string())
+        let since_epoch = SignedDuration::new(seconds.try_into().ok()?, rest as i32);
+        Some(date(1970, 1, 1).at(0, 0, 0, 0).checked_add(since_epoch).ok()?.strftime(format).to_string())
     };
+    let infinity = || Some(if value < 0 { "-infinity" } else { "infinity" }.to_owned());
     match meaning {
+        Meaning::Date if value.abs() == i32::MAX.into() => infinity(),
+        Meaning::Timestamp(..) if value.abs() == i64::MAX.into() => infinity(),
         Meaning::Date => at(DAY_NANOS, "%F"),
         Meaning::Time(Unit(_, nanos)) => at(nanos, "%T%.f"),
         Meaning::Timestamp(Unit(_, nanos), is_utc) => {
@@ -179,5 +184,20 @@ fn text(value: &Field, meaning: Meaning) -> String {
             format!("{{{}}}", joined(&mut entries))
         }
         other => other.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_dates_that_mean_for_ever_are_dates() {
+        let shown = [2_932_896, -1, i32::MAX.into()].map(|days| Value::Integer(days).show(Meaning::Date));
+        assert_eq!(shown, ["9999-12-31", "1969-12-31", "infinity"]);
+        assert_eq!(
+            Value::Integer(253_402_300_799_999).show(Meaning::Timestamp(MILLIS, false)),
+            "9999-12-31 23:59:59.999"
+        );
     }
 }

@@ -4,7 +4,7 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_types::{Garbage, GcOptions, GcPlan, GcShare, GcState, Result};
-use braid_wire::{GetGcStatus, PauseGc, PlanGc, StartGc};
+use braid_wire::{GetGcStatus, GetRepository, PauseGc, PlanGc, StartGc};
 use futures::TryStreamExt;
 
 use crate::confirm::{Question, is_confirmed};
@@ -51,6 +51,8 @@ fn amount(garbage: &Garbage) -> String {
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let status =
         visit.call(Service::get_gc_status, GetGcStatus { repository: visit.repository().clone() }).await?;
+    let repository =
+        visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() }).await?;
     let page = Page {
         here: visit.link("collection"),
         settings: visit.link("settings"),
@@ -67,7 +69,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         quarantined: amount(&status.quarantined),
         note: status.note,
         may_plan: visit.may_in_repository(Action::PrepareGarbageCollectionCommits),
-        may_start: visit.may_in_repository(Action::DeleteData),
+        may_start: !repository.read_only && visit.may_in_repository(Action::DeleteData),
         plan: when_allowed(visit.query.has("plan"), || within(600, "the plan", plan(visit))).await?.flatten(),
     };
     visit.page("Garbage collection", &page)

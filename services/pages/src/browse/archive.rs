@@ -69,7 +69,7 @@ async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
 }
 
 impl Archive {
-    /// Returns the objects of a selection, without the markers of folders.
+    /// Returns the objects of a selection, sorted.
     async fn paths(&self, selection: Vec<String>) -> Result<Vec<String>> {
         let (mut paths, mut count) = (Vec::new(), 0);
         for path in selection {
@@ -107,7 +107,9 @@ impl Archive {
                 list.after = Some(PathPrefix::new(after)?);
             }
         }
-        paths.retain(|path| !path.ends_with('/'));
+        paths.retain(|path| *path != self.folder);
+        paths.sort();
+        paths.dedup();
         Ok(paths)
     }
 
@@ -119,18 +121,26 @@ impl Archive {
         async_stream::try_stream! {
             let written = Written::default();
             let mut zip = ZipWriter::new_stream(written.clone());
-            for path in paths {
+            for path in &paths {
+                let mut name = entry_name(path.strip_prefix(&self.folder).unwrap_or(path));
+                if path.ends_with('/') {
+                    zip.add_directory(name, SimpleFileOptions::default()).map_err(|error| broken(&error))?;
+                    continue;
+                }
+                let folder = format!("{path}/");
+                if paths.get(paths.partition_point(|other| *other < folder)).is_some_and(|next| next.starts_with(&folder)) {
+                    name.push_str(" (object)");
+                }
                 let (repository, reference) = (self.repository.clone(), self.reference.clone());
-                let asked = StatObject { repository, reference, path: ObjectPath::existing(&path)? };
+                let asked = StatObject { repository, reference, path: ObjectPath::existing(path)? };
                 let data = self.service.call(Service::read_object, asked).await?;
                 let options = SimpleFileOptions::default()
                     .compression_method(CompressionMethod::Stored)
                     .last_modified_time(date(data.object.entry.mtime).unwrap_or_default())
                     .large_file(data.object.entry.size >= u32::MAX.into());
-                let name = entry_name(path.strip_prefix(&self.folder).unwrap_or(&path));
                 zip.start_file(name, options).map_err(|error| broken(&error))?;
-                let mut chunks = data.read(None).await.map_err(|error| error.about(&path))?;
-                while let Some(chunk) = chunks.try_next().await.map_err(|error| error.about(&path))? {
+                let mut chunks = data.read(None).await.map_err(|error| error.about(path))?;
+                while let Some(chunk) = chunks.try_next().await.map_err(|error| error.about(path))? {
                     zip.write_all(&chunk).map_err(|error| broken(&error))?;
                     yield written.take();
                 }
@@ -162,7 +172,7 @@ fn entry_name(path: &str) -> String {
         "." | ".." => name.replace('.', "%2E"),
         _ => name.replace('\\', "%5C").replace('\0', "%00"),
     };
-    path.split('/').map(name).collect::<Vec<_>>().join("/")
+    path.strip_suffix('/').unwrap_or(path).split('/').map(name).collect::<Vec<_>>().join("/")
 }
 
 impl Written {

@@ -55,7 +55,7 @@ impl Preview {
     fn table(mut table: Table) -> Self {
         let shown = table.rows.len() as u64;
         let mut facts: Vec<_> = table.row_count.map(|rows| counted(rows, "row")).into_iter().collect();
-        facts.push(counted(table.columns.len() as u64, "column"));
+        facts.push(counted(table.column_count(), "column"));
         facts.append(&mut table.facts);
         let mut notes = std::mem::take(&mut table.notes);
         notes.extend(
@@ -137,9 +137,12 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
         Kind::Parquet => return place.visit.app.decoders.table(data).await.map(Preview::table),
         _ => {}
     }
-    let found = text(data, TEXT_BYTES).await?;
-    let (Text { text, encoding }, is_cut) =
-        found.ok_or_else(|| invalid("this is not text, so it has no preview: download it instead"))?;
+    let Some((Text { text, encoding }, is_cut)) = text(data, TEXT_BYTES).await? else {
+        if read(data, 0..size.min(4)).await? == b"PAR1" {
+            return place.visit.app.decoders.table(data).await.map(Preview::table);
+        }
+        return Err(invalid("this is not text, so it has no preview: download it instead"));
+    };
     let (folder, links) =
         (parent(path).to_owned(), ["", "object", "picture"].map(|page| place.link(page, "")));
     let mut preview = compute(move || match kind {

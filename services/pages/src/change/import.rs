@@ -4,10 +4,11 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_wire::{
-    CancelImport, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,
+    CancelImport, GetUsage, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,
     StartImport,
 };
 
+use crate::confirm::{Question, is_confirmed};
 use crate::format::{When, counted};
 use crate::link::Link;
 use crate::place::{Bar, typed_folder};
@@ -69,11 +70,19 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 pub(crate) async fn start(visit: &Visit) -> Answer {
     let uri = format!("{}/", visit.form.text("source").trim_end_matches('/'));
     let message = visit.form.optional_text("message").unwrap_or_else(|| format!("Import {uri}"));
-    let source = ImportSource {
-        kind: ImportSourceKind::Prefix,
-        uri,
-        destination: typed_folder(visit.form.get("folder"))?.to_string(),
+    let (place, prefix) = (visit.place().await?, typed_folder(visit.form.get("folder"))?);
+    let usage = GetUsage {
+        repository: visit.repository().clone(),
+        reference: place.reference.clone(),
+        prefix: prefix.clone(),
     };
+    let replaced = visit.call(Service::get_usage, usage).await?.objects;
+    if replaced > 0 && !is_confirmed(visit) {
+        let title = format!("Replace {} in {}/{prefix}?", counted(replaced, "object"), place.reference);
+        let text = format!("Afterwards it has only what {uri} has. What was committed stays in the history.");
+        return Question::new(title, text, "Replace and import", &visit.here_without(&[])).ask(visit);
+    }
+    let source = ImportSource { kind: ImportSourceKind::Prefix, uri, destination: prefix.to_string() };
     let commit = Some(ImportCommit { message, metadata: [].into() });
     let start = StartImport {
         repository: visit.repository().clone(),

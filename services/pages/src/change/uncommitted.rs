@@ -23,6 +23,8 @@ struct Page<'a> {
     changes: Option<ChangeList>,
     may_commit: bool,
     may_discard: bool,
+    /// Whether the user may change all paths, and so sees all that a commit of the whole branch takes.
+    has_all_paths: bool,
     upload: Option<Link>,
 }
 
@@ -54,10 +56,12 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         }
         None => None,
     };
-    let upload = (place.is_open() && place.may_on(Action::WriteObject, "")).then(|| place.link("upload", ""));
+    let has_all_paths =
+        [Action::ListObjects, Action::WriteObject].iter().all(|action| place.may_on(*action, ""));
+    let upload = (place.is_open() && has_all_paths).then(|| place.link("upload", ""));
     visit.page(
         "Uncommitted changes",
-        &Page { place, picker: place.picker("ref"), changes, may_commit, may_discard, upload },
+        &Page { place, picker: place.picker("ref"), changes, may_commit, may_discard, has_all_paths, upload },
     )
 }
 
@@ -70,10 +74,27 @@ pub(crate) async fn commit(visit: &Visit) -> Answer {
     if visit.form.has("all") {
         visit.call(Service::commit, commit).await?;
     } else {
-        let paths = visit.form.selection()?.into_iter().map(PathPrefix::new).collect::<Result<_>>()?;
+        let selection = visit.form.selection()?;
+        check_alone(visit, &branch, &selection).await?;
+        let paths = selection.into_iter().map(PathPrefix::new).collect::<Result<_>>()?;
         visit.call(Service::commit_paths, CommitPaths::new(commit, paths)).await?;
     }
     done(&visit.link(if visit.form.has("all") { "" } else { "changes" }).with("ref", branch), "committed")
+}
+
+/// The commit of an object takes a folder of the same name along, so that must be selected too.
+async fn check_alone(visit: &Visit, branch: &BranchName, selection: &[String]) -> Result<()> {
+    for path in selection.iter().filter(|path| !path.ends_with('/')) {
+        let folder = PathPrefix::new(format!("{path}/"))?;
+        let is_covered =
+            selection.iter().any(|other| other.ends_with('/') && folder.as_str().starts_with(other));
+        if !is_covered && !sides(branch)?.paths(visit, &folder, None, 1).await?.is_empty() {
+            return Err(invalid(format!(
+                "'{path}' can only be committed together with the folder '{folder}': select both"
+            )));
+        }
+    }
+    Ok(())
 }
 
 pub(crate) async fn discard(visit: &Visit) -> Answer {

@@ -6,6 +6,7 @@ use askama::Template;
 use axum::Json;
 use axum::response::IntoResponse;
 use braid_metadata::Service;
+use braid_policy::Action;
 use braid_types::{BranchName, ObjectPath, Result, content_type};
 use braid_wire::{
     self as wire, AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload,
@@ -19,7 +20,7 @@ use crate::assets::{self, Asset};
 use crate::fields::invalid;
 use crate::link::{Link, encoded};
 use crate::place::Bar;
-use crate::visit::{Answer, Visit};
+use crate::visit::{Answer, Visit, when_allowed};
 
 #[derive(Template)]
 #[template(path = "upload.html")]
@@ -30,6 +31,7 @@ struct Page<'a> {
     steps: Link,
     /// Where the data goes if the store does not take it from a browser.
     gateway: Link,
+    is_direct: bool,
     back: Link,
     changes: Link,
     origin: String,
@@ -41,12 +43,17 @@ pub(crate) async fn form(visit: &Visit) -> Answer {
     let branch =
         place.branch.clone().ok_or_else(|| invalid("only a branch takes uploads: choose one first"))?;
     let gateway = Link::rest(&format!("repositories/{}/branches/{branch}/objects", visit.repository()));
-    let store = store_origin(visit, branch, folder).await?;
+    // A user who may write only below this folder sends the data through the gateway.
+    let probe = format!("{folder}_");
+    let may_probe =
+        place.may_on(Action::WriteObject, &probe) || !place.may_within(Action::WriteObject, folder);
+    let store = when_allowed(may_probe, || store_origin(visit, branch, probe)).await?.unwrap_or_default();
     let page = Page {
         bar: Bar { pinned: None, ..place.bar("", folder) },
         folder: encoded(folder),
         steps: place.link("upload", ""),
         gateway,
+        is_direct: !store.is_empty(),
         back: place.path_link(folder),
         changes: place.link("changes", "").with("done", "uploaded"),
         origin: visit.origin(),
@@ -60,12 +67,8 @@ pub(crate) async fn form(visit: &Visit) -> Answer {
 }
 
 /// Learns the store's origin from a URL that is never used.
-async fn store_origin(visit: &Visit, branch: BranchName, folder: &str) -> Result<String> {
-    let target = UploadTarget {
-        path: ObjectPath::new(format!("{folder}_"))?,
-        content_type: String::new(),
-        size: None,
-    };
+async fn store_origin(visit: &Visit, branch: BranchName, path: String) -> Result<String> {
+    let target = UploadTarget { path: ObjectPath::new(path)?, content_type: String::new(), size: None };
     let asked =
         CreateUpload { repository: visit.repository().clone(), branch, target, without_headers: false };
     let url = visit.call(Service::create_upload, asked).await?.url.parse::<Uri>().unwrap_or_default();

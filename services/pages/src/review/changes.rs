@@ -139,8 +139,9 @@ impl Sides {
         let may = |side: &RefExpression| {
             visit.may(Action::ReadObject, Resource::Object(visit.repository().as_str(), side.base(), path))
         };
+        let page = visit.link("change").with("old", &self.left).with("new", &self.right).with("path", path);
         (may(&self.left) && may(&self.right))
-            .then(|| visit.link("change").with("old", &self.left).with("new", &self.right).with("path", path))
+            .then(|| page.with("merge", if self.mode == DiffMode::ThreeDot { "1" } else { "" }))
     }
 }
 
@@ -292,9 +293,14 @@ impl ChangeList {
         Self { is_selectable, ..self }
     }
 
+    /// Returns whether it lists the root folder.
+    pub(crate) fn is_of_root(&self) -> bool {
+        self.crumbs.above.is_empty()
+    }
+
     /// Returns whether the refs do not differ at all.
     pub(crate) fn is_empty(&self) -> bool {
-        self.rows.is_empty() && self.crumbs.above.is_empty() && self.pager.first.is_none()
+        self.rows.is_empty() && self.is_of_root() && self.pager.first.is_none()
     }
 
     fn previews(&self) -> Vec<(String, &str, &Link)> {

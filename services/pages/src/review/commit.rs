@@ -12,6 +12,7 @@ use crate::confirm::{Question, is_confirmed};
 use crate::format::{short, summary};
 use crate::link::Link;
 use crate::place::CommitLine;
+use crate::problem::in_words;
 use crate::visit::{Answer, Visit, done};
 
 #[derive(Template)]
@@ -27,7 +28,7 @@ struct Page<'a> {
     tag: Option<Link>,
     revert: Option<Link>,
     verdicts: Verdicts,
-    changes: Option<ChangeList>,
+    changes: Result<ChangeList, String>,
 }
 
 async fn load(visit: &Visit) -> Result<CommitInfo> {
@@ -74,8 +75,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             .then(|| visit.link("revert").with("id", commit.id)),
         verdicts: Verdicts::of(visit, &commit.id.to_hex().parse()?).await?,
         changes: match sides(commit)? {
-            Some(sides) => Some(ChangeList::of(visit, &sides).await?),
-            None => None,
+            Some(sides) => in_words(ChangeList::of(visit, &sides).await)?,
+            None => Err("This is the first commit, so there is nothing to compare it with.".to_owned()),
         },
         commit,
         line,

@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use askama::Template;
-use braid_metadata::ObjectData;
+use braid_metadata::{ObjectData, Service};
+use braid_policy::{Action, Resource};
 use braid_preview::{ColumnChange, Kind, LineKind, Table, TextDiff, one_line};
-use braid_types::{Code, Error, RefExpression, Result};
+use braid_types::{Code, Error, RefExpression, RefKind, Result};
+use braid_wire::{FindMergeBase, ResolveRef};
 
 use crate::browse::preview::{self, PICTURE_BYTES, compute};
 use crate::format::{self, number, slot};
@@ -37,6 +39,8 @@ struct Shown {
 
 struct TableChange {
     rows: String,
+    /// The numbers of columns, if not all were compared.
+    counts: Option<String>,
     columns: Vec<ColumnChange>,
 }
 
@@ -47,8 +51,7 @@ struct Version {
 }
 
 impl Version {
-    async fn open(visit: &Visit, key: &str, word: &'static str) -> Result<Option<Self>> {
-        let reference = visit.query.parsed(key)?;
+    async fn open(visit: &Visit, reference: RefExpression, word: &'static str) -> Result<Option<Self>> {
         let data =
             unless(Code::ObjectNotFound, preview::open(visit, &reference, visit.query.get("path")).await)?;
         Ok(data.map(|data| Self { word, reference, data }))
@@ -62,10 +65,36 @@ impl Version {
     }
 }
 
+/// Returns the refs that the list of changes has compared: a branch without its uncommitted changes unless it has a `$`, and
+/// for a merge its base. A user whose rights name refs cannot read the base, and gets the destination.
+async fn sides(visit: &Visit, path: &str) -> Result<[RefExpression; 2]> {
+    let (old, new) = (
+        committed(visit, visit.query.parsed("old")?).await?,
+        committed(visit, visit.query.parsed("new")?).await?,
+    );
+    if !visit.query.has("merge")
+        || ![&old, &new].iter().all(|side| visit.may_on_ref(Action::ListCommits, side.base()))
+    {
+        return Ok([old, new]);
+    }
+    let asked =
+        FindMergeBase { repository: visit.repository().clone(), left: old.clone(), right: new.clone() };
+    let base = visit.call(Service::find_merge_base, asked).await?.base_commit_id.to_hex();
+    let may_read = visit.may(Action::ReadObject, Resource::Object(visit.repository().as_str(), &base, path));
+    Ok([if may_read { base.parse()? } else { old }, new])
+}
+
+async fn committed(visit: &Visit, reference: RefExpression) -> Result<RefExpression> {
+    let asked = ResolveRef { repository: visit.repository().clone(), reference: reference.clone() };
+    let is_branch =
+        reference.is_plain() && visit.call(Service::resolve_ref, asked).await?.kind == RefKind::Branch;
+    if is_branch { format!("{reference}@").parse() } else { Ok(reference) }
+}
+
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let path = visit.query.get("path");
-    let versions =
-        [Version::open(visit, "old", "Before").await?, Version::open(visit, "new", "After").await?];
+    let [old, new] = sides(visit, path).await?;
+    let versions = [Version::open(visit, old, "Before").await?, Version::open(visit, new, "After").await?];
     let Some(newest) = versions.iter().flatten().last() else {
         return Err(Error::new(Code::ObjectNotFound, path, format!("neither version has '{path}'")));
     };
@@ -188,7 +217,11 @@ fn table_change([old, new]: &[Table; 2]) -> TableChange {
         }
         None => "too many to count here".to_owned(),
     };
-    TableChange { rows, columns: old.column_changes(new) }
+    let is_partial = old.unlisted_columns + new.unlisted_columns > 0;
+    let counts = is_partial.then(|| {
+        format!("{} → {}, too many to compare all", number(old.column_count()), number(new.column_count()))
+    });
+    TableChange { rows, counts, columns: old.column_changes(new) }
 }
 
 fn class(kind: &LineKind) -> &'static str {

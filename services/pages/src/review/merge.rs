@@ -48,6 +48,8 @@ struct Page {
     destination: String,
     count: String,
     is_cut: bool,
+    message: String,
+    squashes: bool,
     /// The name of each folder, that of its field, and its conflicts.
     folders: Vec<(String, String, Vec<Row>)>,
 }
@@ -138,6 +140,8 @@ pub(crate) async fn conflicts(visit: &Visit) -> Answer {
             counted(found.len() as u64, "conflict")
         },
         is_cut,
+        message: visit.query.text("message"),
+        squashes: visit.query.has("squash"),
         folders: folders.into_iter().map(|(folder, rows)| (one_line(folder), field(folder), rows)).collect(),
     };
     visit.page("Conflicts", &page)
@@ -205,12 +209,17 @@ pub(crate) async fn merge(visit: &Visit) -> Answer {
             merged.map(|_| visit.link("commits").with("ref", &proposal.destination))
         }
     };
-    if visit.query.has("onto") {
-        return done(&merged?, "merged");
-    }
     match unless(Code::MergeConflict, merged)? {
         Some(page) => done(&page, "merged"),
-        None => done(&proposal.link(visit, "conflicts"), "conflicts"),
+        None if visit.query.has("onto") => {
+            let message =
+                "some conflicts have no choice yet: choose a version for each, or one for all conflicts";
+            Err(Error::new(Code::MergeConflict, "", message))
+        }
+        None => {
+            let page = proposal.link(visit, "conflicts").with("squash", form.get("squash"));
+            done(&page.with("message", form.text("message")), "conflicts")
+        }
     }
 }
 

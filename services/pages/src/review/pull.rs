@@ -3,7 +3,7 @@
 use askama::Template;
 use braid_metadata::{AddComment, Comment, DeleteComment, ListComments, Service};
 use braid_policy::Action;
-use braid_types::{Code, CommitId, DiffMode, Result, Time};
+use braid_types::{CommitId, DiffMode, Result, Time};
 use braid_wire::{
     Approval, ApprovePullRequest, GetCommit, GetPullRequest, GetRepository, ListApprovals, PullRequest,
     PullRequestStatus, ResolveRef, UpdatePullRequest,
@@ -17,7 +17,7 @@ use crate::browse::preview::compute;
 use crate::fields::invalid;
 use crate::format::When;
 use crate::link::Link;
-use crate::problem::sentence;
+use crate::problem::in_words;
 use crate::visit::{Answer, Visit, redirect};
 
 #[derive(Template)]
@@ -26,7 +26,7 @@ struct Page<'a> {
     pull: &'a PullRequest,
     status: &'static str,
     action: Link,
-    source: Link,
+    source: Option<Link>,
     destination: Link,
     merged: Option<Link>,
     /// The description, and then the comments.
@@ -64,15 +64,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         .await?
         .read_only;
     let approvals = visit.call(Service::list_approvals, ListApprovals::new(repository.clone(), id)).await?;
-    let review = match review(visit, pull).await {
-        Err(error)
-            if ![Code::RefNotFound, Code::BranchNotFound, Code::CommitNotFound, Code::PermissionDenied]
-                .contains(&error.code()) =>
-        {
-            return Err(error);
-        }
-        other => other.map_err(|error| sentence(&error)),
-    };
+    let review = in_words(review(visit, pull).await)?;
     let may_write = !is_read_only && visit.may_in_repository(Action::WritePullRequest);
     let head = review
         .as_ref()
@@ -84,7 +76,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let page = Page {
         status: pulls::status(pull),
         action: visit.link("pull").with("id", id),
-        source: visit.link("").with("ref", &pull.source),
+        source: (review.is_ok() && pull.status == PullRequestStatus::Open)
+            .then(|| visit.link("").with("ref", &pull.source)),
         destination: visit.link("").with("ref", &pull.destination),
         merged: pull.merged_commit_id.and_then(|id| visit.commit_link(&id)),
         posts: posts(visit, pull, may_write).await?,
@@ -110,6 +103,9 @@ async fn review(visit: &Visit, pull: &PullRequest) -> Result<Review> {
                 .call(Service::get_commit, GetCommit { repository, reference: id.to_hex().parse()? })
                 .await?;
             (id, commit::sides(&merged)?.ok_or_else(|| invalid("the merge has no parent"))?)
+        }
+        None if pull.status == PullRequestStatus::Closed => {
+            return Err(invalid("the pull request is closed, and its branch may have changed since"));
         }
         None => {
             let sides = Sides {
