@@ -1,6 +1,6 @@
 # People and CI run the same targets. `make verify` only reads, `make fix` only writes.
 
-.PHONY: test-pages bench-pages cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access test-clients-checks bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
+.PHONY: test-mount test-pages bench-pages cluster help verify verify-all fix test test-quick test-stores test-referee test-faults test-histories test-interop test-clients test-clients-access test-clients-checks bench-rights test-clients-lakefs test-clients-s3 bench bench-tree bench-txn fuzz soak demo test-clients-lakectl test-clients-spark test-clients-dev-s3 bench-gateway bench-race bench-scale bench-express bench-cluster bench-history bench-gc bench-feed bench-search bench-inline test-tikv test-tikv-go image optimized test-chart test-kubernetes chart
 
 help:
 	@echo "make verify         format, lints, tests and docs: reads only"
@@ -18,6 +18,7 @@ help:
 	@echo "make test-upgrade BEFORE=FILE  two nodes of an older program are replaced under load, and put back; needs Python"
 	@echo "make test-zones     three zones in network namespaces: bytes between them, then one is cut off and lost; needs root and Python; takes BEFORE"
 	@echo "make test-pages     the web pages in Chromium; needs Node.js; PICTURES=DIR saves each page in both themes and at both widths"
+	@echo "make test-mount     a mount beside 'braid get', with faults and a restart; needs /dev/fuse, fuse3, rsync and Python"
 	@echo "make test-clients   lakeFS's own clients, S3 clients and Spark against a started server; needs Python, apt, Java 17 and Maven"
 	@echo "make test-clients-access  rights, sign-in and TLS with published clients and an OIDC issuer; needs Python and npm"
 	@echo "make test-clients-checks  required checks and hooks, also beside lakeFS's server; needs Python and Go"
@@ -133,6 +134,9 @@ test-clients-checks:
 
 test-pages:
 	tests/pages/run.sh
+
+test-mount:
+	tests/clients/mount/run.sh
 
 test-clients-access:
 	tests/clients/access/run.sh

@@ -11,8 +11,8 @@ use crate::commands::webhook::{self};
 use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
     completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, log, login, ls,
-    merge, merge_base, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat, status,
-    tag, token, user, warm, whoami,
+    merge, merge_base, mount, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat,
+    status, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -58,6 +58,10 @@ pub enum Command {
     Du(du::Du),
     /// Load the metadata of objects into the cache before a job reads them
     Warm(warm::Warm),
+    /// Show a commit as a read-only folder
+    Mount(mount::Mount),
+    /// Remove a mount
+    Umount(mount::Umount),
     /// Delete an object or a directory
     Rm(rm::Rm),
     /// Move an object or a directory
@@ -176,6 +180,8 @@ impl Command {
             Self::Consumer(command) => Box::pin(command.run(session)).await,
             Self::Watch(command) => Box::pin(command.run(session)).await,
             Self::Warm(command) => command.run(session).await,
+            Self::Mount(command) => Box::pin(command.run(session)).await,
+            Self::Umount(command) => command.run(),
             Self::Rm(command) => command.run(session).await,
             Self::Mv(command) => command.run(session).await,
             Self::Cp(command) => command.run(session).await,

@@ -46,6 +46,9 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         let ended = command.run(root, &mut console).await;
         return finish(ended, &mut console, None).await;
     }
+    if let Command::Umount(command) = &command {
+        return finish(command.run(), &mut console, None).await;
+    }
     if let Command::Check(check) = &command
         && let Some(ended) = check.run_without_server(&mut console).await
     {

@@ -135,7 +135,7 @@ pub fn run(braid: Braid) -> ExitCode {
 
 /// Runs a client command in its own span.
 async fn run_client(command: braid_cli::Command, options: GlobalOptions) -> ExitCode {
-    logging::start("braid", "warn");
+    logging::start("braid", "warn,fuser=error");
     let root = Braid::command();
     let names: Vec<&str> =
         called(&root, std::env::args().skip(1)).iter().map(|command| command.get_name()).collect();

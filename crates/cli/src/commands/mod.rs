@@ -40,6 +40,7 @@ pub(crate) mod login;
 pub(crate) mod ls;
 pub(crate) mod merge;
 pub(crate) mod merge_base;
+pub(crate) mod mount;
 pub(crate) mod mv;
 pub(crate) mod pack;
 pub(crate) mod policy;

@@ -103,18 +103,21 @@ impl Client {
         object: &Object,
         difference: Difference,
     ) -> Result<(), TransferError> {
-        if difference.may_be_a_copy {
-            let namespace = self.get_repository(repository).await?.storage_namespace;
-            let below = object.entry.address.strip_prefix(namespace.trim_end_matches('/'));
-            if below.is_some_and(|rest| rest.starts_with('/')) {
-                tracing::warn!(path = %object.path, "data was checked by its size only: its entity tag has changed");
-                return Ok(());
-            }
+        if difference.may_be_a_copy && self.is_own(repository, object).await? {
+            tracing::warn!(path = %object.path, "data was checked by its size only: its entity tag has changed");
+            return Ok(());
         }
         Err(difference.error.into())
     }
 
-    async fn renewed(
+    /// Returns whether an object's data is in the repository's own storage.
+    pub(super) async fn is_own(&self, repository: &RepositoryName, object: &Object) -> Result<bool, Error> {
+        let namespace = self.get_repository(repository).await?.storage_namespace;
+        let below = object.entry.address.strip_prefix(namespace.trim_end_matches('/'));
+        Ok(below.is_some_and(|rest| rest.starts_with('/')))
+    }
+
+    pub(super) async fn renewed(
         &self,
         repository: &RepositoryName,
         reference: &RefExpression,

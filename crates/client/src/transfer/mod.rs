@@ -11,6 +11,7 @@ mod download;
 mod error;
 mod parts;
 mod proxy;
+mod range;
 mod stall;
 mod store;
 mod upload;

@@ -1,0 +1,135 @@
+//! `mount` and `umount`: a commit as a read-only folder.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use braid_mount::{Options, Source};
+use braid_types::{View, parse_size};
+use clap::Args;
+use serde::Serialize;
+
+use crate::address::{TreeAddress, directory};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+
+const READ_ONLY: &str = "a mount is read-only: to change files, make a working copy with `braid clone`";
+
+/// Arguments of `mount`.
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:
+  braid mount braid://lake/v1.0/images/ images
+  braid mount braid://lake/main/ /mnt/lake --follow --cache-size 100GiB
+
+It runs until it is interrupted, or until `braid umount`. It shows a commit, without uncommitted changes. Attributes are
+extended attributes: user.NAME. To change files, make a working copy with `braid clone`.")]
+pub struct Mount {
+    /// braid://repository/ref/directory
+    tree: TreeAddress,
+
+    /// An empty folder; created if it does not exist
+    #[arg(value_name = "DIR")]
+    folder: PathBuf,
+
+    /// Move to each new commit of the branch; open files keep their version
+    #[arg(long)]
+    follow: bool,
+
+    /// Folder for the cache, which ends with the mount [default: the user's cache folder]
+    #[arg(long, value_name = "DIR")]
+    cache_dir: Option<PathBuf>,
+
+    /// The most that the cache takes of the disk
+    #[arg(long, value_name = "SIZE", default_value = "10GiB", value_parser = size)]
+    cache_size: u64,
+
+    /// Let other users of this machine read it
+    #[arg(long)]
+    allow_other: bool,
+
+    /// Read from workers that cache data; from the object store where none does, or one fails
+    #[arg(long)]
+    cached: bool,
+
+    /// Zone of this machine: workers there are preferred
+    #[arg(long, value_name = "ZONE", requires = "cached")]
+    zone: Option<String>,
+
+    /// Refused, with the way to write
+    #[arg(long, alias = "rw", hide = true)]
+    write: bool,
+}
+
+/// Arguments of `umount`.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  braid umount images
+
+Files that are open stay readable until they are closed. It also removes a mount whose process was killed.")]
+pub struct Umount {
+    /// The folder of the mount
+    #[arg(value_name = "DIR")]
+    folder: PathBuf,
+}
+
+#[derive(Serialize)]
+struct Mounted {
+    folder: String,
+    commit: String,
+}
+
+impl fmt::Display for Mounted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "'{}' shows commit {}", self.folder, self.commit)
+    }
+}
+
+fn size(text: &str) -> Result<u64, &'static str> {
+    parse_size(text).ok_or("it must be a size such as 500MiB or 10GiB")
+}
+
+impl Mount {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let TreeAddress { repository, reference, path } = self.tree;
+        if self.write {
+            return Err(Failure::Usage(READ_ONLY.to_owned()));
+        }
+        if reference.view() == View::Staged {
+            return Err(Failure::Usage(
+                "a mount shows a commit, without uncommitted changes: leave out the '$'".to_owned(),
+            ));
+        }
+        let mut client = if self.cached { session.client.preferring_cache() } else { session.client };
+        if let Some(zone) = &self.zone {
+            client = client.in_zone(zone)?;
+        }
+        let options = Options {
+            cache_folder: self.cache_dir.or(session.cache).unwrap_or_else(std::env::temp_dir),
+            cache_bytes: self.cache_size,
+            follows: self.follow,
+            allows_others: self.allow_other,
+        };
+        let source = Source { client, repository, reference, directory: directory(&path)? };
+        let mut mount = braid_mount::Mount::new(source, &self.folder, &options).await?;
+        session.console.note(READ_ONLY);
+        let (folder, mut shown) = (self.folder.display(), Some(mount.commit()));
+        while let Some(commit) = shown {
+            // Programs go on reading the mount when nobody reads this output any more.
+            session.console.show(&Mounted { folder: folder.to_string(), commit: commit.to_hex() }).await.ok();
+            session.console.flush().await.ok();
+            shown = mount
+                .next_commit()
+                .await
+                .map_err(Failure::local(format!("serve the mount at '{folder}'")))?;
+        }
+        Ok(Exit::Done)
+    }
+}
+
+impl Umount {
+    pub(crate) fn run(&self) -> Result<Exit, Failure> {
+        braid_mount::unmount(&self.folder)
+            .map_err(Failure::local(format!("unmount '{}'", self.folder.display())))?;
+        Ok(Exit::Done)
+    }
+}

@@ -1,0 +1,130 @@
+//! Downloads of a part of an object.
+
+use std::borrow::Cow;
+use std::ops::Range;
+
+use braid_types::{Code, Error, RefExpression, RepositoryName, inline};
+use braid_wire::{CACHED_DOWNLOAD, Download};
+use bytes::Bytes;
+use http::StatusCode;
+use http::header::{CONTENT_RANGE, RANGE};
+use tokio::time::timeout;
+
+use super::checksum::etag;
+use super::store::{Next, Refusal, traced};
+use crate::client::Client;
+
+/// A range as one response had it, with the object's entity tag.
+type Part = (Bytes, Option<String>);
+
+impl Client {
+    /// Fetches a range of the data of `download`, and requests a new URL if the current one is no longer usable.
+    ///
+    /// A range has no checksum. TLS protects it on its way; without TLS it is fetched twice and compared.
+    ///
+    /// # Errors
+    /// `invalid_argument` if the range is not within the object, and those of [`Client::get`].
+    pub async fn get_range(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        mut download: Download,
+        range: Range<u64>,
+    ) -> Result<Bytes, Error> {
+        let path = download.object.path.clone();
+        if range.is_empty() || range.end > download.object.entry.size {
+            return Err(Error::new(
+                Code::InvalidArgument,
+                path.as_str(),
+                format!("'{path}' has no bytes {range:?}"),
+            ));
+        }
+        if let Some(data) =
+            inline::data(&download.object.entry.address).filter(|data| data.len() as u64 >= range.end)
+        {
+            return Ok(Bytes::from(data).slice(range.start as usize..range.end as usize));
+        }
+        let (mut source, mut retries, mut next) =
+            (Cow::Borrowed(self), self.retries(), self.next_by_clock(download.expires_at));
+        loop {
+            if next == Next::Renew {
+                download = source.renewed(repository, reference, download.object).await?;
+            }
+            next = match self.get_range_verified(&download, &range).await {
+                Ok((data, tag)) if tag.as_ref() == Some(&download.object.entry.checksum) => return Ok(data),
+                _ if download.url.contains(CACHED_DOWNLOAD) && matches!(source, Cow::Borrowed(_)) => {
+                    source = Cow::Owned(self.avoiding_cache());
+                    Next::Renew
+                }
+                Ok((data, _)) if self.is_own(repository, &download.object).await? => return Ok(data),
+                Ok(_) => {
+                    let message =
+                        format!("the data of '{path}' does not match its entry: its entity tag has changed");
+                    return Err(Error::new(Code::Corrupt, path.as_str(), message));
+                }
+                Err(refusal) => refusal.recover(&mut retries).await?,
+            };
+        }
+    }
+
+    async fn get_range_verified(&self, download: &Download, range: &Range<u64>) -> Result<Part, Refusal> {
+        if download.url.starts_with("https:") {
+            return self.get_range_once(download, range).await;
+        }
+        // The second is longer, so that a fault that always hits the same place of a response hits other data.
+        let wider = match range.start.checked_sub(2) {
+            Some(start) => start..range.end,
+            None => range.start..download.object.entry.size.min(range.end + 2),
+        };
+        let (first, second) =
+            tokio::try_join!(self.get_range_once(download, range), self.get_range_once(download, &wider))?;
+        if second.0[(range.start - wider.start) as usize..].starts_with(&first.0) && first.1 == second.1 {
+            return Ok(first);
+        }
+        let path = download.object.path.as_str();
+        Err(Refusal::Busy(Error::new(
+            Code::Unavailable,
+            path,
+            format!("the data of '{path}' was changed on its way"),
+        )))
+    }
+
+    async fn get_range_once(&self, download: &Download, range: &Range<u64>) -> Result<Part, Refusal> {
+        let (path, idle, bytes) = (
+            download.object.path.as_str(),
+            self.timeouts().idle,
+            format!("{}-{}", range.start, range.end - 1),
+        );
+        let request = self.http().get(&download.url).header(RANGE, format!("bytes={bytes}"));
+        let response =
+            timeout(idle, traced(request, "download")).await.map_err(|_| Refusal::stalled(path))?;
+        let mut response = response.map_err(|error| Refusal::broken(path, error))?;
+        if !response.status().is_success() {
+            return Err(Refusal::read(path, response, idle).await);
+        }
+        let other = |code| {
+            Error::new(code, path, format!("the object store has sent other bytes of '{path}' than {bytes}"))
+        };
+        let expected = format!("bytes {bytes}/{}", download.object.entry.size);
+        if response.status() != StatusCode::PARTIAL_CONTENT
+            || response.headers().get(CONTENT_RANGE).is_none_or(|sent| *sent != expected)
+        {
+            return Err(Refusal::Final(other(Code::Corrupt)));
+        }
+        let length = (range.end - range.start) as usize;
+        let mut data = Vec::with_capacity(length);
+        while data.len() <= length
+            && let Some(chunk) = timeout(idle, response.chunk())
+                .await
+                .map_err(|_| Refusal::stalled(path))?
+                .map_err(|error| Refusal::broken(path, error))?
+        {
+            data.extend_from_slice(&chunk);
+        }
+        if data.len() == length {
+            Ok((data.into(), etag(response.headers())))
+        } else {
+            Err(Refusal::Busy(other(Code::Unavailable)))
+        }
+    }
+}

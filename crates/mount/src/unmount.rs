@@ -1,0 +1,66 @@
+//! Unmounting from another process, also after the mount's own was killed.
+
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::mount::SUBTYPE;
+
+/// Removes a mount of Braid from a folder. Files that are open stay readable until they are closed.
+pub fn unmount(folder: &Path) -> io::Result<()> {
+    let folder = resolved(folder)?;
+    if !is_mounted(&std::fs::read("/proc/self/mounts")?, &folder) {
+        return Err(io::Error::other("Braid has mounted nothing there"));
+    }
+    #[cfg(target_os = "linux")]
+    match nix::mount::umount2(&folder, nix::mount::MntFlags::MNT_DETACH) {
+        Err(nix::Error::EPERM) => {}
+        ended => return Ok(ended?),
+    }
+    let helper = Command::new("fusermount3").args(["-u", "-z", "--"]).arg(&folder).output()?;
+    if helper.status.success() {
+        Ok(())
+    } else {
+        Err(io::Error::other(String::from_utf8_lossy(&helper.stderr).trim()))
+    }
+}
+
+/// The folder of a dead mount cannot be looked at, but the one above it can.
+fn resolved(folder: &Path) -> io::Result<PathBuf> {
+    let folder = std::path::absolute(folder)?;
+    folder.canonicalize().or_else(|error| match folder.parent().zip(folder.file_name()) {
+        Some((parent, name)) => Ok(parent.canonicalize()?.join(name)),
+        None => Err(error),
+    })
+}
+
+/// Returns whether the topmost mount at a folder is Braid's.
+fn is_mounted(table: &[u8], folder: &Path) -> bool {
+    let escaped = |byte: &u8| {
+        if b" \t\n\\".contains(byte) { format!("\\{byte:03o}").into_bytes() } else { vec![*byte] }
+    };
+    let folder: Vec<u8> = folder.as_os_str().as_bytes().iter().flat_map(escaped).collect();
+    let mut mounts =
+        table.rsplit(|byte| *byte == b'\n').map(|line| line.split(|byte| *byte == b' ').collect::<Vec<_>>());
+    let topmost = mounts.find(|fields| fields.get(1) == Some(&folder.as_slice()));
+    topmost.is_some_and(|fields| {
+        fields[0].starts_with(format!("{SUBTYPE}://").as_bytes())
+            && fields.get(2).is_some_and(|kind| kind.starts_with(b"fuse"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_mount_of_braid_is_removed() {
+        let table =
+            b"braid://a/b /x\\040y fuse.braid ro 0 0\nbraid://a/b /z fuse ro 0 0\n/dev/sda /z ext4 rw 0 0\n";
+        assert_eq!(
+            ["/x y", "/z", "/x"].map(|folder| is_mounted(table, Path::new(folder))),
+            [true, false, false]
+        );
+    }
+}

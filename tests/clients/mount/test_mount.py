@@ -1,0 +1,226 @@
+"""A mount is read by ordinary tools, while the server restarts and the store has faults."""
+
+import errno
+import json
+import mmap
+import os
+import random
+import re
+import signal
+import socket
+import subprocess
+import time
+import urllib.request
+from contextlib import contextmanager
+
+import pytest
+
+pytestmark = pytest.mark.skipif(not os.access("/dev/fuse", os.W_OK), reason="there is no /dev/fuse")
+
+BRAID = os.environ["BRAID"]
+MIB = 1 << 20
+FAULTS = ["slow-down", "cut-body", "flipped-bit"]
+
+
+def free_address():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return f"127.0.0.1:{listener.getsockname()[1]}"
+
+
+def eventually(check):
+    deadline = time.monotonic() + 60
+    while not check():
+        assert time.monotonic() < deadline, "it did not happen in time"
+        time.sleep(0.05)
+
+
+def shell(line, folder):
+    return subprocess.run(["bash", "-o", "pipefail", "-c", line], cwd=folder, check=True, stdout=subprocess.PIPE).stdout
+
+
+def checksums(folder):
+    return shell("find . -type f -print0 | sort -z | xargs -0 sha256sum", folder)
+
+
+class Lake:
+    def __init__(self, folder):
+        self.folder, self.store, self.grpc = folder, free_address(), free_address()
+        self.variables = {"PATH": os.environ["PATH"], "HOME": str(folder), "AWS_EC2_METADATA_DISABLED": "true"}
+        self.s3 = self.start(["dev-s3", "--listen", self.store, "--bucket", "bucket", "--latency", "0"], "AWS_REGION")
+        self.up("SECRET_ACCESS_KEY")
+
+    def start(self, words, last):
+        process = subprocess.Popen([BRAID, *words], env=self.variables, stdout=subprocess.PIPE, text=True)
+        for line in process.stdout:
+            self.variables.update(re.findall(r"export (\w+)=(\S+)", line))
+            if last in line:
+                return process
+        raise AssertionError(f"{words} has ended with {process.wait()}")
+
+    def up(self, last="data "):
+        options = ["--data", self.folder / "data", "--storage", "s3://bucket/lake", "--s3-endpoint", f"http://{self.store}"]
+        self.server = self.start(["up", "--grpc", self.grpc, "--http", "127.0.0.1:0", *options], last)
+
+    def run(self, *words, stdin="", succeeds=True):
+        ended = subprocess.run([BRAID, *words], env=self.variables, input=stdin, capture_output=True, text=True, timeout=120)
+        assert (ended.returncode == 0) == succeeds, ended.stderr
+        return ended.stdout + ended.stderr
+
+    def commit(self, branch, files):
+        source = self.folder / f"source-{time.monotonic_ns()}"
+        for name, data in files.items():
+            (source / name).parent.mkdir(parents=True, exist_ok=True)
+            (source / name).write_bytes(data)
+        self.run("put", source, f"braid://{branch}/")
+        self.run("commit", f"braid://{branch}", "-m", "Files")
+
+    def control(self, method, what, body=None):
+        request = urllib.request.Request(f"http://{self.store}/_dev/{what}", json.dumps(body).encode(), method=method)
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+            return json.loads(response.read() or "null")
+
+    @contextmanager
+    def faults(self, **rates):
+        self.control("PUT", "settings", {"faults": {name: rates.get(name.replace("-", "_"), 0) for name in FAULTS}})
+        try:
+            yield
+        finally:
+            self.control("PUT", "settings", {"faults": dict.fromkeys(FAULTS, 0)})
+
+    def gets(self):
+        """Returns the number of reads since the last call."""
+        counts = self.control("GET", "counters")["operations"]
+        self.control("DELETE", "counters")
+        return sum(count["requests"] for count in counts if count["operation"] == "GetObject")
+
+    @contextmanager
+    def mount(self, address, *options):
+        folder = self.folder / "a mount"
+        self.mounting = self.start(["mount", f"braid://{address}", folder, *options], "shows commit")
+        try:
+            yield folder
+        finally:
+            if self.mounting.poll() is None:
+                self.run("umount", folder)
+                assert self.mounting.wait(60) == 0
+
+
+@pytest.fixture(scope="module")
+def lake(tmp_path_factory):
+    lake, chance = Lake(tmp_path_factory.mktemp("lake")), random.Random(1)
+    sizes = {"empty": 0, "block": 4 * MIB, "a/above": 4 * MIB + 1, "a/b/large": 21 * MIB + 7, "a.txt": 1, "é 'x'\\": 9}
+    sizes |= {f"many/{number:04}": chance.randrange(1, 3000) for number in range(1100)}
+    lake.run("repo", "create", "lake")
+    lake.commit("lake/main", {name: chance.randbytes(size) for name, size in sizes.items()})
+    lake.run("get", "braid://lake/main/", lake.folder / "got")
+    yield lake
+    for process in (lake.server, lake.s3):
+        process.terminate()
+        process.wait()
+
+
+def test_tools_agree_with_get_while_the_store_has_faults_and_the_server_restarts(lake, tmp_path):
+    got, names = lake.folder / "got", r"find . -type f -printf '%p %s\n' -o -printf '%p\n' | sort"
+    with lake.faults(slow_down=0.02, cut_body=0.02, flipped_bit=0.05):
+        with lake.mount("lake/main/", "--cache-size", "6MiB") as folder:
+            assert shell(names, folder) == shell(names, got)
+            with subprocess.Popen(["tar", "-cf", tmp_path / "all.tar", "."], cwd=folder) as tar:
+                eventually(lambda: (tmp_path / "all.tar").exists() and (tmp_path / "all.tar").stat().st_size > MIB)
+                lake.server.kill()
+                lake.server.wait()
+                time.sleep(4)
+                assert tar.poll() is None
+                with lake.faults():
+                    lake.up()
+            assert tar.returncode == 0
+            assert checksums(folder) == checksums(got)
+    shell("mkdir tar && tar -xf all.tar -C tar", tmp_path)
+    assert checksums(tmp_path / "tar") == checksums(got)
+    with lake.faults(slow_down=0.02, cut_body=0.02, flipped_bit=0.05), lake.mount("lake/main/") as folder:
+        shell(f"rsync -a ./ '{tmp_path}/rsync/'", folder)
+    assert checksums(tmp_path / "rsync") == checksums(got)
+
+
+@pytest.mark.parametrize("name", ["a.txt", "a/b/large"])
+def test_data_that_is_always_damaged_is_an_error_until_it_is_not(lake, name):
+    with lake.mount("lake/main/") as folder:
+        with lake.faults(flipped_bit=1), pytest.raises(OSError) as failure:
+            (folder / name).read_bytes()
+        assert failure.value.errno == errno.EIO
+        assert (folder / name).read_bytes() == (lake.folder / "got" / name).read_bytes()
+
+
+def test_only_what_is_read_is_fetched_and_only_once(lake):
+    with lake.mount("lake/main/") as folder:
+        assert (folder / "many/1099").is_file() and not (folder / "many/2000").exists()
+        assert len(os.listdir(folder / "many")) == 1100
+        lake.gets()
+        for number in (500, 100, 900):
+            with (folder / f"many/{number:04}").open("rb") as file:
+                file.read()
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+                file.seek(0)
+                file.read()
+        assert lake.gets() == 3
+        with (folder / "a/b/large").open("rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as mapped:
+            assert mapped[-5:] == (lake.folder / "got/a/b/large").read_bytes()[-5:]
+        assert lake.gets() == 2
+        for number in range(200, 210):
+            (folder / f"many/{number:04}").read_bytes()
+        counts = []
+        eventually(lambda: counts.append(lake.gets()) or sum(counts) > 30)
+
+
+def test_a_mount_stays_at_its_commit_unless_it_follows_and_open_files_keep_their_version(lake):
+    lake.run("repo", "create", "moving")
+    lake.commit("moving/main", {"d/changed": b"old", "d/removed": b"x"})
+    with lake.mount("moving/main/d") as folder:
+        lake.commit("moving/main", {"d/changed": b"second"})
+        time.sleep(2)
+        assert (folder / "changed").read_bytes() == b"old"
+    with lake.mount("moving/main/", "--follow") as folder, (folder / "d/changed").open("rb") as opened:
+        directory = os.open(folder / "d", os.O_RDONLY)
+        assert not (folder / "d/added").exists()
+        lake.run("rm", "braid://moving/main/d/removed")
+        lake.commit("moving/main", {"d/changed": b"the third", "d/added": b"y"})
+        eventually(lambda: (folder / "d/changed").read_bytes() == b"the third" and (folder / "d/added").exists())
+        assert sorted(os.listdir(directory)) == ["added", "changed"]
+        assert opened.read() == b"second"
+        os.close(directory)
+
+
+def test_attributes_are_extended_attributes_and_nothing_can_be_written(lake):
+    lake.run("branch", "create", "braid://lake/labels")
+    lake.run("attr", "set", "braid://lake/labels/a.txt", "label=cat")
+    lake.run("attr", "set", "braid://lake/labels/a/", "owner=ml")
+    lake.run("commit", "braid://lake/labels", "-m", "Labels")
+    with lake.mount("lake/labels/") as folder:
+        assert os.listxattr(folder / "a.txt") == ["user.braid.checksum", "user.label"]
+        assert [os.getxattr(folder / "a.txt", "user.label"), os.getxattr(folder / "a", "user.owner")] == [b"cat", b"ml"]
+        assert os.getxattr(folder, "user.braid.commit").decode() in lake.run("log", "braid://lake/labels", "-o", "json")
+        for change in (lambda: (folder / "new").touch(), (folder / "a.txt").unlink, lambda: (folder / "a.txt").open("a")):
+            with pytest.raises(OSError, match="Read-only"):
+                change()
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGKILL])
+def test_a_signal_leaves_no_dead_mount_even_while_it_is_in_use(lake, number):
+    with lake.mount("lake/main/") as folder:
+        in_use = os.open(folder, os.O_RDONLY)
+        lake.mounting.send_signal(number)
+        lake.mounting.wait(60)
+        eventually(lambda: os.path.isdir(folder) and not os.path.ismount(folder))
+        os.close(in_use)
+    assert not list((lake.folder / ".cache/braid").glob(".tmp*"))
+
+
+def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):
+    for words, cause in [
+        (["mount", "braid://lake/main/absent/", tmp_path], "no directory 'absent/'"),
+        (["mount", "braid://lake/main~0/", tmp_path, "--follow"], "only a branch"),
+        (["mount", "braid://lake/main$/", tmp_path], "uncommitted"),
+        (["mount", "braid://lake/main/", tmp_path, "--write"], "braid clone"),
+        (["mount", "braid://lake/main/", lake.folder / "got"], "not empty"),
+        (["umount", tmp_path], "mounted nothing"),
+    ]:
+        assert cause in lake.run(*words, succeeds=False)
