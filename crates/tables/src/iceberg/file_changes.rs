@@ -1,0 +1,113 @@
+//! The data files in which two versions of a table differ. Only manifests that one of them lacks are read.
+
+use std::collections::{HashMap, HashSet};
+
+use async_trait::async_trait;
+use braid_types::Result;
+use bytes::Bytes;
+use futures::future::try_join_all;
+
+use super::manifest::Manifest;
+use super::manifest_list::{Listed, read_list};
+use super::table::TableMetadata;
+use crate::error::conflict;
+
+/// Number of manifests that are read concurrently.
+const READ_AT_ONCE: usize = 16;
+
+/// Maximum size of the manifests that one merge of a table reads, after decompression.
+const MANIFEST_BYTES: usize = 512 << 20;
+
+/// Reads the files of a table.
+#[async_trait]
+pub trait Files: Sync {
+    /// Returns the file at a URI. Fails for one that is larger than [`FILE_BYTES`](crate::FILE_BYTES).
+    async fn read(&self, uri: &str) -> Result<Bytes>;
+}
+
+/// The paths of the data files that a version has and the base lacks, and the reverse.
+#[derive(Debug, Default)]
+pub(crate) struct FileChanges {
+    pub(crate) added: HashSet<String>,
+    pub(crate) removed: HashSet<String>,
+}
+
+/// The manifests that were read for one table.
+pub(crate) struct Manifests<'a> {
+    files: &'a dyn Files,
+    table: &'a TableMetadata,
+    read: HashMap<String, Manifest>,
+    bytes: usize,
+}
+
+/// Returns the manifests of `list` that `other` lacks.
+pub(crate) fn unshared<'a>(list: &'a [Listed], other: &[Listed]) -> Vec<&'a Listed> {
+    let other: HashSet<_> = other.iter().map(|listed| &listed.path).collect();
+    list.iter().filter(|listed| !other.contains(&listed.path)).collect()
+}
+
+impl<'a> Manifests<'a> {
+    pub(crate) fn new(files: &'a dyn Files, table: &'a TableMetadata) -> Self {
+        Self { files, table, read: HashMap::new(), bytes: 0 }
+    }
+
+    /// The server can read more than the table's writers may, so it follows no path out of the table.
+    async fn file(&self, uri: &str) -> Result<Bytes> {
+        if !self.table.owns(uri) {
+            return Err(conflict(format_args!("'{uri}' is not in its location")));
+        }
+        self.files.read(uri).await
+    }
+
+    /// Returns the manifests of a version's current snapshot.
+    pub(crate) async fn list(&self, version: &TableMetadata) -> Result<Vec<Listed>> {
+        match version.current_snapshot() {
+            Some(snapshot) => read_list(&self.file(&snapshot.manifest_list).await?),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    pub(crate) async fn load(&mut self, manifests: &[&Listed]) -> Result<()> {
+        if manifests.iter().any(|listed| listed.content != 0) {
+            return Err(conflict("the sides have different delete files"));
+        }
+        let new: Vec<_> = manifests.iter().filter(|listed| !self.read.contains_key(&listed.path)).collect();
+        for new in new.chunks(READ_AT_ONCE) {
+            let reads: Vec<_> = new.iter().map(|listed| self.file(&listed.path)).collect();
+            for (file, listed) in try_join_all(reads).await?.into_iter().zip(new) {
+                let manifest = Manifest::read(&file)?;
+                self.bytes += manifest.size() + file.len();
+                if self.bytes > MANIFEST_BYTES {
+                    return Err(conflict(format_args!(
+                        "the sides differ in more than {MANIFEST_BYTES} bytes of manifests"
+                    )));
+                }
+                self.read.insert(listed.path.clone(), manifest);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a manifest that was loaded.
+    pub(crate) fn get(&self, listed: &Listed) -> &Manifest {
+        &self.read[&listed.path]
+    }
+
+    pub(crate) async fn changes(&mut self, base: &[Listed], version: &[Listed]) -> Result<FileChanges> {
+        let (old, new) =
+            (self.paths(&unshared(base, version)).await?, self.paths(&unshared(version, base)).await?);
+        Ok(FileChanges { added: &new - &old, removed: &old - &new })
+    }
+
+    async fn paths(&mut self, manifests: &[&Listed]) -> Result<HashSet<String>> {
+        self.load(manifests).await?;
+        let mut paths = HashSet::new();
+        for file in manifests.iter().flat_map(|listed| self.get(listed).files()) {
+            let file = file?;
+            if !file.is_data || !paths.insert(file.path.to_owned()) {
+                return Err(conflict(format_args!("'{}' was appended twice, or is no data file", file.path)));
+            }
+        }
+        Ok(paths)
+    }
+}

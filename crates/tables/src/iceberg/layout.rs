@@ -1,0 +1,176 @@
+//! The schemas, partition specs and sort orders of a table. They refer to each other by ids, so a merge treats them as one.
+
+use braid_types::Result;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::schema::{Schema, add_schema, next_id};
+use crate::error::{conflict, invalid};
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct Layout {
+    pub(crate) last_column_id: i32,
+    pub(crate) schemas: Vec<Schema>,
+    pub(crate) current_schema_id: i32,
+    pub(crate) partition_specs: Vec<PartitionSpec>,
+    pub(crate) default_spec_id: i32,
+    pub(crate) last_partition_id: i32,
+    pub(crate) sort_orders: Vec<SortOrder>,
+    pub(crate) default_sort_order_id: i32,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct PartitionSpec {
+    #[serde(default)]
+    pub(crate) spec_id: i32,
+    pub(crate) fields: Vec<Term>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct SortOrder {
+    #[serde(default)]
+    pub(crate) order_id: i32,
+    pub(crate) fields: Vec<Term>,
+}
+
+/// A field of a partition spec or of a sort order.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct Term {
+    pub(crate) source_id: i32,
+    transform: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) field_id: Option<i32>,
+    #[serde(flatten)]
+    other: Map<String, Value>,
+}
+
+impl Default for Layout {
+    fn default() -> Self {
+        Self {
+            last_column_id: 0,
+            schemas: Vec::new(),
+            current_schema_id: 0,
+            partition_specs: Vec::new(),
+            default_spec_id: 0,
+            // Partition fields are numbered from 1000.
+            last_partition_id: 999,
+            sort_orders: Vec::new(),
+            default_sort_order_id: 0,
+        }
+    }
+}
+
+impl Layout {
+    pub(crate) fn schema(&self) -> Result<&Schema> {
+        let id = self.current_schema_id;
+        self.schemas.iter().find(|schema| schema.schema_id == id).ok_or_else(|| missing("schema", id))
+    }
+
+    pub(crate) fn spec(&self) -> Result<&PartitionSpec> {
+        let id = self.default_spec_id;
+        self.partition_specs
+            .iter()
+            .find(|spec| spec.spec_id == id)
+            .ok_or_else(|| missing("partition spec", id))
+    }
+
+    pub(crate) fn add_schema(&mut self, schema: &Schema) -> i32 {
+        self.last_column_id = schema.ids().into_iter().fold(self.last_column_id, i32::max);
+        add_schema(&mut self.schemas, schema)
+    }
+
+    pub(crate) fn add_spec(&mut self, spec: &PartitionSpec) -> i32 {
+        let mut fields = spec.fields.clone();
+        for field in &mut fields {
+            let id = field.field_id.get_or_insert(self.last_partition_id.saturating_add(1));
+            self.last_partition_id = self.last_partition_id.max(*id);
+        }
+        if let Some(same) = self.partition_specs.iter().find(|known| known.fields == fields) {
+            return same.spec_id;
+        }
+        let spec_id = next_id(self.partition_specs.iter().map(|known| known.spec_id), 0);
+        self.partition_specs.push(PartitionSpec { spec_id, fields });
+        spec_id
+    }
+
+    pub(crate) fn add_order(&mut self, order: &SortOrder) -> i32 {
+        if let Some(same) = self.sort_orders.iter().find(|known| known.fields == order.fields) {
+            return same.order_id;
+        }
+        let ids = self.sort_orders.iter().map(|known| known.order_id);
+        let order_id = if order.fields.is_empty() { 0 } else { next_id(ids, 1) };
+        self.sort_orders.push(SortOrder { order_id, fields: order.fields.clone() });
+        order_id
+    }
+
+    /// Checks that the current schema, spec and order exist and fit together.
+    pub(crate) fn check(&self, format_version: u8) -> Result<()> {
+        let (schema, spec, id) = (self.schema()?, self.spec()?, self.default_sort_order_id);
+        schema.check(format_version)?;
+        let order = self
+            .sort_orders
+            .iter()
+            .find(|order| order.order_id == id)
+            .ok_or_else(|| missing("sort order", id))?;
+        let has =
+            |terms: &[Term], key| terms.iter().all(|term| term.other.get(key).is_some_and(Value::is_string));
+        if !(has(&spec.fields, "name") && has(&order.fields, "direction") && has(&order.fields, "null-order"))
+        {
+            return Err(invalid(
+                "a partition field needs a name, and a sort field a direction and a null order",
+            ));
+        }
+        let (ids, mut terms) = (schema.ids(), spec.fields.iter().chain(&order.fields));
+        match terms.find(|term| term.transform != "void" && !ids.contains(&term.source_id)) {
+            Some(term) => Err(missing("column to partition or sort by", term.source_id)),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the partition fields, such as `day(created)`.
+    pub(crate) fn partitioning(&self) -> Vec<String> {
+        let (Ok(schema), Ok(spec)) = (self.schema(), self.spec()) else { return Vec::new() };
+        let describe = |term: &Term| match (term.transform.as_str(), schema.name_of(term.source_id)?) {
+            ("void", _) => None,
+            ("identity", name) => Some(name.to_owned()),
+            (transform, name) => Some(format!("{transform}({name})")),
+        };
+        spec.fields.iter().filter_map(describe).collect()
+    }
+
+    /// Returns the layout with which the files of both sides of a merge can be read.
+    pub(crate) fn merged<'a>(base: &Self, ours: &'a Self, theirs: &'a Self) -> Result<&'a Self> {
+        let changed = match (ours == base, theirs == base) {
+            _ if ours == theirs => return Ok(ours),
+            (true, _) => theirs,
+            (_, true) => ours,
+            _ => return Err(conflict("both sides changed its schema, partitioning or sort order")),
+        };
+        if !changed.extends(base) {
+            return Err(conflict(
+                "one side lacks a schema, a partitioning or a sort order that the other wrote with",
+            ));
+        }
+        match changed.schema()?.needs_more_than(base.schema()?) {
+            Some(name) => Err(conflict(format_args!(
+                "one side made '{name}' required, and the other's rows may lack it"
+            ))),
+            None => Ok(changed),
+        }
+    }
+
+    /// Returns whether every id of `older` still means the same.
+    fn extends(&self, older: &Self) -> bool {
+        self.schemas.starts_with(&older.schemas)
+            && self.partition_specs.starts_with(&older.partition_specs)
+            && self.sort_orders.starts_with(&older.sort_orders)
+    }
+}
+
+fn missing(what: &str, id: i32) -> braid_types::Error {
+    invalid(format_args!("the table has no {what} with the id {id}"))
+}

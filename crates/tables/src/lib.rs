@@ -1,0 +1,20 @@
+//! The metadata of Iceberg and Delta tables: reading it, changing it, and combining the appends of two branches.
+//!
+//! All of it is users' input, so sizes, counts and nesting are bounded. Nothing here writes: functions return the files to write.
+
+mod avro;
+pub mod delta;
+mod error;
+pub mod iceberg;
+mod name;
+mod stamp;
+mod summary;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
+
+pub use name::{ENTRIES, Namespace, TableName};
+pub use stamp::Stamp;
+pub use summary::{Column, Kind, TableChange, TableSummary};
+
+/// Maximum size of a metadata file, a manifest or a version of a log, as it is stored.
+pub const FILE_BYTES: u64 = 64 << 20;
