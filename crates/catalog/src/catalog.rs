@@ -14,6 +14,7 @@ use crate::operation::heads::queue::BranchQueues;
 use crate::operation::staging::stage::GroupCommits;
 use crate::part_workers::PartWorkers;
 use crate::restriction::ChangeGuard;
+use crate::table_store::TableStore;
 
 /// All operations on repositories, refs and objects. Cheap to clone.
 ///
@@ -44,6 +45,13 @@ impl Catalog {
     #[must_use]
     pub fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
         Self::of(self.context.with_part_workers(workers))
+    }
+
+    /// Sets what reads and writes the files of tables. Call it before [`with_observer`](Self::with_observer).
+    #[must_use]
+    pub fn with_tables(mut self, tables: Arc<dyn TableStore>) -> Self {
+        self.context.tables = Some(tables);
+        Self::of(self.context)
     }
 
     /// Returns a catalog whose merges, reverts, cherry-picks and resets are held to the limits of `guard`.

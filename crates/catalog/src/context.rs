@@ -26,6 +26,7 @@ use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
 use crate::restriction::ChangeGuard;
 use crate::storage::{Folder, Storage};
+use crate::table_store::TableStore;
 use crate::tails::Tails;
 
 /// Number of lanes in a branch's fence. A few are enough: each node batches its writes to a branch into one
@@ -98,6 +99,8 @@ pub struct Settings {
     /// Time for which an upload is safe from garbage collection after its address was issued. Must exceed the
     /// time for which it can be linked.
     pub upload_grace: Duration,
+    /// Time for which a new file of a table is safe from garbage collection. Must exceed the longest write to a table.
+    pub table_grace: Duration,
     /// Number of objects whose changes a garbage collection buffers in memory, at about 200 bytes each.
     pub gc_buffer_rows: usize,
     /// Approximate number of changes appended to the feed in one transaction.
@@ -138,6 +141,7 @@ impl Default for Settings {
             pack_sizes: Sizes::default(),
             short_walk: 64,
             upload_grace: Duration::from_secs(25 * 3600),
+            table_grace: Duration::from_secs(25 * 3600),
             gc_buffer_rows: 500_000,
             feed_batch: 2_000,
             segment_age: Duration::from_secs(600),
@@ -166,6 +170,8 @@ pub struct Context {
     holder: Holder,
     pool: Pool,
     part_workers: Option<Arc<dyn PartWorkers>>,
+    /// Without it, no tables are combined, and their files are not collected.
+    pub(crate) tables: Option<Arc<dyn TableStore>>,
     /// The paths that listings, diffs, searches and totals show.
     pub(crate) visible: PathFilter,
     /// Limits what a reset may discard.
@@ -197,6 +203,7 @@ impl Context {
                 threads => Pool::new(threads),
             },
             part_workers: None,
+            tables: None,
             visible: PathFilter::ALL,
             guard: None,
             checker: None,

@@ -42,6 +42,7 @@ mod restriction;
 mod snapshot_overlay;
 mod storage;
 mod table;
+mod table_store;
 mod tails;
 #[cfg(test)]
 mod tests;
@@ -114,4 +115,8 @@ pub use request_context::RequestContext;
 pub use resolve::Resolved;
 pub use restriction::{ChangeGuard, PathLimits};
 pub use storage::{Folder, Storage};
+pub use table_store::{
+    COMBINED_KEY, Combination, MergedTree, TABLE_ENTRIES, TABLES_KEY, TableFile, TableFileKind, TableGarbage,
+    TableMerge, TableStore,
+};
 pub use view::Object;

@@ -26,6 +26,8 @@ pub enum Folder {
     Inline,
     /// Supplements of dumps.
     Dumps,
+    /// The files of Iceberg tables, in a folder for each.
+    Tables,
 }
 
 impl Folder {
@@ -38,6 +40,7 @@ impl Folder {
             Self::Search => "_braid/search/",
             Self::Inline => "_braid/inline/",
             Self::Dumps => "_braid/dumps/",
+            Self::Tables => "_braid/tables/",
             Self::GcExports => "_lakefs/retention/gc/",
         }
     }

@@ -39,9 +39,14 @@ impl Table {
     pub(crate) fn pattern(&self) -> String {
         match self.directory.as_str() {
             "" => "**".to_owned(),
-            directory => directory.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?"),
+            directory => literal_pattern(directory),
         }
     }
+}
+
+/// Returns the pattern that matches only this path, or everything in this directory.
+pub(crate) fn literal_pattern(path: &str) -> String {
+    path.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?")
 }
 
 /// Returns the directories around `path` that have the name of a log, the outermost first.

@@ -77,6 +77,18 @@ impl TreeReader {
         progress: &dyn Progress,
         visit: &mut (dyn FnMut(&str) + Send),
     ) -> Result<Option<FileId>> {
+        self.visit_addresses(tree, |address| Address::parse(address).is_some(), seen, progress, visit).await
+    }
+
+    /// Like [`visit_uploads`](Self::visit_uploads), for the addresses that are wanted.
+    pub async fn visit_addresses(
+        &self,
+        tree: MetarangeId,
+        is_wanted: fn(&str) -> bool,
+        seen: &mut HashSet<FileId>,
+        progress: &dyn Progress,
+        visit: &mut (dyn FnMut(&str) + Send),
+    ) -> Result<Option<FileId>> {
         if !seen.insert(tree.into()) {
             return Ok(None);
         }
@@ -85,10 +97,10 @@ impl TreeReader {
         let new: Vec<RangeId> =
             metarange.ranges().iter().map(|range| range.id).filter(|id| seen.insert((*id).into())).collect();
         let read = |id| async move {
-            let upload = |_: &[u8], entry: &EntryView<'_>| {
-                Address::parse(entry.address).map(|_| entry.address.to_owned())
+            let wanted = move |_: &[u8], entry: &EntryView<'_>| {
+                is_wanted(entry.address).then(|| entry.address.to_owned())
             };
-            self.entries(id, upload).await.map(|read| (id, read))
+            self.entries(id, wanted).await.map(|read| (id, read))
         };
         let (mut reads, mut missing) = (stream::iter(new).map(read).buffered(READ_AHEAD), None);
         while let Some((id, read)) = reads.try_next().await? {

@@ -18,6 +18,7 @@ mod roots;
 mod run;
 mod schedule;
 mod sweep;
+mod table_files;
 
 use crate::operation::exchange::import::ImportStore;
 use crate::operation::maintenance::data::DataStore;

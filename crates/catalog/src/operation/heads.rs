@@ -1,5 +1,6 @@
 //! Ref updates: commits, merges, resets and tags, all through one queue.
 
+pub(crate) mod combining;
 pub(crate) mod commit;
 pub(crate) mod commit_paths;
 pub(crate) mod commit_set;

@@ -35,7 +35,7 @@ pub(super) struct Marker<'a> {
     /// Start time in Unix seconds, used for all expiries and condemnations.
     pub(super) now: i64,
     /// Objects that were written before this time may belong to an earlier repository, which may yet be restored.
-    own_since: i64,
+    pub(super) own_since: i64,
     pub(super) borrowed: Borrowed,
     pub(super) dump: LatestDump,
 }

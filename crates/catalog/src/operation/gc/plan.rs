@@ -57,10 +57,10 @@ impl Context {
         let repository = load_writable(&self.snapshot().await?, name).await?;
         let (mut marker, ledger) = Marker::open(self, &repository, store, read).await?;
         let mut ledger = ledger.for_plan(marker.now);
-        let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full).await;
+        let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full, read).await;
         if plan.as_ref().is_err_and(is_damage) {
             ledger.manifest = Manifest::default();
-            plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full).await;
+            plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full, read).await;
         }
         ledger.discard().await?;
         plan
@@ -72,6 +72,7 @@ impl Context {
         marker: &mut Marker<'_>,
         ledger: &mut Ledger,
         full: bool,
+        read: &FilesRead,
     ) -> Result<GcPlan> {
         let mut roots = Roots::read(self, repository).await?;
         let retained = roots.retained(self, repository, marker.now).await?;
@@ -80,6 +81,9 @@ impl Context {
         marker.mark(ledger, &roots, full).await?;
         let mut plan = ledger.report().await?;
         plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
+        let (objects, bytes) = Box::pin(self.table_garbage(repository, (marker, &roots), read)).await?;
+        plan.total.objects += objects;
+        plan.total.bytes += bytes;
         Ok(plan)
     }
 }

@@ -70,6 +70,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     if has_due_commits || collection.ledger.manifest.has_due(cutoff) {
         Box::pin(collection.sweep(packed)).await?;
     }
+    Box::pin(job.collect_table_files(&collection.marker)).await?;
     match Box::pin(job.shrink_packs()).await {
         Err(error) if is_damage(&error) => tracing::warn!(%error, "packs are left at their size"),
         shrunk => shrunk?,

@@ -24,6 +24,36 @@ use crate::view::scan_all;
 const BATCH: usize = 500;
 
 impl Job<'_> {
+    pub(super) fn batch(&self) -> usize {
+        self.run.lock().deletes_per_second.map_or(BATCH, |rate| BATCH.min(rate as usize))
+    }
+
+    /// Deletes within the first half of the lease. The other half allows for late requests and clock skew.
+    pub(super) async fn delete(&self, store: &dyn GcStore, keys: Vec<String>, bytes: u64) -> Result<()> {
+        let Job { context, repository, run } = self;
+        context.check_owner(&repository.storage_namespace).await?;
+        let GcRun { leased_until, deletes_per_second, .. } = *run.lock();
+        let left = Time::from_seconds(leased_until)
+            .since(context.now())
+            .saturating_sub(context.settings.lease_lifetime / 2);
+        let late = || {
+            Error::new(Code::DeadlineExceeded, repository.name.as_str(), "a batch of deletions took too long")
+        };
+        if left.is_zero() {
+            return Err(late());
+        }
+        let pace =
+            deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
+        tokio::time::timeout(left, store.delete(&repository.storage_namespace, keys))
+            .await
+            .map_err(|_| late())??;
+        run.lock().deleted_bytes += bytes;
+        if let Some(pace) = pace {
+            pace.await;
+        }
+        Ok(())
+    }
+
     fn condemnation(&self, file: FileId) -> Bytes {
         GcKey::Condemnation.key(&self.repository.id, file.as_bytes())
     }
@@ -87,10 +117,6 @@ impl Sweep<'_> {
         Ok(())
     }
 
-    fn batch(&self) -> usize {
-        self.job.run.lock().deletes_per_second.map_or(BATCH, |rate| BATCH.min(rate as usize))
-    }
-
     async fn delete_files(&mut self) -> Result<()> {
         let (job, mut deleted, mut bytes) = (self.job, Vec::new(), 0);
         let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
@@ -98,7 +124,7 @@ impl Sweep<'_> {
         due.retain(|file| !pending.contains(&file.id) && !self.pinned.contains(&file.id));
         let (metaranges, ranges): (Vec<_>, Vec<_>) =
             due.into_iter().partition(|file| matches!(file.id, FileId::Metarange(_)));
-        for files in metaranges.chunks(self.batch()).chain(ranges.chunks(self.batch())) {
+        for files in metaranges.chunks(self.job.batch()).chain(ranges.chunks(self.job.batch())) {
             if job.is_paused() {
                 break;
             }
@@ -116,7 +142,7 @@ impl Sweep<'_> {
 
     async fn delete_objects(&mut self, shard: u32, places: &[String]) -> Result<()> {
         let (due, mut deleted) = (self.ledger.due_objects(shard, self.cutoff, places).await?, 0);
-        for objects in due.chunks(self.batch()) {
+        for objects in due.chunks(self.job.batch()) {
             self.job.save_progress().await?;
             if self.job.is_paused() {
                 break;
@@ -134,30 +160,8 @@ impl Sweep<'_> {
         self.job.step(0).await
     }
 
-    /// Deletes within the first half of the lease. The other half allows for late requests and clock skew.
     async fn delete<T>(&self, keys: Vec<String>, garbage: &[Condemned<T>]) -> Result<()> {
-        let Job { context, repository, run } = self.job;
-        context.check_owner(&repository.storage_namespace).await?;
-        let GcRun { leased_until, deletes_per_second, .. } = *run.lock();
-        let left = Time::from_seconds(leased_until)
-            .since(context.now())
-            .saturating_sub(context.settings.lease_lifetime / 2);
-        let late = || {
-            Error::new(Code::DeadlineExceeded, repository.name.as_str(), "a batch of deletions took too long")
-        };
-        if left.is_zero() {
-            return Err(late());
-        }
-        let pace =
-            deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
-        tokio::time::timeout(left, self.store.delete(&repository.storage_namespace, keys))
-            .await
-            .map_err(|_| late())??;
-        run.lock().deleted_bytes += garbage.iter().map(|one| one.bytes).sum::<u64>();
-        if let Some(pace) = pace {
-            pace.await;
-        }
-        Ok(())
+        self.job.delete(self.store, keys, garbage.iter().map(|one| one.bytes).sum()).await
     }
 }
 

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use braid_tree::{Conflict, Conflicts, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName, Result};
 
+use super::combining::Combining;
 use super::head_update::HeadUpdate;
-use super::merge::{MergeRequest, Sides};
+use super::merge::{MergeRequest, Rules, Sides};
 use super::pick::{Direction, PickRequest, sides};
 use super::tables::TableDecisions;
 use crate::choices::Choices;
@@ -15,7 +16,7 @@ use crate::context::Context;
 use crate::load::{load_branch, load_repository};
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
-use crate::view::Object;
+use crate::view::{Object, Reads};
 
 /// Maximum number of conflicting paths named in an error.
 const NAMED_CONFLICTS: usize = 5;
@@ -87,7 +88,8 @@ impl Context {
         source: &RefExpression,
         destination: &RefExpression,
     ) -> Result<MergeConflicts> {
-        self.conflicts_of_refs(repository, [destination, source], Strategy::Refuse, &Choices::default()).await
+        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: None };
+        self.conflicts_of_refs(repository, [destination, source], rules).await
     }
 
     /// Lists the paths for which [`Catalog::merge`](crate::Catalog::merge) would fail with
@@ -100,7 +102,7 @@ impl Context {
         merge.check()?;
         let destination = RefExpression::parse(merge.destination.as_str())?;
         let refs = [&destination, &merge.source];
-        self.conflicts_of_refs(repository, refs, merge.strategy, &merge.choices).await
+        self.conflicts_of_refs(repository, refs, merge.rules()?).await
     }
 
     /// Lists the conflicts of [`Catalog::cherry_pick`](crate::Catalog::cherry_pick).
@@ -125,8 +127,7 @@ impl Context {
         &self,
         repository: &RepositoryName,
         refs: [&RefExpression; 2],
-        strategy: Strategy,
-        choices: &Choices,
+        rules: Rules<'_>,
     ) -> Result<MergeConflicts> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -137,7 +138,7 @@ impl Context {
         let base = self.base_tree(&snapshot, &repository, commits[0], commits[1]).await?;
         let destination = self.live_tree(&snapshot, &repository, &commits[0]).await?;
         let source = self.live_tree(&snapshot, &repository, &commits[1]).await?;
-        self.conflicts(repository, Sides { base, destination, source, is_pick: false }, strategy, choices)
+        self.conflicts(&snapshot, repository, Sides { base, destination, source, is_pick: false }, rules)
             .await
     }
 
@@ -154,24 +155,26 @@ impl Context {
         let picked = resolve(self, &snapshot, &repository, &pick.commit).await?.committed(&pick.commit)?;
         let destination = self.live_tree(&snapshot, &repository, &branch.head).await?;
         let sides = sides(self, &snapshot, &repository, pick, picked.commit, destination, direction).await?;
-        self.conflicts(repository, sides, pick.strategy, &pick.choices).await
+        self.conflicts(&snapshot, repository, sides, pick.rules()?).await
     }
 
     async fn conflicts(
         &self,
+        reads: &dyn Reads,
         repository: RepositoryRecord,
         sides: Sides,
-        strategy: Strategy,
-        choices: &Choices,
+        Rules { strategy, choices, combines }: Rules<'_>,
     ) -> Result<MergeConflicts> {
         let ranges = self.ranges(&repository).await?;
-        let tables = Box::pin(TableDecisions::new((&ranges, self.pool()), sides, strategy, choices)).await?;
+        let combining =
+            Combining { context: self, reads, repository: &repository, asked: combines, is_trial: true };
+        let tables = Box::pin(TableDecisions::new((&ranges, combining), sides, strategy, choices)).await?;
         let Sides { base, destination, source, .. } = sides;
         let conflicts = (strategy == Strategy::Refuse)
             .then(|| Conflicts::new(ranges, self.pool(), base, destination, source));
         Ok(MergeConflicts {
             conflicts,
-            choices: choices.clone(),
+            choices: tables.combined.choices(choices)?,
             unresolved: None,
             in_tables: tables.into_refused_paths().collect(),
             namespace: repository.storage_namespace,

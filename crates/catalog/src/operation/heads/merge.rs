@@ -3,7 +3,9 @@
 use async_trait::async_trait;
 use braid_tree::{MergeResult, Side, Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
+use futures::{StreamExt, stream};
 
+use super::combining::{Combining, asks_to_combine};
 use super::conflicts::conflict_error;
 use super::head_update::HeadUpdate;
 use super::limits::hidden_conflict;
@@ -53,6 +55,15 @@ pub(crate) struct Sides {
     pub(crate) is_pick: bool,
 }
 
+/// How a merge resolves conflicts.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Rules<'a> {
+    pub(crate) strategy: Strategy,
+    pub(crate) choices: &'a Choices,
+    /// Whether appends to tables are combined; `None` leaves that to the repository.
+    pub(crate) combines: Option<bool>,
+}
+
 impl Context {
     /// Reads into memory what a merge of `source` is likely to need.
     pub(crate) async fn warm_source(
@@ -97,6 +108,7 @@ impl HeadUpdate for MergeRequest {
     fn check(&self) -> Result<()> {
         self.text.check()?;
         self.choices.check()?;
+        asks_to_combine(&self.text.metadata)?;
         refuse_same_branch(&self.source, &self.destination)
     }
 
@@ -126,12 +138,13 @@ impl HeadUpdate for MergeRequest {
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
         let source_tree = repaired.unwrap_or(merged.metarange);
         let sides = Sides { base, destination: branch.base, source: source_tree, is_pick: false };
-        let tree = plan.merge_trees(step, &self.destination, sides, self.strategy, &self.choices).await?;
+        let mut text = self.commit_text();
+        let tree = plan.merge_trees(step, &self.destination, sides, self.rules()?, &mut text).await?;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {
             parents.push((source, merged.generation));
         }
-        let made = self.commit_text().commit(plan.context.now(), &parents, tree);
+        let made = text.commit(plan.context.now(), &parents, tree);
         let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
         let logged = plan.log.last_mut().expect("the commit was planned");
         logged.merged = Some(source);
@@ -159,24 +172,31 @@ impl HeadUpdate for MergeRequest {
 }
 
 impl Plan<'_> {
-    /// Merges trees, or fails with the conflicting paths. A table that both sides changed is taken whole.
+    /// Merges trees, or fails with the conflicting paths. A table that both sides changed is combined, which is
+    /// noted in `text`, or taken whole.
     pub(crate) async fn merge_trees(
         &self,
         step: StepContext<'_>,
         branch: &BranchName,
         sides: Sides,
-        strategy: Strategy,
-        choices: &Choices,
+        Rules { strategy, choices, combines }: Rules<'_>,
+        text: &mut CommitText,
     ) -> Result<TreeId> {
         let ranges = self.ranges(step.repository).await?;
         let format = self.context.tree_format(step.repository)?;
-        let tables = TableDecisions::new((&ranges, self.context.pool()), sides, strategy, choices);
+        let (context, repository) = (self.context, step.repository);
+        let combining =
+            Combining { context, reads: &self.draft, repository, asked: combines, is_trial: false };
+        let tables = TableDecisions::new((&ranges, combining), sides, strategy, choices);
         let tables = Box::pin(tables).await?;
         let visible = step.visible(branch);
         tables.check(branch).map_err(|error| match error.subject() {
-            table if table == "/" || visible.shows_directory(table) => error,
+            table if table == "/" || visible.shows_directory(table) => {
+                tables.combined.explain(&error, |named| named == table)
+            }
             _ => hidden_conflict(branch),
         })?;
+        let choices = &tables.combined.choices(choices)?;
         let merge = braid_tree::Merge {
             base: sides.base,
             dest: sides.destination,
@@ -195,6 +215,15 @@ impl Plan<'_> {
                     let paths = tables.taken_from(side);
                     tree = self.take_paths(step.repository, tree, from, &paths, Addresses::Merged).await?;
                 }
+                let (logs, changes) = (tables.combined.kept_logs(), tables.combined.changes());
+                tree = self.take_paths(repository, tree, sides.destination, &logs, Addresses::Merged).await?;
+                if !changes.is_empty() {
+                    let changes = stream::iter(changes).map(Ok).boxed();
+                    tree = Box::pin(braid_tree::fold(&ranges, context.pool(), &format, tree, changes))
+                        .await?
+                        .tree;
+                }
+                tables.combined.note(text);
                 Ok(tree)
             }
             MergeResult::Conflicts(conflicts) => {
@@ -203,13 +232,29 @@ impl Plan<'_> {
                     .map(|conflict| String::from_utf8_lossy(&conflict.key).into_owned())
                     .filter(|path| visible.contains(path))
                     .collect();
-                Err(if paths.is_empty() { hidden_conflict(branch) } else { conflict_error(branch, &paths) })
+                if paths.is_empty() {
+                    return Err(hidden_conflict(branch));
+                }
+                let is_named = |table: &str| {
+                    paths.iter().any(|path| {
+                        path == table || table == "/" || table.ends_with('/') && path.starts_with(table)
+                    })
+                };
+                Err(tables.combined.explain(&conflict_error(branch, &paths), is_named))
             }
         }
     }
 }
 
 impl MergeRequest {
+    pub(crate) fn rules(&self) -> Result<Rules<'_>> {
+        Ok(Rules {
+            strategy: self.strategy,
+            choices: &self.choices,
+            combines: asks_to_combine(&self.text.metadata)?,
+        })
+    }
+
     /// Returns the text of the merge commit, which also names the strategy.
     fn commit_text(&self) -> CommitText {
         let mut text = self.text.clone();

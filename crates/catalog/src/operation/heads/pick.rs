@@ -8,8 +8,9 @@ use braid_types::{
     BranchName, Code, Commit, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result,
 };
 
+use super::combining::asks_to_combine;
 use super::head_update::HeadUpdate;
-use super::merge::{Sides, strategy_name};
+use super::merge::{Rules, Sides, strategy_name};
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::checker::ChangeKind;
 use crate::choices::Choices;
@@ -89,6 +90,7 @@ impl HeadUpdate for Pick {
 
     fn check(&self) -> Result<()> {
         self.request.text.check()?;
+        asks_to_combine(&self.request.text.metadata)?;
         self.request.choices.check()
     }
 
@@ -119,12 +121,12 @@ impl HeadUpdate for Pick {
         if direction == Direction::Revert {
             sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
         }
-        let tree = plan.merge_trees(step, &pick.branch, sides, pick.strategy, &pick.choices).await?;
+        let mut text = pick.commit_text(picked, &commit, direction);
+        let tree = plan.merge_trees(step, &pick.branch, sides, pick.rules()?, &mut text).await?;
         if tree == destination && !pick.allow_empty {
             let message = format!("'{}' changes nothing on branch '{}'", pick.commit, pick.branch);
             return Err(Error::new(Code::NothingToCommit, pick.commit.text(), message));
         }
-        let text = pick.commit_text(picked, &commit, direction);
         let made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
         plan.advance(step, &pick.branch, made, ReaderView::Changed).await
     }
@@ -183,6 +185,14 @@ fn parent_of(id: CommitId, commit: &Commit, number: u32) -> Result<Option<Commit
 }
 
 impl PickRequest {
+    pub(crate) fn rules(&self) -> Result<Rules<'_>> {
+        Ok(Rules {
+            strategy: self.strategy,
+            choices: &self.choices,
+            combines: asks_to_combine(&self.text.metadata)?,
+        })
+    }
+
     /// Returns the text of the new commit. A cherry-pick also gets the metadata of the picked commit, and
     /// names its origin.
     fn commit_text(&self, id: CommitId, commit: &Commit, direction: Direction) -> CommitText {

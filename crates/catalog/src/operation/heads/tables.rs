@@ -4,6 +4,8 @@
 //! taken whole from one side, or the merge is refused. Its *disputed* paths decide: its conflicts or, if it
 //! has none, the files in which the two logs differ. The choices and the strategy must name one side for all
 //! of them. A merge that chooses no side is refused only if it would break the sequence of a Delta log.
+//!
+//! Before all that, tables are [combined](super::combining) where that is asked for and safe.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -16,14 +18,17 @@ use braid_types::{BranchName, Code, Error, Result};
 use bytes::Bytes;
 use futures::try_join;
 
+use super::combining::{Combined, Combining};
 use super::merge::Sides;
 use crate::choices::Choices;
 use crate::path_set::PathSet;
 use crate::table::{Table, TableFormat, possible_logs};
+use crate::table_store::{TABLE_ENTRIES, TableMerge};
 
 /// The decisions about the tables that both sides changed.
 #[derive(Debug, Default)]
 pub(crate) struct TableDecisions {
+    pub(crate) combined: Combined,
     taken: Vec<(Table, Side)>,
     /// Tables without one side, with their disputed paths. In order of paths.
     refused: Vec<(Table, Vec<Conflict>)>,
@@ -36,23 +41,48 @@ struct Trees<'a> {
     sides: Sides,
 }
 
+/// The bounds of a range that the destination (0) or the source (1) changed.
+struct ChangedRange {
+    side: usize,
+    min_key: Bytes,
+    max_key: Bytes,
+}
+
 impl TableDecisions {
     /// Decides about the tables of a merge.
     pub(crate) async fn new(
-        (ranges, pool): (&Arc<dyn RangeStore>, &Pool),
+        (ranges, combining): (&Arc<dyn RangeStore>, Combining<'_>),
         sides: Sides,
         strategy: Strategy,
         choices: &Choices,
     ) -> Result<Self> {
         let (chooses, mut decisions) = (strategy != Strategy::Refuse || !choices.is_empty(), Self::default());
         let Sides { base, destination, source, is_pick } = sides;
+        if base == destination || base == source || source == destination {
+            return Ok(decisions);
+        }
+        let Combining { context, repository, is_trial, .. } = combining;
+        let (pool, can_combine) = (context.pool(), context.tables.is_some());
         let trees = Trees { ranges, pool, sides };
-        if base == destination || base == source || source == destination || !trees.may_share_a_log().await? {
+        let merge = TableMerge { repository, is_trial, ranges, pool, trees: [base, destination, source] };
+        let changed = trees.changed_ranges().await?;
+        if can_combine && may_share_entries(&changed) {
+            Box::pin(combining.entries(&merge, choices, &mut decisions.combined)).await?;
+        }
+        if !may_share_a_log(&changed) {
             return Ok(decisions);
         }
         let mut tables = trees.changed_on_both_sides().await?;
         // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.
         tables.retain(|table| chooses || table.format == TableFormat::Delta);
+        for table in outermost(tables.clone()) {
+            if can_combine
+                && trees.is_for_combining(&table, choices).await?
+                && Box::pin(combining.log(&merge, &table, &mut decisions.combined)).await?
+            {
+                tables.retain(|other| *other != table);
+            }
+        }
         if !(chooses || is_pick) {
             for table in std::mem::take(&mut tables) {
                 tables.extend(trees.breaks_sequence(&table).await?.then_some(table));
@@ -99,25 +129,32 @@ impl TableDecisions {
 }
 
 impl Trees<'_> {
-    /// Returns whether both sides can have changed one log, by the bounds of the ranges that they changed.
-    async fn may_share_a_log(&self) -> Result<bool> {
+    /// Returns the ranges that each side changed, by their first keys.
+    async fn changed_ranges(&self) -> Result<Vec<ChangedRange>> {
         let open = |tree| open_tree(&**self.ranges, tree);
         let (base, destination, source) =
             try_join!(open(self.sides.base), open(self.sides.destination), open(self.sides.source))?;
         let mut changed = Vec::new();
         for (side, tree) in [&destination, &source].into_iter().enumerate() {
-            changed.extend(unshared(tree, &base).chain(unshared(&base, tree)).map(|range| (side, range)));
+            changed.extend(unshared(tree, &base).chain(unshared(&base, tree)).map(|range| ChangedRange {
+                side,
+                min_key: range.min_key.clone(),
+                max_key: range.max_key.clone(),
+            }));
         }
-        changed.sort_by_key(|(_, range)| &range.min_key);
-        let mut ends: [Option<&Bytes>; 2] = [None, None];
-        Ok(changed.into_iter().any(|(side, range)| {
-            ends[side] = ends[side].max(Some(&range.max_key));
-            ends[1 - side].is_some_and(|end| {
-                *end >= range.min_key
-                    || possible_logs(&String::from_utf8_lossy(end))
-                        .any(|table| range.min_key.starts_with(table.log.as_bytes()))
-            })
-        }))
+        changed.sort_by(|left, right| left.min_key.cmp(&right.min_key));
+        Ok(changed)
+    }
+
+    /// Returns whether it is a Delta table whose logs have different versions, and that no choice names.
+    async fn is_for_combining(&self, table: &Table, choices: &Choices) -> Result<bool> {
+        if table.format != TableFormat::Delta {
+            return Ok(false);
+        }
+        let differences = self.log_differences(table).await?;
+        let is_chosen = |path: &Conflict| side_of(&path.key, Strategy::Refuse, choices).is_some();
+        Ok(differences.iter().any(|path| table.delta_version(&path.key).is_some())
+            && !differences.iter().any(is_chosen))
     }
 
     /// Returns whether one side added a version to a Delta log whose predecessor the other side replaced or
@@ -196,6 +233,28 @@ impl Trees<'_> {
         }
         Ok(found)
     }
+}
+
+/// Returns whether both sides can have changed one log.
+fn may_share_a_log(changed: &[ChangedRange]) -> bool {
+    let mut ends: [Option<&Bytes>; 2] = [None, None];
+    changed.iter().any(|range| {
+        ends[range.side] = ends[range.side].max(Some(&range.max_key));
+        ends[1 - range.side].is_some_and(|end| {
+            *end >= range.min_key
+                || possible_logs(&String::from_utf8_lossy(end))
+                    .any(|table| range.min_key.starts_with(table.log.as_bytes()))
+        })
+    })
+}
+
+/// Returns whether both sides can have changed entries of the Iceberg catalog.
+fn may_share_entries(changed: &[ChangedRange]) -> bool {
+    let prefix = TABLE_ENTRIES.as_bytes();
+    let is_met = |range: &&ChangedRange| {
+        &range.max_key[..] >= prefix && (&range.min_key[..] < prefix || range.min_key.starts_with(prefix))
+    };
+    (0..2).all(|side| changed.iter().filter(is_met).any(|range| range.side == side))
 }
 
 /// Returns the ranges of `tree` that `other` lacks.

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
 use crate::load::{load_repository, load_writable};
+use crate::operation::heads::combining::asks_to_combine;
 use crate::protection::Protection;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
@@ -121,6 +122,7 @@ impl Context {
         remove: &[String],
         by: &RequestContext,
     ) -> Result<BTreeMap<String, String>> {
+        asks_to_combine(set)?;
         let removed: Vec<&str> = remove.iter().map(String::as_str).collect();
         let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
         let request = by.with(hasher.map(set).strings(&removed));
@@ -205,7 +207,10 @@ impl Context {
     }
 }
 
-async fn load_metadata(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<BTreeMap<String, String>> {
+pub(crate) async fn load_metadata(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+) -> Result<BTreeMap<String, String>> {
     let found = reads.get(&setting::key(&repository.id, Setting::Metadata)).await?;
     found.map_or_else(|| Ok(BTreeMap::new()), |bytes| setting::decode_metadata(&bytes))
 }
