@@ -73,6 +73,8 @@ pub struct OperationConfig {
     pub load: LoadSettings,
     /// When backups and collections start by themselves.
     pub schedule: Schedule,
+    /// Time for which a new file of a table is safe from collections; `None` for the default.
+    pub table_grace: Option<Duration>,
 }
 
 /// Configuration of the HTTP ports.

@@ -54,12 +54,20 @@ pub(crate) struct OperationOptions {
     /// Collect the garbage of each repository that has retention rules this often, such as 7d [default: only by `braid gc run`]
     #[arg(long, value_name = "DURATION", env = "BRAID_GC_INTERVAL", value_parser = interval)]
     gc_interval: Option<Duration>,
+
+    /// Time for which collections keep a new file of an Iceberg table; must exceed the longest write [default: 25h]
+    #[arg(long, value_name = "DURATION", env = "BRAID_TABLE_GRACE", value_parser = grace)]
+    table_grace: Option<Duration>,
 }
 
 fn interval(text: &str) -> Result<Duration, &'static str> {
     parse_duration(text)
         .filter(|interval| interval.as_secs() >= 60)
         .ok_or("it must be at least 1m, such as 1d")
+}
+
+fn grace(text: &str) -> Result<Duration, &'static str> {
+    parse_duration(text).ok_or("it must be a duration such as 25h")
 }
 
 /// A prepared commit can be read for two hours.
@@ -87,6 +95,7 @@ impl OperationOptions {
         let variables = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
         OperationConfig {
+            table_grace: self.table_grace,
             hooks: HookSettings {
                 timeout: self.hook_timeout,
                 memory: self.hook_memory,

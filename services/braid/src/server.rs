@@ -292,6 +292,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
             false => Settings::default().copy_interval,
         },
         catalog: braid_metadata::CatalogSettings {
+            table_grace: config.operation.table_grace.unwrap_or(defaults.table_grace),
             fence_delay: config.mvcc_retention.unwrap_or(defaults.fence_delay),
             ..defaults
         },

@@ -10,11 +10,11 @@ use http::StatusCode;
 use crate::http::Protocol;
 use crate::s3::{self, S3Gateway};
 use crate::shared::{Parts, Settings, Shared};
-use crate::{rest, webhdfs};
+use crate::{iceberg, rest, webhdfs};
 
 /// The protocols that are chosen by the path of a request. S3 is chosen by its signature or its host. The last one answers
 /// what no route takes.
-const PROTOCOLS: [Protocol; 2] = [webhdfs::PROTOCOL, rest::PROTOCOL];
+const PROTOCOLS: [Protocol; 3] = [webhdfs::PROTOCOL, iceberg::PROTOCOL, rest::PROTOCOL];
 
 /// Returns whether one of the gateway's [routes](Gateway::routes) is responsible for `path`.
 pub fn serves_path(path: &str) -> bool {
@@ -25,6 +25,9 @@ pub fn serves_path(path: &str) -> bool {
 pub fn unavailable(path: &str, message: &str) -> Response {
     if webhdfs::PROTOCOL.serves(path) {
         return webhdfs::render_error(Error::new(Code::Unavailable, "", message));
+    }
+    if iceberg::PROTOCOL.serves(path) {
+        return iceberg::render_error(Error::new(Code::Unavailable, "", message));
     }
     (StatusCode::SERVICE_UNAVAILABLE, Json(serde_json::json!({ "message": message }))).into_response()
 }

@@ -7,6 +7,7 @@
 mod bound_service;
 mod gateway;
 mod http;
+mod iceberg;
 mod rest;
 mod s3;
 mod samples;

@@ -24,6 +24,7 @@ mod multipart;
 mod parts;
 mod read;
 mod signer;
+mod table_files;
 mod tags;
 mod uploads;
 mod write;
@@ -69,15 +70,18 @@ pub(crate) fn api(shared: &Arc<Shared>) -> S3Gateway {
     let encryption = if shared.settings.encrypts { Encryption::Always } else { Encryption::None };
     let (keys, random) = (auth::UserKeys::new(Arc::clone(shared)), Arc::clone(&shared.parts.random));
     let front = Front::new(builder.build(), keys, encryption, random).with_tags();
-    S3Gateway::new(front, domain, Arc::clone(shared))
+    S3Gateway::new(front, table_files::front(shared, encryption), domain, Arc::clone(shared))
 }
 
 impl LakeS3 {
     /// Returns the service, bound to the request's signer.
     fn service<T>(&self, request: &S3Request<T>) -> BoundService {
-        let principal =
-            request.extensions.get::<Principal>().expect("requests that nobody signed are refused");
-        let warnings = request.extensions.get::<Warnings>().expect("every request passes the front");
-        self.shared.service_for(principal.clone(), warnings)
+        service_of(&self.shared, request)
     }
+}
+
+fn service_of<T>(shared: &Shared, request: &S3Request<T>) -> BoundService {
+    let principal = request.extensions.get::<Principal>().expect("requests that nobody signed are refused");
+    let warnings = request.extensions.get::<Warnings>().expect("every request passes the front");
+    shared.service_for(principal.clone(), warnings)
 }

@@ -1,5 +1,6 @@
 //! The gateway over a service in memory.
 
+mod iceberg;
 mod new_protocol;
 mod permissions;
 mod s3_permissions;
@@ -11,12 +12,12 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_auth::{AccessChange, Keys, MasterKey, Subject};
+use braid_auth::{AccessChange, Keys, MasterKey, Principal, Subject};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_kv::{Kv, Memory, MemorySettings};
-use braid_metadata::Metadata;
-use braid_objects::{MemoryStore, SingleStore};
-use braid_policy::Document;
+use braid_metadata::{Caller, Metadata, Service};
+use braid_objects::{Counted, MemoryStore, SingleStore};
+use braid_policy::{Document, Rights};
 use braid_types::{Clock, ManualClock, Random, SeededRandom, Time};
 use http::{Request, StatusCode};
 use serde_json::{Value, json};
@@ -24,9 +25,34 @@ use tower::ServiceExt;
 
 use crate::{Gateway, Parts, Settings};
 
+/// A gateway, and what is behind it.
+struct Installation {
+    gateway: Gateway,
+    service: Arc<Service>,
+    keys: Arc<Keys>,
+    objects: Arc<Counted>,
+    clock: Arc<ManualClock>,
+    /// The `Authorization` header of the user `ada`, who has full access.
+    authorization: String,
+}
+
+impl Installation {
+    fn caller(&self) -> Caller {
+        Caller::new(Principal::in_process("ada", Rights::full()))
+    }
+}
+
 /// Returns a gateway, its keys, and the `Authorization` header of the user `ada`, who has full access.
 async fn gateway() -> (Gateway, Arc<Keys>, String) {
-    let clock: Arc<dyn Clock> = Arc::new(ManualClock::at(Time::from_seconds(1_790_000_000)));
+    let Installation { gateway, keys, authorization, .. } =
+        installation(braid_metadata::Settings::default()).await;
+    (gateway, keys, authorization)
+}
+
+async fn installation(settings: braid_metadata::Settings) -> Installation {
+    let manual = Arc::new(ManualClock::at(Time::from_seconds(1_790_000_000)));
+    let clock: Arc<dyn Clock> = manual.clone();
+    let objects = Arc::new(Counted::new(Arc::new(MemoryStore::new(clock.clone()))));
     let random: Arc<dyn Random> = Arc::new(SeededRandom::new(1));
     let kv: Arc<dyn Kv> = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
     let master = MasterKey::generate(&*random);
@@ -35,7 +61,7 @@ async fn gateway() -> (Gateway, Arc<Keys>, String) {
     let key = keys.create("ada").await.unwrap();
     let parts = braid_metadata::Parts {
         kv,
-        stores: Arc::new(SingleStore::new(Arc::new(MemoryStore::new(clock.clone())))),
+        stores: Arc::new(SingleStore::new(objects.clone())),
         range_memory: Arc::new(RangeMemory::new(CacheOptions::default())),
         workers: None,
         cluster: None,
@@ -44,7 +70,7 @@ async fn gateway() -> (Gateway, Arc<Keys>, String) {
         clock: clock.clone(),
         random: random.clone(),
     };
-    let service = Metadata::new(parts, braid_metadata::Settings::default()).unwrap().service();
+    let service = Metadata::new(parts, settings).unwrap().service();
     let settings = Settings {
         version: "1".to_owned(),
         storage_kind: "memory".to_owned(),
@@ -55,7 +81,9 @@ async fn gateway() -> (Gateway, Arc<Keys>, String) {
         zone: None,
     };
     let authorization = format!("Basic {}", STANDARD.encode(format!("{}:{}", key.id, key.secret.expose())));
-    (Gateway::new(Parts { service, keys: keys.clone(), clock, random }, settings), keys, authorization)
+    let gateway =
+        Gateway::new(Parts { service: service.clone(), keys: keys.clone(), clock, random }, settings);
+    Installation { gateway, service, keys, objects, clock: manual, authorization }
 }
 
 /// Gives `ada` exactly these actions.

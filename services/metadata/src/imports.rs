@@ -107,6 +107,11 @@ impl ImportStore for Namespaces {
                 "it overlaps the repository's own storage namespace '{namespace}'"
             )));
         }
+        if uri.contains(braid_catalog::Folder::Tables.key()) {
+            return Err(refused(
+                "it belongs to a table of another repository, whose collections may delete it",
+            ));
+        }
         Ok(())
     }
 

@@ -89,6 +89,12 @@ impl Intents {
         self.keys.accepted().iter().any(is_signed).then(|| body.to_vec())
     }
 
+    /// Returns the signatures of bytes for a purpose by all accepted keys, that of the current one first.
+    pub(crate) fn digests(&self, purpose: &str, bytes: &[u8]) -> Vec<[u8; MAC_BYTES]> {
+        let digest = |key| mac(key, purpose.as_bytes()).chain_update(bytes).finalize().into_bytes().into();
+        self.keys.accepted().iter().map(digest).collect()
+    }
+
     /// Returns the intent in `text`, if it was issued for `place` and has not expired at `now`.
     ///
     /// # Errors

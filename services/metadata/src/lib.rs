@@ -41,6 +41,7 @@ mod service;
 mod store_error;
 mod stored_items;
 mod stream;
+mod tables;
 mod uploads;
 mod visible_page;
 mod webhooks;
@@ -70,3 +71,8 @@ pub use service::requests::{
 };
 pub use service::{BrowserLogin, BrowserRedirect, ListedDownload, Reply, Service};
 pub use stream::{Batches, Messages};
+pub use tables::requests::{
+    CommitTables, CreateTable, DropNamespace, DropTable, GetNamespace, GetTable, ListTables, LoadedTable,
+    OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
+};
+pub use tables::{TABLE_KEY_PREFIX, TableGrant, TableKeys, TableObject, combined_tables};

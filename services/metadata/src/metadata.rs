@@ -31,6 +31,7 @@ use crate::namespaces::Namespaces;
 use crate::part_workers::RemoteParts;
 use crate::service::Service;
 use crate::service::call::Shutdown;
+use crate::tables::TableFiles;
 use crate::webhooks::WebhookSender;
 
 /// Dependencies of the service.
@@ -190,7 +191,12 @@ impl Metadata {
         if let Some(workers) = parts.workers {
             catalog = catalog.with_part_workers(Arc::new(RemoteParts(workers)));
         }
-        let catalog = catalog.with_observer(Arc::new(ChangeMetrics));
+        let tables = Arc::new(TableFiles::new(
+            namespaces.clone(),
+            Arc::clone(&parts.clock),
+            Arc::clone(&parts.random),
+        ));
+        let catalog = catalog.with_tables(tables.clone()).with_observer(Arc::new(ChangeMetrics));
         let issuers = Issuers::new(&settings.issuers, &parts.clock)?;
         let service = Arc::new_cyclic(|service| Service {
             checks: Checks::new(service.clone(), settings.hooks.clone()),
@@ -202,6 +208,7 @@ impl Metadata {
             cluster: parts.cluster,
             catalog,
             namespaces,
+            tables,
             intents,
             webhooks,
             inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),

@@ -3,13 +3,14 @@
 mod of_access_requests;
 mod of_file_requests;
 mod of_requests;
+mod of_table_requests;
 mod paths;
 
 use braid_auth::Principal;
 use braid_policy::Permission;
 use braid_types::{Code, Error, Reason};
 
-pub(crate) use of_requests::Permissions;
+pub(crate) use of_requests::{Permissions, storage};
 pub(crate) use paths::{Sight, VisibleEvents, withhold};
 
 /// Returns the first of the permissions that a caller lacks.

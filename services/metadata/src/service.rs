@@ -33,6 +33,10 @@ mod reviews;
 mod search;
 mod server;
 mod settings;
+mod table_commits;
+mod table_creation;
+mod table_namespaces;
+mod tables;
 
 use std::sync::Arc;
 
@@ -61,6 +65,7 @@ use crate::markers::Markers;
 use crate::metadata::Settings;
 use crate::namespaces::Namespaces;
 use crate::stream::items_of;
+use crate::tables::TableFiles;
 use crate::webhooks::WebhookSender;
 
 /// Number of items read from a listing at once.
@@ -76,6 +81,7 @@ pub struct Service {
     pub(crate) checks: Checks,
     pub(crate) issuers: Issuers,
     pub(crate) namespaces: Arc<Namespaces>,
+    pub(crate) tables: Arc<TableFiles>,
     pub(crate) imports: Imports,
     pub(crate) cluster: Option<Arc<dyn Cluster>>,
     pub(crate) intents: Intents,

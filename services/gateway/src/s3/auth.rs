@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use braid_auth::AuthError;
-use braid_types::Reason;
+use braid_types::{Error, Reason};
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::auth::{S3Auth, SecretKey};
 use s3s::{S3Result, s3_error as refuse};
@@ -48,27 +48,36 @@ impl SignedOnly {
 #[async_trait::async_trait]
 impl S3Access for SignedOnly {
     async fn check(&self, request: &mut S3AccessContext<'_>) -> S3Result<()> {
-        let operation = request.s3_op().name().to_owned();
-        if let Some(found) = request.extensions_mut().get::<Found>() {
-            found.note(operation);
-        }
-        let Some(credentials) = request.credentials() else {
-            return Err(refuse!(AccessDenied, "requests must be signed"));
-        };
-        let id = credentials.access_key.clone();
-        let token =
-            request.headers().get(SESSION_TOKEN).and_then(|token| token.to_str().ok()).map(str::to_owned);
-        let mut query = form_urlencoded::parse(request.uri().query().unwrap_or_default().as_bytes());
-        let token = token.or_else(|| {
-            query.find(|(name, _)| name.eq_ignore_ascii_case(SESSION_TOKEN)).map(|(_, token)| token.into())
-        });
+        let (id, token) = signed_with(request)?;
         let address = request.extensions_mut().get::<IpAddr>().copied();
         let principal = self.shared.parts.service.signer(&id, token.as_deref(), address).await;
-        request.extensions_mut().insert(principal.map_err(|error| match error.reason() {
-            Some(Reason::CredentialsExpired) => refuse!(ExpiredToken, "{error}"),
-            _ => s3_error(&error),
-        })?);
+        request.extensions_mut().insert(principal.map_err(|error| refused_signer(&error))?);
         Ok(())
+    }
+}
+
+/// Notes a request's operation. Returns the id of the key that it was signed with, and its session token.
+pub(super) fn signed_with(request: &mut S3AccessContext<'_>) -> S3Result<(String, Option<String>)> {
+    let operation = request.s3_op().name().to_owned();
+    if let Some(found) = request.extensions_mut().get::<Found>() {
+        found.note(operation);
+    }
+    let Some(credentials) = request.credentials() else {
+        return Err(refuse!(AccessDenied, "requests must be signed"));
+    };
+    let id = credentials.access_key.clone();
+    let token = request.headers().get(SESSION_TOKEN).and_then(|token| token.to_str().ok()).map(str::to_owned);
+    let mut query = form_urlencoded::parse(request.uri().query().unwrap_or_default().as_bytes());
+    let token = token.or_else(|| {
+        query.find(|(name, _)| name.eq_ignore_ascii_case(SESSION_TOKEN)).map(|(_, token)| token.into())
+    });
+    Ok((id, token))
+}
+
+pub(super) fn refused_signer(error: &Error) -> s3s::S3Error {
+    match error.reason() {
+        Some(Reason::CredentialsExpired) => refuse!(ExpiredToken, "{error}"),
+        _ => s3_error(error),
     }
 }
 

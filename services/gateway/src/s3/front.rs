@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 
 use axum::body::Body;
 use axum::body::to_bytes;
-use braid_metadata::Warnings;
+use braid_metadata::{TABLE_KEY_PREFIX, Warnings};
 use braid_meters::Operations;
 use braid_s3_server::protocol::Front;
 use braid_s3_server::protocol::refused;
@@ -31,13 +31,15 @@ use crate::shared::Shared;
 pub struct S3Gateway {
     shared: Arc<Shared>,
     inner: Front,
+    /// For the keys of Iceberg tables.
+    of_tables: Front,
     domain: Option<String>,
     operations: Operations,
 }
 
 impl S3Gateway {
-    pub(super) fn new(inner: Front, domain: Option<String>, shared: Arc<Shared>) -> Self {
-        Self { shared, inner, domain, operations: counting::operations() }
+    pub(super) fn new(inner: Front, of_tables: Front, domain: Option<String>, shared: Arc<Shared>) -> Self {
+        Self { shared, inner, of_tables, domain, operations: counting::operations() }
     }
 
     /// Returns whether the request's host name is reserved for the S3 API.
@@ -64,7 +66,6 @@ impl Service<Request<Body>> for S3Gateway {
     }
 
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
-        let (inner, bucket) = (self.inner.clone(), self.bucket(request.headers()));
         let (operations, found) = (self.operations.clone(), Found::default());
         request.extensions_mut().insert(found.clone());
         let warnings = Warnings::default();
@@ -74,6 +75,10 @@ impl Service<Request<Body>> for S3Gateway {
         let address = shared.parts.service.client_address(request.headers(), &peer);
         address.and_then(|address| request.extensions_mut().insert(address));
         let key_id = signer(request.uri(), request.headers()).unwrap_or_default().to_owned();
+        let (inner, bucket) = match key_id.starts_with(TABLE_KEY_PREFIX) {
+            true => (self.of_tables.clone(), None),
+            false => (self.inner.clone(), self.bucket(request.headers())),
+        };
         Box::pin(async move {
             let waiting = operations.begin(found.name());
             let mut response = match shared.parts.keys.check_attempts(&key_id, address) {

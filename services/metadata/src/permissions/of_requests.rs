@@ -238,12 +238,12 @@ fn all<'a, R: Permissions + 'a>(requests: impl IntoIterator<Item = &'a R>) -> Ve
 }
 
 /// Returns the permission for an action on all paths of all refs.
-fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
+pub(super) fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
     action.on(Resource::Prefix(repository.name(), EVERY_REF, ""))
 }
 
 /// Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.
-fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
+pub(crate) fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
     match uri.split(['/', '\\']).any(|part| part == "." || part == "..") {
         true => Resource::StoragePrefix(""),
         false if is_prefix => Resource::StoragePrefix(uri),

@@ -1,0 +1,259 @@
+//! S3 for the keys that the Iceberg catalog issues. Buckets and keys are those of the object store, as a table's metadata has them.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use braid_metadata::{OpenTableFile, Service, TableGrant, TableObject};
+use braid_objects::{MAX_PAGE, ObjectError, Source};
+use braid_s3_server::protocol::{
+    Encryption, Front, ListEntry, ListingPage, Names, ReadConditions, WriteCondition, asked_parts,
+    asked_range, content_range, etag, from_token, overridden, page_limit, part_number, part_output,
+    put_output, timestamp, write_condition,
+};
+use s3s::access::{S3Access, S3AccessContext};
+use s3s::auth::{S3Auth, SecretKey};
+use s3s::dto::*;
+use s3s::service::S3ServiceBuilder;
+use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error as refuse};
+
+use super::auth::{refused_signer, signed_with};
+use super::error::{s3_error, store_error};
+use super::incoming::{Incoming, Outcome};
+use crate::shared::Shared;
+
+#[derive(Clone)]
+struct TableS3 {
+    shared: Arc<Shared>,
+}
+
+braid_s3_server::s3_operations! { @of TableS3:
+    get_object => get(GetObjectInput) -> GetObjectOutput;
+    head_object => head(HeadObjectInput) -> HeadObjectOutput;
+    list_objects_v2 => list(ListObjectsV2Input) -> ListObjectsV2Output;
+    put_object => put(PutObjectInput) -> PutObjectOutput;
+    create_multipart_upload => start_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput;
+    upload_part => put_part(UploadPartInput) -> UploadPartOutput;
+    complete_multipart_upload => complete_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput;
+    abort_multipart_upload => abort_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
+    delete_object => refuse_deletion(DeleteObjectInput) -> DeleteObjectOutput;
+    delete_objects => refuse_deletion(DeleteObjectsInput) -> DeleteObjectsOutput;
+}
+
+pub(super) fn front(shared: &Arc<Shared>, encryption: Encryption) -> Front {
+    let service = TableS3 { shared: Arc::clone(shared) };
+    let mut builder = S3ServiceBuilder::new(service.clone());
+    builder.set_auth(service.clone());
+    builder.set_access(service.clone());
+    Front::new(builder.build(), service, encryption, Arc::clone(&shared.parts.random))
+}
+
+#[async_trait::async_trait]
+impl S3Auth for TableS3 {
+    async fn get_secret_key(&self, id: &str) -> S3Result<SecretKey> {
+        Ok(SecretKey::from(self.shared.parts.service.table_key_secret(id).expose()))
+    }
+}
+
+#[async_trait::async_trait]
+impl S3Access for TableS3 {
+    async fn check(&self, request: &mut S3AccessContext<'_>) -> S3Result<()> {
+        let ((id, token), address) =
+            (signed_with(request)?, request.extensions_mut().get::<IpAddr>().copied());
+        let signer = self.shared.parts.service.table_signer(&id, token.as_deref(), address).await;
+        let (principal, grant) = signer.map_err(|error| refused_signer(&error))?;
+        request.extensions_mut().insert(principal);
+        request.extensions_mut().insert(grant);
+        Ok(())
+    }
+}
+
+fn failed(error: &ObjectError, key: &str) -> S3Error {
+    match error {
+        ObjectError::AlreadyExists { .. } => refuse!(AccessDenied, "a file of a table cannot be overwritten"),
+        error => store_error(error, key),
+    }
+}
+
+fn source(incoming: Incoming) -> S3Result<(Source, Outcome)> {
+    if !incoming.has_length() {
+        return Err(refuse!(MissingContentLength, "the content needs a length"));
+    }
+    incoming.into_source(None)
+}
+
+/// Every write is one that needs the file to be absent.
+fn check_condition(condition: &WriteCondition) -> S3Result<()> {
+    match condition {
+        WriteCondition::None | WriteCondition::Absent => Ok(()),
+        _ => Err(refuse!(AccessDenied, "a file of a table cannot be overwritten")),
+    }
+}
+
+impl TableS3 {
+    async fn open<T>(
+        &self,
+        request: &S3Request<T>,
+        (bucket, key): (&str, &str),
+        is_write: bool,
+    ) -> S3Result<TableObject> {
+        let grant =
+            request.extensions.get::<TableGrant>().expect("requests that nobody signed are refused").clone();
+        let open = OpenTableFile { grant, uri: format!("s3://{bucket}/{key}"), is_write };
+        super::service_of(&self.shared, request)
+            .call(Service::open_table_file, open)
+            .await
+            .map_err(|error| s3_error(&error))
+    }
+
+    async fn get(&self, request: S3Request<GetObjectInput>) -> S3Result<S3Response<GetObjectOutput>> {
+        let input = &request.input;
+        let file = self.open(&request, (&input.bucket, &input.key), false).await?;
+        let asked = asked_range(input.range, input.part_number, u64::MAX)?;
+        let reading = file.read(asked).await.map_err(|error| failed(&error, &input.key))?;
+        let (found, range) = (reading.meta, asked);
+        ReadConditions::from(input).check(&found.etag, found.last_modified)?;
+        let range = range.and_then(|range| range.within(found.size));
+        Ok(S3Response::new(GetObjectOutput {
+            accept_ranges: Some("bytes".to_owned()),
+            content_length: Some(
+                range.as_ref().map_or(found.size, |range| range.end - range.start).cast_signed(),
+            ),
+            content_range: range.map(|range| content_range(&range, found.size)),
+            e_tag: Some(etag(&found.etag)),
+            last_modified: Some(timestamp(found.last_modified)),
+            body: Some(StreamingBlob::wrap(reading.body)),
+            ..GetObjectOutput::default()
+        }))
+    }
+
+    async fn head(&self, request: S3Request<HeadObjectInput>) -> S3Result<S3Response<HeadObjectOutput>> {
+        let input = &request.input;
+        let file = self.open(&request, (&input.bucket, &input.key), false).await?;
+        let found = file.head().await.map_err(|error| failed(&error, &input.key))?;
+        ReadConditions::from(input).check(&found.etag, found.last_modified)?;
+        let range = asked_range(input.range, input.part_number, found.size)?;
+        let range =
+            range.map(|range| range.within(found.size).ok_or_else(|| refuse!(InvalidRange))).transpose()?;
+        let output = HeadObjectOutput {
+            accept_ranges: Some("bytes".to_owned()),
+            content_length: Some(
+                range.as_ref().map_or(found.size, |range| range.end - range.start).cast_signed(),
+            ),
+            content_range: range.map(|range| content_range(&range, found.size)),
+            e_tag: Some(etag(&found.etag)),
+            last_modified: Some(timestamp(found.last_modified)),
+            ..HeadObjectOutput::default()
+        };
+        Ok(S3Response::new(overridden(output, request.input)?))
+    }
+
+    async fn list(
+        &self,
+        request: S3Request<ListObjectsV2Input>,
+    ) -> S3Result<S3Response<ListObjectsV2Output>> {
+        let (input, mut page) = (&request.input, ListingPage::default());
+        let (prefix, names) =
+            (input.prefix.as_deref().unwrap_or_default(), Names::asked(input.encoding_type.as_ref())?);
+        let files = self.open(&request, (&input.bucket, prefix), false).await?;
+        let after = input
+            .continuation_token
+            .as_deref()
+            .map(from_token)
+            .transpose()?
+            .or_else(|| input.start_after.clone());
+        let after = after.filter(|after| after.as_str() >= prefix);
+        let limit = page_limit(input.max_keys)?.min(MAX_PAGE);
+        if limit == 0 || after.as_ref().is_some_and(|after| !after.starts_with(prefix)) {
+            return Ok(page.into_v2(request.input, names));
+        }
+        let found = files
+            .list(after.as_ref().map(|after| &after[prefix.len()..]), limit)
+            .await
+            .map_err(|error| failed(&error, prefix))?;
+        let (delimiter, mut last_directory) =
+            (input.delimiter.as_deref().filter(|delimiter| !delimiter.is_empty()), None);
+        for file in found.items {
+            let end = delimiter.and_then(|delimiter| Some(file.key.find(delimiter)? + delimiter.len()));
+            let directory = end.map(|end| file.key[..end].to_owned());
+            match &directory {
+                Some(_) if directory == last_directory => {}
+                Some(directory) => page.push_prefix(names.write([prefix, directory].concat())),
+                None => page.contents.objects.push(ListEntry {
+                    key: names.write([prefix, &file.key].concat()),
+                    size: file.size.cast_signed(),
+                    etag: file.etag,
+                    modified: file.last_modified,
+                }),
+            }
+            last_directory = directory;
+        }
+        let past_directory = last_directory.map(|directory| format!("{directory}{}", char::MAX));
+        page.next =
+            found.next.map(|next| format!("{prefix}{}", past_directory.unwrap_or_default().max(next)));
+        Ok(page.into_v2(request.input, names))
+    }
+
+    async fn put(&self, request: S3Request<PutObjectInput>) -> S3Result<S3Response<PutObjectOutput>> {
+        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let S3Request { input, headers, trailing_headers, .. } = request;
+        check_condition(&write_condition(input.if_match, input.if_none_match)?)?;
+        let (source, outcome) =
+            source(Incoming::new(input.body, input.content_length, headers, trailing_headers))?;
+        let tag = file.write(source).await.map_err(|error| outcome.or(failed(&error, &input.key)))?;
+        Ok(S3Response::new(put_output(&tag, outcome.received()?.checksum)))
+    }
+
+    async fn start_upload(
+        &self,
+        request: S3Request<CreateMultipartUploadInput>,
+    ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
+        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let upload_id = Some(file.start_upload().await.map_err(|error| failed(&error, &request.input.key))?);
+        let (bucket, key) = (Some(request.input.bucket), Some(request.input.key));
+        Ok(S3Response::new(CreateMultipartUploadOutput { bucket, key, upload_id, ..Default::default() }))
+    }
+
+    async fn put_part(&self, request: S3Request<UploadPartInput>) -> S3Result<S3Response<UploadPartOutput>> {
+        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let S3Request { input, headers, trailing_headers, .. } = request;
+        let (source, outcome) =
+            source(Incoming::new(input.body, input.content_length, headers, trailing_headers))?;
+        let written = file.put_part(&input.upload_id, part_number(input.part_number)?, source).await;
+        let tag = written.map_err(|error| outcome.or(failed(&error, &input.key)))?;
+        Ok(S3Response::new(part_output(&tag, outcome.received()?.checksum)))
+    }
+
+    async fn complete_upload(
+        &self,
+        request: S3Request<CompleteMultipartUploadInput>,
+    ) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
+        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let input = request.input;
+        check_condition(&write_condition(input.if_match, input.if_none_match)?)?;
+        let completed = file.complete_upload(&input.upload_id, &asked_parts(input.multipart_upload)?).await;
+        let e_tag = Some(etag(&completed.map_err(|error| failed(&error, &input.key))?));
+        Ok(S3Response::new(CompleteMultipartUploadOutput {
+            bucket: Some(input.bucket),
+            key: Some(input.key),
+            e_tag,
+            ..Default::default()
+        }))
+    }
+
+    async fn abort_upload(
+        &self,
+        request: S3Request<AbortMultipartUploadInput>,
+    ) -> S3Result<S3Response<AbortMultipartUploadOutput>> {
+        let input = &request.input;
+        let file = self.open(&request, (&input.bucket, &input.key), true).await?;
+        file.abort_upload(&input.upload_id).await.map_err(|error| failed(&error, &input.key))?;
+        Ok(S3Response::new(AbortMultipartUploadOutput::default()))
+    }
+
+    async fn refuse_deletion<I, O>(&self, _: S3Request<I>) -> S3Result<S3Response<O>> {
+        Err(refuse!(
+            AccessDenied,
+            "other branches may need a file of a table: only garbage collection deletes it"
+        ))
+    }
+}

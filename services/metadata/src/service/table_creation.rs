@@ -1,0 +1,153 @@
+//! Creating and registering tables and views.
+
+use braid_catalog::{Condition, ImportSource, ImportStore, StagedOperation, TableStore};
+use braid_policy::Action;
+use braid_tables::iceberg::Metadata;
+use braid_tables::{Kind, TableName};
+use braid_types::{Code, Entry, Error, PathPrefix, Result};
+
+use super::Service;
+use super::call::{Reply, call};
+use super::table_commits::contended;
+use super::tables::title;
+use crate::caller::Caller;
+use crate::permissions::{Permissions, storage};
+use crate::tables::requests::{CreateTable, LoadedTable, TableSource};
+use crate::tables::{TableFolder, kind_of};
+use crate::uploads::whole_address;
+
+pub(super) fn taken(name: &TableName, message: String) -> Error {
+    Error::new(Code::DestinationExists, name.path().as_str(), message)
+}
+
+/// Refuses to create something where there is an entry.
+pub(super) fn refuse_taken(name: &TableName, wanted: Kind, entry: Option<&Entry>) -> Result<()> {
+    let what = match entry.map(kind_of) {
+        None => return Ok(()),
+        Some(Some((kind, _))) if kind == wanted => title(kind).to_owned(),
+        Some(Some((kind, _))) => format!("{} with same name", title(kind)),
+        Some(None) => format!("The object '{}'", name.path()),
+    };
+    Err(taken(name, format!("{what} already exists: {name}")))
+}
+
+fn unregistered(uri: &str, reason: &str) -> Error {
+    Error::new(Code::InvalidArgument, uri, format!("'{uri}' cannot be registered: {reason}"))
+}
+
+impl Service {
+    /// Creates, prepares or registers a table or a view.
+    pub fn create_table<'a>(&'a self, caller: &'a Caller, request: CreateTable) -> Reply<'a, LoadedTable> {
+        let call = call!("grpc.table.create_table", request.repository());
+        self.change(caller, call, request, move |request| Box::pin(self.add_table(caller, request)))
+    }
+
+    async fn add_table(
+        &self,
+        caller: &Caller,
+        CreateTable { warehouse, name, source }: CreateTable,
+    ) -> Result<LoadedTable> {
+        let (repository, branch) = self.writable_warehouse(&warehouse).await?;
+        let (namespace, stamp) = (&*repository.storage_namespace, self.tables.stamp());
+        let (kind, is_prepared) = match &source {
+            TableSource::Table(table) => (Kind::Table, table.stage_create == Some(true)),
+            TableSource::View(_) => (Kind::View, false),
+            TableSource::File(kind, _) => (*kind, false),
+        };
+        refuse_taken(&name, kind, self.entry_in_namespace(&warehouse, &name).await?.as_ref())?;
+        let (mut folder, mut existing) = (self.new_folder((caller, &repository, &branch, &name)), None);
+        let metadata = match source {
+            TableSource::Table(table) => table.build(folder.uri(namespace), &stamp)?,
+            TableSource::View(view) => view.build(folder.uri(namespace), &stamp)?,
+            TableSource::File(_, uri) => {
+                let (metadata, own) = self.registered((namespace, &folder), kind, &uri).await?;
+                (folder, existing) = own.map_or((folder, None), |(folder, entry)| (folder, Some(entry)));
+                self.check_origin(caller, namespace, &metadata)?;
+                metadata
+            }
+        };
+        let keys = match kind {
+            Kind::Table => Some(
+                self.table_keys(caller, (&warehouse, &repository, &name), (&folder, metadata.origin()))
+                    .await?,
+            ),
+            Kind::View => None,
+        };
+        if is_prepared {
+            return Ok(LoadedTable { file: None, metadata, keys });
+        }
+        let entry = match &existing {
+            Some(entry) => entry.clone(),
+            None => self.tables.write_metadata((namespace, &folder), &metadata, None).await?,
+        };
+        let file = Some(whole_address(namespace, &entry.address));
+        let put = StagedOperation::Put { path: name.path().clone(), entry, condition: Condition::IfAbsent };
+        if !self.stage_tables(caller, (&repository, &branch), &[put]).await? {
+            refuse_taken(&name, kind, self.entry_in_namespace(&warehouse, &name).await?.as_ref())?;
+            return Err(contended(name.path()));
+        }
+        // A collection stores its list before it looks for new entries, so one of the two sees the other.
+        if let Some(entry) = existing {
+            self.refuse_garbage(namespace, &entry.address).await.map_err(Error::that_may_have_happened)?;
+        }
+        Ok(LoadedTable { file, metadata, keys })
+    }
+
+    /// Reads a metadata file. One of this repository is taken as it is, with its folder and its entry. Any other moves to `folder`.
+    async fn registered(
+        &self,
+        (namespace, folder): (&str, &TableFolder),
+        kind: Kind,
+        uri: &str,
+    ) -> Result<(Metadata, Option<(TableFolder, Entry)>)> {
+        let key = uri.strip_prefix(&whole_address(namespace, ""));
+        let own = key.and_then(|key| Some((key, TableFolder::of_key(key)?)));
+        match &own {
+            Some((key, _)) => self.refuse_garbage(namespace, key).await?,
+            None => self.check_foreign(namespace, uri)?,
+        }
+        let file = self.tables.fetch(namespace, uri).await.map_err(|error| match error.code() {
+            Code::DataNotFound => unregistered(uri, "there is no such file"),
+            _ => error,
+        })?;
+        let Some((key, folder)) = own else {
+            return Ok((
+                Metadata::adopt(kind, (uri, &file), folder.uri(namespace), &self.tables.stamp())?,
+                None,
+            ));
+        };
+        let metadata = Metadata::parse(kind, &file)?;
+        if kind == Kind::Table && metadata.location() != folder.uri(namespace) {
+            return Err(unregistered(uri, "it is not in the location that it names"));
+        }
+        let entry = self.tables.entry_of(key.to_owned(), &file, &metadata, None);
+        Ok((metadata, Some((folder, entry))))
+    }
+
+    /// Keys for a registered table can read where it came from, so the caller must be able to import all of that.
+    fn check_origin(&self, caller: &Caller, namespace: &str, metadata: &Metadata) -> Result<()> {
+        let Some(origin) = metadata.origin().map(|origin| format!("{origin}/")) else { return Ok(()) };
+        self.require(
+            &caller.principal,
+            "table.create_table",
+            &[Action::ImportFromStorage.on(storage(&origin, true))],
+        )?;
+        self.check_foreign(namespace, &origin)
+    }
+
+    fn check_foreign(&self, namespace: &str, uri: &str) -> Result<()> {
+        self.namespaces.check(
+            namespace,
+            &ImportSource::Prefix { uri: uri.to_owned(), destination: PathPrefix::default() },
+        )
+    }
+
+    async fn refuse_garbage(&self, namespace: &str, key: &str) -> Result<()> {
+        match self.tables.garbage(namespace).await?.contains_key(key) {
+            true => {
+                Err(unregistered(key, "a collection has found it to be garbage, so its files may be gone"))
+            }
+            false => Ok(()),
+        }
+    }
+}
