@@ -12,7 +12,7 @@ use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
     completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, log, login, ls,
     merge, merge_base, mount, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat,
-    status, tag, token, user, warm, whoami,
+    status,table, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -40,6 +40,8 @@ pub enum Command {
     Branch(branch::Branch),
     /// Create, list, show and delete tags
     Tag(tag::Tag),
+    /// List and show Iceberg tables
+    Table(table::Table),
     /// Upload a file or a folder
     Put(put::Put),
     /// Download an object or a directory
@@ -165,6 +167,7 @@ impl Command {
             Self::Repo(command) => command.run(session).await,
             Self::Branch(command) => command.run(session).await,
             Self::Tag(command) => command.run(session).await,
+            Self::Table(command) => Box::pin(command.run(session)).await,
             Self::Put(command) => Box::pin(command.run(session)).await,
             Self::Get(command) => Box::pin(command.run(session)).await,
             Self::Cat(command) => Box::pin(command.run(session)).await,

@@ -3,9 +3,10 @@
 use braid_client::{CherryPick as CherryPickRequest, CherryPickWithOptions, ListConflicts, PickOptions};
 use clap::Args;
 
+use super::combining::note_combined;
 use super::conflicts::{ConflictOptions, conflict_help, failed};
 use super::unmatched::note_unused_choices;
-use crate::arguments::{Pair, Picked, map, pair};
+use crate::arguments::{Pair, Picked, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -46,6 +47,7 @@ pub struct CherryPick {
 
 impl CherryPick {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let pick = CherryPickRequest {
             repository: self.picked.branch.repository,
@@ -53,13 +55,14 @@ impl CherryPick {
             reference: self.picked.reference,
             parent_number: self.picked.parent,
             message: self.message,
-            metadata: map(self.metadata),
+            metadata,
         };
         let options = PickOptions { strategy, choices, allow_empty: self.allow_empty };
         let request = CherryPickWithOptions { pick, options };
         note_unused_choices(ListConflicts::CherryPick(request.clone()), &mut session).await;
         match session.client.cherry_pick_with_options(request.clone()).await {
             Ok(commit) => {
+                note_combined(&commit, &mut session);
                 session.console.report(&CommitLine::from(commit)).await?;
                 Ok(Exit::Done)
             }

@@ -1,10 +1,14 @@
 //! Conflict handling of the commands that merge.
 
+use std::collections::BTreeMap;
+
 use braid_client::{ConflictChoice, ListConflicts, MergeSide, MergeStrategy};
 use braid_types::{Code, Error, PathPattern};
 use clap::{Args, ValueEnum};
 use futures::StreamExt;
 
+use super::combining::{Tables, with_tables};
+use crate::arguments::{Pair, map};
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Count;
@@ -16,7 +20,8 @@ macro_rules! conflict_help {
         "Paths that both sides changed are conflicts. Without --strategy or --take they are listed,
 nothing is changed, and the exit code is 1. --take affects only conflicts. It takes precedence
 over --strategy, and the last pattern that matches a path counts. A table of Delta Lake, Iceberg
-or Hudi that both sides changed is taken whole from one side.
+or Hudi that both sides changed is taken whole from one side, unless --tables combine keeps
+the appends of both.
 
 In a pattern, `*` matches any characters except `/`, `**` any characters, and `?` one character
 except `/`. `models/` matches everything in that directory."
@@ -35,9 +40,18 @@ pub(crate) struct ConflictOptions {
     /// (repeatable)
     #[arg(long, value_name = "SIDE:PATTERN", value_parser = choice)]
     take: Vec<ConflictChoice>,
+
+    /// What to do if both sides appended to an Iceberg or Delta table [default: the repository's option]
+    #[arg(long, value_enum)]
+    tables: Option<Tables>,
 }
 
 impl ConflictOptions {
+    /// Returns the metadata of the commit, which also carries `--tables`.
+    pub(super) fn metadata(&self, given: Vec<Pair>) -> BTreeMap<String, String> {
+        with_tables(map(given), self.tables)
+    }
+
     /// Returns the strategy for all conflicts and the choices for single paths.
     pub(super) fn into_parts(self) -> (MergeStrategy, Vec<ConflictChoice>) {
         (self.strategy.map(Into::into).unwrap_or_default(), self.take)

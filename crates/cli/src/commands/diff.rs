@@ -1,7 +1,8 @@
 //! `diff`: the changes of a merge, the differences between two refs, or uncommitted changes.
 
-use braid_client::{Diff as DiffRequest, DiffBranch, DiffItem, DiffMode, Entries};
-use braid_types::{BranchName, PathPrefix, RefExpression};
+use braid_client::{Diff as DiffRequest, DiffBranch, DiffEntry, DiffItem, DiffMode, Entries};
+use braid_tables::{TableChange, TableName};
+use braid_types::{BranchName, Code, PathPrefix, RefExpression};
 use clap::Args;
 use futures::StreamExt;
 
@@ -23,7 +24,8 @@ use crate::view::{ChangeView, SummaryView};
 
 `+` means added, `-` removed and `~` changed, seen from left to right. `!` means that a merge
 would conflict. With --directories, changes are counted per directory. The exit code is 0
-whether or not there are differences.")]
+whether or not there are differences. A table of the Iceberg catalog is one path, with the change
+in its rows, files and columns.")]
 pub struct Diff {
     /// Left side: braid://repository/ref; without a right side, a branch whose uncommitted changes are shown
     left: RefAddress,
@@ -55,15 +57,50 @@ fn prefix(text: &str) -> Result<PathPrefix, braid_types::Error> {
 
 impl Diff {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let summary = self.summary;
-        let changes = self.changes(&session)?;
-        if summary { show_summary(changes, session).await } else { show_all(changes, session).await }
+        let mut changes = self.changes(&session)?;
+        if self.summary {
+            return show_summary(changes, session).await;
+        }
+        while let Some(change) = changes.next().await.transpose()? {
+            let table = match &change {
+                DiffItem::Entry(entry)
+                    if entry.conflict && TableName::of_path(entry.path.as_str()).is_some() =>
+                {
+                    Some(self.since_merge_base(entry, &session).await)
+                }
+                _ => None,
+            };
+            let mut view = ChangeView::from(change);
+            if let Some(table) = table {
+                view.set_table(table);
+            }
+            session.console.show(&view).await?;
+        }
+        Ok(Exit::Done)
     }
 
-    fn changes(self, session: &Session<'_>) -> Result<Entries<DiffItem>, Failure> {
-        let (repository, left, prefix) = (self.left.repository, self.left.reference, self.prefix);
+    /// Returns what the right side did to a table that both sides changed; `None` if the merge base cannot be read.
+    async fn since_merge_base(&self, entry: &DiffEntry, session: &Session<'_>) -> Option<TableChange> {
+        let (client, repository) = (&session.client, &self.left.repository);
+        let found =
+            client.find_merge_base(repository, &self.left.reference, self.right.as_ref()?).await.ok()?;
+        let base = RefExpression::parse(&found.base_commit_id.to_hex()).ok()?;
+        let old = match client.stat_object(repository, &base, &entry.path).await {
+            Err(error) if error.code() == Code::ObjectNotFound => None,
+            old => Some(old.ok()?.entry),
+        };
+        TableChange::between(
+            entry.path.as_str(),
+            old.as_ref(),
+            entry.right.as_ref().map(|object| &object.entry),
+        )
+    }
+
+    fn changes(&self, session: &Session<'_>) -> Result<Entries<DiffItem>, Failure> {
+        let (repository, left, prefix) =
+            (self.left.repository.clone(), self.left.reference.clone(), self.prefix.clone());
         let (delimiter, after) = (self.directories.then(|| "/".to_owned()), None);
-        let Some(right) = self.right else {
+        let Some(right) = self.right.clone() else {
             let branch = BranchName::new(left.text()).map_err(|_| no_branch(&left))?;
             return Ok(session.client.diff_branch(DiffBranch {
                 repository,

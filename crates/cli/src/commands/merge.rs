@@ -4,10 +4,11 @@ use braid_client::{ListConflicts, Merge as MergeRequest, MergeWithChoices};
 use braid_types::BranchName;
 use clap::Args;
 
+use super::combining::note_combined;
 use super::conflicts::{ConflictOptions, conflict_help, failed};
 use super::unmatched::note_unused_choices;
 use crate::address::RefAddress;
-use crate::arguments::{Pair, map, pair};
+use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -55,6 +56,7 @@ pub struct Merge {
 
 impl Merge {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let merge = MergeRequest {
             repository: self.source.repository,
@@ -62,7 +64,7 @@ impl Merge {
             destination: self.branch,
             strategy,
             message: self.message,
-            metadata: map(self.metadata),
+            metadata,
             squash: self.squash,
             allow_empty: self.allow_empty,
         };
@@ -70,6 +72,7 @@ impl Merge {
         note_unused_choices(ListConflicts::Merge(request.clone()), &mut session).await;
         match session.client.merge_with_choices(request.clone()).await {
             Ok(commit) => {
+                note_combined(&commit, &mut session);
                 session.console.report(&CommitLine::from(commit)).await?;
                 Ok(Exit::Done)
             }

@@ -1,7 +1,5 @@
 //! `pr`: pull requests.
 
-use std::collections::BTreeMap;
-
 use braid_client::{
     ApprovePullRequest, CreatePullRequest, ListApprovals, ListConflicts, Merge, MergePullRequest,
     MergePullRequestWithChoices, MergeWithChoices, PullRequest, PullRequestFilter, PullRequestStatus,
@@ -11,10 +9,11 @@ use braid_types::{BranchName, Code, RefExpression};
 use clap::{Args, Subcommand, ValueEnum};
 use futures::StreamExt;
 
+use super::combining::note_combined;
 use super::conflicts::{ConflictOptions, failed};
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
 use crate::address::{BranchAddress, PullAddress, RepositoryAddress};
-use crate::arguments::{Pair, map, pair, reference};
+use crate::arguments::{Pair, pair, reference};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -239,13 +238,14 @@ async fn report(pull: PullRequest, session: Session<'_>) -> Result<Exit, Failure
 impl Merging {
     async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let (repository, id) = (self.pull_request.repository, self.pull_request.reference);
+        let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let merge = MergePullRequest {
             repository,
             id,
             strategy,
             message: self.message,
-            metadata: map(self.metadata),
+            metadata,
             squash: self.squash,
         };
         let request = MergePullRequestWithChoices { merge, choices };
@@ -253,7 +253,15 @@ impl Merging {
             note_unused_choices(conflicts_of(&request, &session).await?, &mut session).await;
         }
         match session.client.merge_pull_request_with_choices(request.clone()).await {
-            Ok(merged) => report(merged, session).await,
+            Ok(merged) => {
+                // The merge is made, so a failure to read it is not one of the command.
+                if let Some(Ok(id)) = merged.merged_commit_id.map(|id| RefExpression::parse(&id.to_hex()))
+                    && let Ok(commit) = session.client.get_commit(&request.merge.repository, &id).await
+                {
+                    note_combined(&commit, &mut session);
+                }
+                report(merged, session).await
+            }
             Err(error) if error.code() == Code::MergeConflict => {
                 let conflicts = conflicts_of(&request, &session).await?;
                 Err(failed(error, conflicts, session).await)
@@ -275,7 +283,7 @@ async fn conflicts_of(
         destination: pull.destination,
         strategy: merge.strategy,
         message: None,
-        metadata: BTreeMap::new(),
+        metadata: merge.metadata.clone(),
         squash: false,
         allow_empty: false,
     };

@@ -1,18 +1,20 @@
-//! `repo options`: inline objects and the retention of events.
+//! `repo options`: inline objects, the retention of events, and merges of tables.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
-use braid_client::{GetOptions, UpdateOptions};
+use braid_client::{GetOptions, UpdateOptions, UpdateRepositoryMetadata};
 use braid_types::{RepositoryOptions, parse_size};
 use clap::Args;
 use serde::Serialize;
 
+use super::combining::{TABLES_KEY, Tables, with_tables};
 use crate::address::RepositoryAddress;
 use crate::arguments::days;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text::{Count, Size};
+use crate::text::{Count, Plain, Size};
 
 #[derive(Debug, Args)]
 pub(super) struct Options {
@@ -25,6 +27,9 @@ pub(super) struct Options {
     /// Keep events of the change feed for this many days; 0 keeps them forever
     #[arg(long, value_name = "DAYS", value_parser = days::<u64>)]
     event_retention: Option<u64>,
+    /// What merges do if both sides appended to an Iceberg or Delta table
+    #[arg(long, value_enum)]
+    tables: Option<Tables>,
 }
 
 fn size(text: &str) -> Result<u64, &'static str> {
@@ -35,6 +40,8 @@ fn size(text: &str) -> Result<u64, &'static str> {
 struct OptionsView {
     inline_limit: u64,
     event_retention_days: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tables: Option<String>,
 }
 
 impl fmt::Display for OptionsView {
@@ -46,7 +53,8 @@ impl fmt::Display for OptionsView {
         match self.event_retention_days {
             0 => write!(f, "event retention:  forever"),
             days => write!(f, "event retention:  {}", Count(days, "day")),
-        }
+        }?;
+        self.tables.iter().try_for_each(|tables| write!(f, "\ntables:           {}", Plain(tables)))
     }
 }
 
@@ -56,6 +64,14 @@ impl Options {
             self.repository.0,
             RepositoryOptions { inline_limit: self.inline_limit, event_retention_days: self.event_retention },
         );
+        let mut metadata = match with_tables(BTreeMap::new(), self.tables) {
+            set if set.is_empty() => session.client.get_repository_metadata(&repository).await?,
+            set => {
+                let request =
+                    UpdateRepositoryMetadata { repository: repository.clone(), set, remove: Vec::new() };
+                session.client.update_repository_metadata(request).await?
+            }
+        };
         let options = match options == RepositoryOptions::default() {
             true => session.client.get_options(GetOptions { repository }).await?,
             false => session.client.update_options(UpdateOptions { repository, options }).await?,
@@ -65,6 +81,7 @@ impl Options {
             .show(&OptionsView {
                 inline_limit: options.inline_limit.unwrap_or(0),
                 event_retention_days: options.event_days(),
+                tables: metadata.remove(TABLES_KEY),
             })
             .await?;
         Ok(Exit::Done)

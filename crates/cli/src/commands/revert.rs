@@ -3,9 +3,10 @@
 use braid_client::{ListConflicts, PickOptions, Revert as RevertRequest, RevertWithOptions};
 use clap::Args;
 
+use super::combining::note_combined;
 use super::conflicts::{ConflictOptions, conflict_help, failed};
 use super::unmatched::note_unused_choices;
-use crate::arguments::{Pair, Picked, map, pair};
+use crate::arguments::{Pair, Picked, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -46,6 +47,7 @@ pub struct Revert {
 
 impl Revert {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let allow_empty = self.allow_empty;
         let revert = RevertRequest {
@@ -55,12 +57,13 @@ impl Revert {
             parent_number: self.picked.parent,
             allow_empty,
             message: self.message,
-            metadata: map(self.metadata),
+            metadata,
         };
         let request = RevertWithOptions { revert, options: PickOptions { strategy, choices, allow_empty } };
         note_unused_choices(ListConflicts::Revert(request.clone()), &mut session).await;
         match session.client.revert_with_options(request.clone()).await {
             Ok(commit) => {
+                note_combined(&commit, &mut session);
                 session.console.report(&CommitLine::from(commit)).await?;
                 Ok(Exit::Done)
             }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use braid_client::{DiffEntry, DiffItem, DiffKind};
+use braid_tables::TableChange;
 use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
@@ -20,6 +21,8 @@ pub(crate) enum ChangeView {
         conflict: bool,
         left: Option<ObjectJson>,
         right: Option<ObjectJson>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        table: Option<Box<TableChange>>,
     },
     /// A common prefix of several paths.
     CommonPrefix { common_prefix: String, added: u64, removed: u64, changed: u64, conflicts: u64 },
@@ -41,13 +44,22 @@ impl From<DiffItem> for ChangeView {
 }
 
 impl ChangeView {
+    /// Replaces what it says about a table.
+    pub(crate) fn set_table(&mut self, change: Option<TableChange>) {
+        if let Self::Path { table, .. } = self {
+            *table = change.map(Box::new);
+        }
+    }
+
     fn of_entry(entry: DiffEntry) -> Self {
         let kind = match entry.kind {
             DiffKind::Added => "added",
             DiffKind::Removed => "removed",
             DiffKind::Changed => "changed",
         };
+        let [old, new] = [&entry.left, &entry.right].map(|side| side.as_ref().map(|object| &object.entry));
         Self::Path {
+            table: TableChange::between(entry.path.as_str(), old, new).map(Box::new),
             path: entry.path.as_str().to_owned(),
             kind,
             conflict: entry.conflict,
@@ -60,10 +72,16 @@ impl ChangeView {
 impl fmt::Display for ChangeView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Path { path, conflict: true, .. } => write!(f, "! {}", Plain(path)),
-            Self::Path { path, kind: "added", .. } => write!(f, "+ {}", Plain(path)),
-            Self::Path { path, kind: "removed", .. } => write!(f, "- {}", Plain(path)),
-            Self::Path { path, .. } => write!(f, "~ {}", Plain(path)),
+            Self::Path { path, kind, conflict, table, .. } => {
+                let sign = match *kind {
+                    _ if *conflict => '!',
+                    "added" => '+',
+                    "removed" => '-',
+                    _ => '~',
+                };
+                write!(f, "{sign} {}", Plain(path))?;
+                table.iter().try_for_each(|table| write!(f, "  {}", Plain(&table.to_string())))
+            }
             Self::CommonPrefix { common_prefix, added, removed, changed, conflicts } => {
                 let sign = match (added, removed, changed) {
                     _ if *conflicts > 0 => '!',

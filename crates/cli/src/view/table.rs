@@ -1,0 +1,133 @@
+//! Output about the tables of the Iceberg catalog.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use braid_tables::iceberg::{Metadata, Snapshot};
+use braid_tables::{Kind, TableSummary};
+use braid_types::Time;
+use serde::Serialize;
+
+use crate::text::{Count, Plain, Size};
+
+/// A table in one line.
+#[derive(Serialize)]
+pub(crate) struct TableLine(pub(crate) TableSummary);
+
+/// Displays the rows, files and size of a table, as far as they are known.
+struct Totals<'a>(&'a TableSummary);
+
+impl fmt::Display for Totals<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let TableSummary { rows, files, delete_files, bytes, .. } = *self.0;
+        let counts =
+            [(rows, "row"), (files, "file"), (delete_files.filter(|count| *count > 0), "delete file")];
+        let counts = counts.into_iter().filter_map(|(count, noun)| Some(Count(count?, noun).to_string()));
+        f.write_str(&counts.chain(bytes.map(|bytes| Size(bytes).to_string())).collect::<Vec<_>>().join(", "))
+    }
+}
+
+impl fmt::Display for TableLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0.kind {
+            Kind::Table => write!(f, "{}  {}", Plain(&self.0.name), Totals(&self.0)),
+            Kind::View => write!(f, "{}  view", Plain(&self.0.name)),
+        }
+    }
+}
+
+/// A table in full.
+#[derive(Serialize)]
+pub(crate) struct TableView<'a> {
+    #[serde(flatten)]
+    summary: TableSummary,
+    uuid: &'a str,
+    format_version: u8,
+    location: &'a str,
+    partitioning: Vec<String>,
+    properties: &'a BTreeMap<String, String>,
+    /// The queries of a view, by dialect.
+    sql: BTreeMap<&'a str, &'a str>,
+}
+
+impl<'a> TableView<'a> {
+    pub(crate) fn new(summary: TableSummary, metadata: &'a Metadata) -> Self {
+        let (format_version, partitioning, sql) = match metadata {
+            Metadata::Table(table) => (table.format_version, table.partitioning(), BTreeMap::new()),
+            Metadata::View(view) => (1, Vec::new(), view.queries()),
+        };
+        let (uuid, location, properties) = (metadata.uuid(), metadata.location(), metadata.properties());
+        let summary = TableSummary { columns: Some(metadata.columns()), ..summary };
+        Self { summary, uuid, format_version, location, partitioning, properties, sql }
+    }
+}
+
+impl fmt::Display for TableView<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let summary = &self.summary;
+        write!(f, "{} {} (Iceberg, format {})", summary.kind, Plain(&summary.name), self.format_version)?;
+        let mut lines = Vec::new();
+        if summary.kind == Kind::Table {
+            lines.extend([("size:", Totals(summary).to_string()), ("location:", self.location.to_owned())]);
+        }
+        lines.extend(summary.snapshot.clone().map(|snapshot| ("snapshot:", snapshot)));
+        lines.extend(
+            summary
+                .columns
+                .iter()
+                .flatten()
+                .map(|column| ("column:", format!("{} {}", column.name, column.kind))),
+        );
+        lines.extend(self.partitioning.iter().map(|field| ("partition:", field.clone())));
+        lines.extend(self.properties.iter().map(|(key, value)| ("property:", format!("{key}={value}"))));
+        lines.extend(self.sql.iter().map(|(dialect, query)| ("sql:", format!("{query} ({dialect})"))));
+        lines.iter().try_for_each(|(label, text)| write!(f, "\n{label:<11}{}", Plain(text)))
+    }
+}
+
+/// A snapshot of a table.
+#[derive(Serialize)]
+pub(crate) struct SnapshotLine<'a> {
+    snapshot: String,
+    time: String,
+    operation: &'a str,
+    added_rows: u64,
+    removed_rows: u64,
+    added_files: u64,
+    removed_files: u64,
+    rows: Option<u64>,
+    combined: bool,
+}
+
+impl<'a> From<&'a Snapshot> for SnapshotLine<'a> {
+    fn from(snapshot: &'a Snapshot) -> Self {
+        let [added_rows, removed_rows, added_files, removed_files] =
+            ["added-records", "deleted-records", "added-data-files", "deleted-data-files"]
+                .map(|key| snapshot.count(key).unwrap_or(0));
+        Self {
+            snapshot: snapshot.snapshot_id.to_string(),
+            time: Time::from_seconds(snapshot.timestamp_ms / 1000).to_string(),
+            operation: snapshot.operation(),
+            added_rows,
+            removed_rows,
+            added_files,
+            removed_files,
+            rows: snapshot.count("total-records"),
+            combined: snapshot.is_combined(),
+        }
+    }
+}
+
+impl fmt::Display for SnapshotLine<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:<19}  {}  {}", self.snapshot, self.time, Plain(self.operation))?;
+        for (sign, rows, files) in
+            [('+', self.added_rows, self.added_files), ('-', self.removed_rows, self.removed_files)]
+        {
+            if files > 0 {
+                write!(f, "  {sign}{} in {}", Count(rows, "row"), Count(files, "file"))?;
+            }
+        }
+        f.write_str(if self.combined { "  (combined)" } else { "" })
+    }
+}
