@@ -1,0 +1,58 @@
+"""Client of Braid, a metadata service for versioned data lakes. The manual is docs/python.md."""
+
+from braid._branch import Branch
+from braid._client import Client
+from braid._folders import Progress
+from braid._records import Change, Commit, Directory, Event, Object, Url
+from braid._ref import Ref
+from braid._repository import Repository
+from braid._samples import Sample
+from braid.dataset import Dataset
+from braid.errors import (
+    AlreadyExistsError,
+    BraidError,
+    BusyError,
+    ConflictError,
+    CorruptError,
+    ExpiredError,
+    InvalidArgumentError,
+    MergeConflictError,
+    NotFoundError,
+    NothingToDoError,
+    PermissionDeniedError,
+    PreconditionFailedError,
+    UnauthenticatedError,
+    UnavailableError,
+    UnsupportedError,
+)
+
+__all__ = [
+    "AlreadyExistsError",
+    "BraidError",
+    "Branch",
+    "BusyError",
+    "Change",
+    "Client",
+    "Commit",
+    "ConflictError",
+    "CorruptError",
+    "Dataset",
+    "Directory",
+    "Event",
+    "ExpiredError",
+    "InvalidArgumentError",
+    "MergeConflictError",
+    "NotFoundError",
+    "NothingToDoError",
+    "Object",
+    "PermissionDeniedError",
+    "PreconditionFailedError",
+    "Progress",
+    "Ref",
+    "Repository",
+    "Sample",
+    "UnauthenticatedError",
+    "UnavailableError",
+    "UnsupportedError",
+    "Url",
+]

@@ -1,0 +1,87 @@
+"""The entry to an installation."""
+
+import os
+from collections.abc import Iterator
+
+from braid import _settings
+from braid._connection import Connection
+from braid._repository import Repository
+from braid.errors import InvalidArgumentError
+from braid.v1 import repository_pb2
+
+File = str | os.PathLike[str] | None
+
+
+class Client:
+    """A client that threads can share, and that works after `fork` and `pickle`.
+
+    What is not given comes from the command line's variables and configuration file. `cached` reads data from
+    workers that cache it, and `zone` prefers those in one zone. `attempts` counts the first one.
+    """
+
+    def __init__(
+        self,
+        endpoint: str | None = None,
+        *,
+        access_key_id: str | None = None,
+        secret_access_key: str | None = None,
+        token: str | None = None,
+        token_file: File = None,
+        client_cert: File = None,
+        client_key: File = None,
+        ca_file: File = None,
+        config: File = None,
+        cached: bool = False,
+        zone: str | None = None,
+        attempts: int = 8,
+    ) -> None:
+        if attempts < 1:
+            raise InvalidArgumentError(f"attempts must be at least 1, but is {attempts}")
+        given = {
+            "endpoint": endpoint,
+            "access_key_id": access_key_id,
+            "secret_access_key": secret_access_key,
+            "token": token,
+            "token_file": token_file,
+            "client_cert": client_cert,
+            "client_key": client_key,
+            "ca_file": ca_file,
+        }
+        arguments = {name: os.fspath(value) for name, value in given.items() if value is not None}
+        settings = _settings.load(arguments, None if config is None else os.fspath(config), os.environ)
+        self._connection = Connection(settings, attempts, cached, zone)
+
+    def __repr__(self) -> str:
+        return f"Client('{','.join(self._connection.settings.endpoints)}')"
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the connections. A later call opens new ones."""
+        self._connection.rpc.close()
+        self._connection.http.close()
+
+    def repository(self, name: str) -> Repository:
+        """Returns a repository, without a call."""
+        return Repository(self._connection, name)
+
+    def repositories(self, prefix: str = "") -> Iterator[Repository]:
+        request = repository_pb2.ListRepositoriesRequest(prefix=prefix)
+        pages = self._connection.rpc.pages(request, repository_pb2.ListRepositoriesResponse)
+        return (self.repository(found.name) for page in pages for found in page.repositories)
+
+    def create_repository(self, name: str, *, default_branch: str = "main", storage: str = "") -> Repository:
+        """Creates a repository. `storage` is like `s3://bucket/prefix`; by default the server chooses."""
+        request = repository_pb2.CreateRepositoryRequest(
+            name=name, default_branch=default_branch, storage_namespace=storage
+        )
+        return self.repository(self._connection.rpc.call(request, repository_pb2.Repository).name)
+
+    def delete_repository(self, name: str) -> None:
+        """Deletes a repository with its history. Its data stays in the bucket."""
+        request = repository_pb2.DeleteRepositoryRequest(repository=name)
+        self._connection.rpc.call(request, repository_pb2.DeleteRepositoryResponse)

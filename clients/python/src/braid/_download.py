@@ -1,0 +1,201 @@
+"""Reads one version of an object by presigned URLs.
+
+A transfer that breaks goes on at the same byte. URLs are renewed, and the object store stands in for a worker that
+fails. Every response is held to the range and the version that were asked for. Data that is read from its first byte
+to its last is also held to its checksum, before the last bytes are handed out.
+"""
+
+import base64
+import time
+from collections.abc import Iterator
+
+from braid._check import Check, is_version
+from braid._connection import INLINE, INLINE_PREFIX, Place
+from braid._http import BrokenError, Response
+from braid._retries import Retries
+from braid._rpc import Headers
+from braid._store import StaleUrlError, Tag, broken, refusal
+from braid.errors import BraidError, ConflictError, CorruptError, NotFoundError
+from braid.v1 import object_pb2, repository_pb2
+
+# Objects up to this size are always read whole, so that every read of them is verified.
+WHOLE_BYTES = 1 << 20
+_OF_WORKER = "/_braid/data?grant="
+
+
+class Download:
+    """One version of an object, for one thread at a time. `expires_at` is in seconds since 1970."""
+
+    def __init__(self, place: Place, entry: object_pb2.Object, url: str, expires_at: float) -> None:
+        self.entry = entry
+        self._place, self._url, self._expires_at = place, url, expires_at
+        self._whole: bytes | None = None
+        self._check: Check | None = None
+        self._tag = Tag(None, may_be_md5=True)
+        self._namespace: str | None = None
+
+    @staticmethod
+    def of(place: Place, path: str) -> "Download":
+        """Returns the version that is at the path now."""
+        found = request_url(place, path, INLINE + place.connection.cache_headers())
+        return Download(place, found.object, found.url, found.expires_at.seconds)
+
+    def read(self, start: int = 0, end: int | None = None) -> bytes:
+        """Returns the bytes from `start` to before `end`; fewer only at the end of the object."""
+        size = self.entry.size
+        end = size if end is None else min(end, size)
+        if start >= end:
+            return b""
+        if size <= WHOLE_BYTES:
+            self._whole = self._whole or self._read_whole()
+            return self._whole[start:end]
+        return self._read_whole() if end - start == size else b"".join(self.chunks(start, end))
+
+    def chunks(self, start: int, end: int) -> Iterator[bytes]:
+        """Yields a range as it arrives. Use it only if the iteration ends without an error."""
+        if self.entry.physical_address.startswith(INLINE_PREFIX):
+            yield base64.b64decode(self.entry.physical_address[len(INLINE_PREFIX) :])[start:end]
+            return
+        if time.time() >= self._expires_at:
+            self._renew(cached=_OF_WORKER in self._url)
+        retries = Retries(self._place.connection.attempts)
+        while start < end:
+            before = start
+            try:
+                for chunk in self._chunks_once(start, end):
+                    start += len(chunk)
+                    yield chunk
+            except _MismatchError:
+                raise
+            except BraidError as error:
+                if start > before:
+                    retries = Retries(self._place.connection.attempts)
+                self._recover(error, retries)
+
+    def _read_whole(self) -> bytes:
+        try:
+            return b"".join(self.chunks(0, self.entry.size))
+        except _MismatchError:
+            # Nothing was handed out yet, and the damage may have happened on the way.
+            return b"".join(self.chunks(0, self.entry.size))
+
+    def _recover(self, error: BraidError, retries: Retries) -> None:
+        if _OF_WORKER in self._url:
+            self._renew(cached=False)
+        elif isinstance(error, StaleUrlError):
+            retries.allow_renewal(error)
+            self._renew(cached=False)
+        else:
+            retries.wait_after(error)
+
+    def _chunks_once(self, start: int, end: int) -> Iterator[bytes]:
+        path, size = self.entry.path, self.entry.size
+        try:
+            response = self._get(start, end)
+            if start == 0:
+                self._check = Check(self.entry, response.headers)
+            check = self._check if self._check and self._check.position == start else None
+            # Only the MD5 of all of it can show that data with another tag is the same.
+            is_judged_later = check and end == size and self._tag.is_md5(self.entry.checksum)
+            if not is_judged_later and not is_version(self.entry.checksum, self._tag, self._is_own):
+                raise self._mismatch()
+            for chunk in _part(response, start, end, size, path):
+                if check:
+                    check.update(chunk)
+                    if check.position == size:
+                        self._verify(check)
+                start += len(chunk)
+                yield chunk
+        except BrokenError as cause:
+            raise broken(self._url, path, cause) from None
+        if start < end:
+            raise broken(self._url, path, f"it ended after {start} of {size} bytes")
+
+    def _get(self, start: int, end: int) -> Response:
+        headers = {} if end - start == self.entry.size else {"Range": f"bytes={start}-{end - 1}"}
+        response = self._place.connection.http.request("GET", self._url, headers)
+        if response.status not in (200, 206):
+            raise refusal(response, self.entry.path)
+        self._tag = Tag.of(response.headers, self.entry.physical_address)
+        return response
+
+    def _verify(self, check: Check) -> None:
+        try:
+            if check.passes(self._tag, self._is_own):
+                return
+            if _OF_WORKER in self._url:
+                # Only the store can tell whether the checksum is an MD5.
+                self._renew(cached=False)
+                self._check = None
+                b"".join(self.chunks(self.entry.size - 1, self.entry.size))
+                if check.passes(self._tag, self._is_own):
+                    return
+        except BraidError as error:
+            raise _MismatchError(f"the data of '{self.entry.path}' cannot be verified: {error}") from None
+        raise self._mismatch()
+
+    def _mismatch(self) -> CorruptError:
+        message = (
+            f"the data of '{self.entry.path}' does not match its checksum '{self.entry.checksum}' "
+            f"(entity tag '{self._tag.text}'): it was damaged, or its imported source was overwritten"
+        )
+        return _MismatchError(message, subject=self.entry.path)
+
+    def _renew(self, cached: bool) -> None:
+        try:
+            found = request_url(self._place, self.entry.path, self._place.connection.cache_headers(cached))
+        except NotFoundError:
+            raise changed(self._place, self.entry.path) from None
+        if found.object.physical_address != self.entry.physical_address or found.object.checksum != self.entry.checksum:
+            raise changed(self._place, self.entry.path)
+        self._url, self._expires_at = found.url, found.expires_at.seconds
+
+    def _is_own(self) -> bool:
+        if self._namespace is None:
+            request = repository_pb2.GetRepositoryRequest(repository=self._place.repository)
+            self._namespace = self._place.connection.rpc.call(request, repository_pb2.Repository).storage_namespace
+        return self.entry.physical_address.startswith(self._namespace.rstrip("/") + "/")
+
+
+class _MismatchError(CorruptError):
+    """The bytes that have arrived are not those of the entry, so the transfer cannot go on from them."""
+
+
+def request_url(place: Place, path: str, headers: Headers) -> object_pb2.Download:
+    request = object_pb2.GetDownloadUrlRequest(repository=place.repository, reference=place.reference, path=path)
+    return place.connection.rpc.call(request, object_pb2.Download, headers)
+
+
+def stream_urls(place: Place, prefix: str, headers: Headers) -> Iterator[object_pb2.Download]:
+    request = object_pb2.StreamDownloadsRequest(repository=place.repository, reference=place.reference, prefix=prefix)
+
+    def advance(batch: object_pb2.StreamDownloadsResponse) -> None:
+        request.after = batch.downloads[-1].object.path
+
+    for batch in place.connection.rpc.stream(request, object_pb2.StreamDownloadsResponse, advance, headers):
+        yield from batch.downloads
+
+
+def changed(place: Place, path: str) -> ConflictError:
+    """Returns the error for a version that is no longer at its path."""
+    message = f"'{place.address(path)}' was replaced or deleted meanwhile: open it again, or read from a commit"
+    return ConflictError(message, subject=path)
+
+
+def _part(response: Response, start: int, end: int, size: int, path: str) -> Iterator[bytes]:
+    """Yields what a response has of a range. A store that knows no ranges sends the whole object."""
+    if response.status == 206:
+        said, expected, position = response.headers.get("content-range"), f"bytes {start}-{end - 1}/{size}", start
+    else:
+        said, expected, position = response.headers.get("content-length", str(size)), str(size), 0
+    if said != expected:
+        raise CorruptError(f"the object store sent '{said}' of '{path}' in place of '{expected}'", subject=path)
+    last = end if response.status == 206 else size
+    for chunk in response.body():
+        if position + len(chunk) > last:
+            raise _MismatchError(f"the object store sent more of '{path}' than was asked for", subject=path)
+        if wanted := chunk[max(start - position, 0) : end - position]:
+            yield wanted
+        position += len(chunk)
+        if end <= position and end < last:
+            return

@@ -1,0 +1,172 @@
+"""Objects as Python's files."""
+
+import io
+import mimetypes
+import tempfile
+import warnings
+from collections.abc import Callable
+from typing import IO, Any
+
+from braid import _upload
+from braid._connection import Place
+from braid._download import Download
+from braid._transaction import Transaction, stage
+from braid._upload import Body, Target
+from braid.errors import AlreadyExistsError, InvalidArgumentError, PreconditionFailedError
+
+_BUFFER_BYTES = 4 << 20
+_IN_MEMORY_BYTES = 32 << 20
+# Only Python's own table, so that a name has one type on every machine.
+_TYPES = mimetypes.MimeTypes()
+
+
+class _Reader(io.RawIOBase):
+    mode = "rb"
+
+    def __init__(self, download: Download, name: str) -> None:
+        self.name = name
+        self._download = download
+        self._position = 0
+
+    def readable(self) -> bool:
+        return True
+
+    def seekable(self) -> bool:
+        return True
+
+    def seek(self, offset: int, whence: int = io.SEEK_SET) -> int:
+        position = offset + (0, self._position, self._download.entry.size)[whence]
+        if position < 0:
+            raise InvalidArgumentError(f"cannot seek before the start of '{self.name}'")
+        self._position = position
+        return position
+
+    def readinto(self, buffer: Any) -> int:
+        view = memoryview(buffer).cast("B")
+        data = self._read(self._position + len(view))
+        view[: len(data)] = data
+        return len(data)
+
+    def readall(self) -> bytes:
+        return self._read(None)
+
+    def _read(self, end: int | None) -> bytes:
+        data = self._download.read(self._position, end)
+        self._position += len(data)
+        return data
+
+
+class Writer(io.BufferedIOBase):
+    """Collects data in a temporary file, and hands it to `store` when it is closed.
+
+    If its `with` block raises, a write fails or it is never closed, nothing is stored.
+    """
+
+    mode = "wb"
+
+    def __init__(self, name: str, store: Callable[[IO[bytes]], None]) -> None:
+        self.name = name
+        self._store = store
+        self._file = tempfile.SpooledTemporaryFile(_IN_MEMORY_BYTES)  # noqa: SIM115
+        self._has_failed = False
+
+    def writable(self) -> bool:
+        return True
+
+    def seekable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        try:
+            return self._file.write(data)
+        except OSError:
+            self._has_failed = True
+            raise
+
+    def seek(self, offset: int, whence: int = io.SEEK_SET) -> int:
+        return self._file.seek(offset, whence)
+
+    def truncate(self, size: int | None = None) -> int:
+        size = self.tell() if size is None else size
+        # In memory, a file would not grow.
+        self._file.rollover()
+        self._file.truncate(size)
+        return size
+
+    def close(self) -> None:
+        if self.closed:
+            return
+        try:
+            if self._has_failed:
+                raise OSError(f"'{self.name}' was not stored, because a write to its temporary file failed")
+            self._store(self._file)
+        finally:
+            self.discard()
+
+    def discard(self) -> None:
+        """Closes the file without storing it."""
+        super().close()
+        self._file.close()
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind:
+            self.discard()
+        self.close()
+
+    def __del__(self) -> None:
+        if not self.closed:
+            self.discard()
+            warnings.warn(f"'{self.name}' was never closed, so it was not stored", RuntimeWarning, stacklevel=2)
+
+
+class _TextWriter(io.TextIOWrapper):
+    """Leaves it to its `Writer` what becomes of an unfinished file."""
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind and isinstance(self.buffer, Writer):
+            self.buffer.discard()
+        self.close()
+
+    def __del__(self) -> None:
+        pass
+
+
+def reader(place: Place, download: Download) -> IO[bytes]:
+    raw = _Reader(download, place.address(download.entry.path))
+    return io.BufferedReader(raw, max(min(download.entry.size, _BUFFER_BYTES), 1))
+
+
+def as_text(file: Any, encoding: str | None, errors: str | None, newline: str | None) -> IO[str]:
+    wrapper = _TextWriter if isinstance(file, Writer) else io.TextIOWrapper
+    return wrapper(file, encoding or "utf-8", errors, newline)
+
+
+def content_type_of(path: str) -> str:
+    """Guesses by the extension. A compressed file is not of the type that is inside it."""
+    kind, compression = _TYPES.guess_type("/" + path)
+    return "" if compression else kind or ""
+
+
+def store(
+    place: Place,
+    target: Target,
+    body: Body,
+    transaction: Transaction | None,
+    before_staging: Callable[[], None] = lambda: None,
+) -> None:
+    """Uploads a body, and stages it: with the transaction, or else now. A transaction takes no multipart upload."""
+    try:
+        if body.size > _upload.IN_PARTS_ABOVE and not transaction:
+            _upload.stage_in_parts(place, target, body, before_staging)
+        else:
+            link = _upload.put(place, target, body)
+            before_staging()
+            stage(place, [link], transaction)
+    except PreconditionFailedError as error:
+        if target.if_generation == 0 and error.code == "precondition_failed" and not error.reason:
+            raise exists(place, target.path) from None
+        raise
+
+
+def exists(place: Place, path: str) -> AlreadyExistsError:
+    return AlreadyExistsError(f"'{place.address(path)}' exists already", subject=path)

@@ -1,0 +1,186 @@
+"""Files and folders, up and down."""
+
+import os
+import stat
+import threading
+import uuid
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from braid import _files, _listing, _upload
+from braid._connection import INLINE, Place
+from braid._download import WHOLE_BYTES, Download, stream_urls
+from braid._parallel import in_order
+from braid._transaction import Transaction, stage
+from braid._upload import Body, Target
+from braid.errors import ConflictError, InvalidArgumentError, NotFoundError
+from braid.v1 import object_pb2
+
+_BATCH = 256
+
+
+@dataclass(frozen=True)
+class Progress:
+    """What a transfer has done, and its totals."""
+
+    files: int
+    total_files: int
+    bytes: int
+    total_bytes: int
+
+
+OnProgress = Callable[[Progress], object]
+
+
+class _Meter:
+    """Adds up what threads report, and tells it one call at a time."""
+
+    def __init__(self, files: int, size: int, tell: OnProgress | None) -> None:
+        self.progress = Progress(0, files, 0, size)
+        self._tell = tell
+        self._lock = threading.Lock()
+
+    def add(self, size: int = 0, files: int = 0) -> None:
+        with self._lock:
+            self.progress = replace(self.progress, files=self.progress.files + files, bytes=self.progress.bytes + size)
+            if self._tell:
+                self._tell(self.progress)
+
+
+def download(place: Place, path: str, local: Path, parallel: int, tell: OnProgress | None) -> Progress:
+    """Saves an object as a file, or a directory's objects in a folder."""
+    single = _object_at(place, path)
+    if not single:
+        return _download_directory(place, _listing.directory(path), local, parallel, tell)
+    meter = _Meter(1, single.entry.size, tell)
+    save(single, _inside(local, path.rpartition("/")[2], path) if local.is_dir() else local, meter.add)
+    meter.add(files=1)
+    return meter.progress
+
+
+def save(source: Download, file: Path, received: Callable[[int], object]) -> None:
+    """Writes an object to a file, which appears once all of it has been verified."""
+    file.parent.mkdir(parents=True, exist_ok=True)
+    unfinished, size = file.with_name(f".braid-{uuid.uuid4().hex}"), source.entry.size
+    try:
+        with unfinished.open("xb") as output:
+            for chunk in [source.read()] if size <= WHOLE_BYTES else source.chunks(0, size):
+                output.write(chunk)
+                received(len(chunk))
+        unfinished.replace(file)
+    finally:
+        unfinished.unlink(missing_ok=True)
+
+
+def _object_at(place: Place, path: str) -> Download | None:
+    try:
+        return None if path == _listing.directory(path) else Download.of(place, path)
+    except NotFoundError as error:
+        if error.code != "object_not_found":
+            raise
+        return None
+
+
+def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, tell: OnProgress | None) -> Progress:
+    request = object_pb2.GetUsageRequest(repository=place.repository, reference=place.reference, prefix=prefix)
+    usage = place.connection.rpc.call(request, object_pb2.Usage)
+    if not usage.objects:
+        raise NotFoundError(f"there is no object in '{place.address(prefix)}'", subject=prefix)
+    meter = _Meter(usage.objects, usage.bytes, tell)
+
+    def fetch(found: object_pb2.Download) -> None:
+        path = found.object.path
+        name = path[len(prefix) :]
+        if path.endswith("/") and not found.object.size:
+            (_inside(folder, name[:-1], path) if name else folder).mkdir(parents=True, exist_ok=True)
+        else:
+            source = Download(place, found.object, found.url, found.expires_at.seconds)
+            save(source, _inside(folder, name, path), meter.add)
+        meter.add(files=1)
+
+    for _ in in_order(fetch, stream_urls(place, prefix, INLINE + place.connection.cache_headers()), parallel):
+        pass
+    return meter.progress
+
+
+def _inside(folder: Path, name: str, path: str) -> Path:
+    """Returns the file for a relative path. No path leads out of the folder, or to the file of another path."""
+    parts = name.split("/")
+    if any(part in ("", ".", "..") or "\0" in part or Path(part).name != part for part in parts):
+        raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
+    return folder.joinpath(*parts)
+
+
+@dataclass(frozen=True)
+class _File:
+    local: Path
+    target: Target
+    found: os.stat_result
+
+    def check_unchanged(self) -> None:
+        now = self.local.stat()
+        if (now.st_size, now.st_mtime_ns) != (self.found.st_size, self.found.st_mtime_ns):
+            raise ConflictError(f"'{self.local}' changed during its upload: upload it again", subject=str(self.local))
+
+
+def upload(
+    place: Place,
+    local: Path,
+    path: str,
+    metadata: Mapping[str, str],
+    transaction: Transaction | None,
+    parallel: int,
+    tell: OnProgress | None,
+) -> Progress:
+    """Stages a file, or the files of a folder. Small ones get their URLs, and are staged, in batches."""
+    if local.is_dir():
+        path = _listing.directory(path)
+    elif path == _listing.directory(path):
+        path += local.name
+    files = [
+        _File(file, Target(name, _files.content_type_of(name), metadata), found)
+        for file, name, found in _walk(local, path, ())
+    ]
+    if not files:
+        raise NotFoundError(f"there is no file in '{local}'", subject=str(local))
+    meter = _Meter(len(files), sum(file.found.st_size for file in files), tell)
+
+    def put(job: tuple[_File, object_pb2.Upload]) -> object_pb2.Link:
+        file, to = job
+        file.check_unchanged()
+        with file.local.open("rb") as content:
+            link = _upload.put(place, file.target, Body(content, meter.add), to)
+        file.check_unchanged()
+        return link
+
+    small = [file for file in files if file.found.st_size <= _upload.IN_PARTS_ABOVE]
+    for start in range(0, len(small), _BATCH):
+        batch = small[start : start + _BATCH]
+        uploads = _upload.create_uploads(place, [(file.target, file.found.st_size) for file in batch])
+        stage(place, list(in_order(put, zip(batch, uploads, strict=True), parallel)), transaction)
+        meter.add(files=len(batch))
+    for file in files:
+        if file.found.st_size > _upload.IN_PARTS_ABOVE:
+            with file.local.open("rb") as content:
+                _files.store(place, file.target, Body(content, meter.add), transaction, file.check_unchanged)
+            meter.add(files=1)
+    return meter.progress
+
+
+def _walk(local: Path, path: str, around: tuple[Path, ...]) -> Iterator[tuple[Path, str, os.stat_result]]:
+    """Yields each file with its path. Links are followed; what cannot be uploaded is an error."""
+    found = local.stat()
+    try:
+        path.encode()
+    except UnicodeEncodeError:
+        raise InvalidArgumentError(f"the name of {str(local)!r} is not UTF-8: rename it") from None
+    if stat.S_ISREG(found.st_mode):
+        yield local, path, found
+    elif not stat.S_ISDIR(found.st_mode):
+        raise InvalidArgumentError(f"'{local}' is neither a file nor a folder: move it away", subject=str(local))
+    elif (real := local.resolve()) in around:
+        raise InvalidArgumentError(f"'{local}' is a link to a folder around it: remove it", subject=str(local))
+    else:
+        for entry in sorted(local.iterdir()):
+            yield from _walk(entry, _listing.directory(path) + entry.name, (*around, real))

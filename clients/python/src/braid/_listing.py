@@ -1,0 +1,53 @@
+"""Lists and searches of a ref, as messages."""
+
+from collections.abc import Iterator
+
+from braid._connection import Place
+from braid._rpc import Headers
+from braid.v1 import object_pb2, search_pb2
+
+
+def stat(place: Place, path: str) -> object_pb2.Object:
+    request = object_pb2.StatObjectRequest(repository=place.repository, reference=place.reference, path=path)
+    return place.connection.rpc.call(request, object_pb2.Object)
+
+
+def first_path(place: Place, prefix: str, after: str = "") -> str | None:
+    """Returns the first path with a prefix, if there is one."""
+    request = object_pb2.ListObjectsRequest(
+        repository=place.repository, reference=place.reference, prefix=prefix, after=after, page_size=1
+    )
+    pages = place.connection.rpc.pages(request, object_pb2.ListObjectsResponse)
+    return next((item.object.path for page in pages for item in page.items), None)
+
+
+def items(place: Place, prefix: str, delimiter: str = "", headers: Headers = ()) -> Iterator[object_pb2.ListItem]:
+    request = object_pb2.StreamObjectsRequest(
+        repository=place.repository, reference=place.reference, prefix=prefix, delimiter=delimiter
+    )
+
+    def advance(batch: object_pb2.StreamObjectsResponse) -> None:
+        request.after = batch.items[-1].common_prefix or batch.items[-1].object.path
+
+    for batch in place.connection.rpc.stream(request, object_pb2.StreamObjectsResponse, advance, headers):
+        yield from batch.items
+
+
+def hits(
+    place: Place, prefix: str, query: str, order: str = "path", presign: bool = False, headers: Headers = ()
+) -> Iterator[search_pb2.SearchHit]:
+    request = search_pb2.SearchRequest(
+        repository=place.repository,
+        reference=place.reference,
+        prefix=prefix,
+        query=query,
+        order=f"SEARCH_ORDER_{order.upper()}",
+        presign=presign,
+    )
+    for page in place.connection.rpc.pages(request, search_pb2.SearchResults, headers):
+        yield from page.hits
+
+
+def directory(path: str) -> str:
+    """Returns the prefix of a directory's paths."""
+    return path if not path or path.endswith("/") else path + "/"

@@ -1,0 +1,60 @@
+"""Moves in the file system. Each is atomic."""
+
+from collections.abc import Sequence
+
+from braid._branch import Branch
+from braid._paths import Location
+from braid._transaction import Transaction
+from braid.errors import AlreadyExistsError, InvalidArgumentError, UnsupportedError
+
+Move = tuple[Location, Location]
+
+
+def move(moves: Sequence[Move], transaction: Transaction | None) -> None:
+    """Moves files and directories: with the transaction, or else now. Files at the destination are replaced."""
+    for source, destination in moves:
+        if source.place.repository != destination.place.repository:
+            raise UnsupportedError(f"cannot move '{source.name}' to another repository: copy it, and remove it")
+        if destination.name.startswith(source.name + "/"):
+            raise InvalidArgumentError(f"cannot move '{source.name}' into itself", code="into_itself")
+    moves = [(source, destination) for source, destination in moves if source.name != destination.name]
+    if len(moves) == 1 and not transaction and _rename_directory(*moves[0]):
+        return
+    changes = transaction or (Transaction(moves[0][0].place.connection) if moves else None)
+    if changes:
+        for source, destination in _of_objects(moves, changes):
+            changes.move(source.place, source.path, destination.place, destination.path)
+        if not transaction:
+            changes.apply()
+
+
+def _rename_directory(source: Location, destination: Location) -> bool:
+    """Moves a directory to a free name on its branch, which takes one small transaction whatever its size."""
+    if source.place != destination.place or source.name.startswith(destination.name + "/"):
+        return False
+    if source.kind(None) != "directory" or destination.kind(None):
+        return False
+    Branch(source.place).move(source.prefix, destination.prefix)
+    return True
+
+
+def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
+    """Returns the move of each object. None may replace an object that another brings or takes."""
+    found: dict[Location, Location] = {}
+    for source, destination in moves:
+        kind = source.kind(transaction)
+        if kind is None:
+            raise source.not_found()
+        if destination.kind(transaction) not in (None, kind):
+            raise AlreadyExistsError(f"'{destination.name}' exists, and is no {kind}", subject=destination.path)
+        if kind == "file":
+            found[source] = destination
+            continue
+        for path in transaction.paths(source.place, source.prefix):
+            found[Location(source.place, path)] = destination.child(path[len(source.prefix) :])
+    taken = set(found)
+    for destination in found.values():
+        if destination in taken and not destination.path.endswith("/"):
+            raise InvalidArgumentError(f"the move has two uses for '{destination.name}': make it in several steps")
+        taken.add(destination)
+    return list(found.items())

@@ -1,0 +1,146 @@
+"""What calls return. Times are in UTC."""
+
+from dataclasses import dataclass, field
+from datetime import datetime, timezone
+from typing import IO, Literal
+
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from braid import _files
+from braid._connection import Place
+from braid._download import Download, changed
+from braid.v1 import commit_pb2, feed_pb2, object_pb2
+
+
+@dataclass(frozen=True)
+class Object:
+    """One version of an object. `generation` changes with its data and its metadata."""
+
+    path: str
+    size: int
+    checksum: str = field(repr=False)
+    content_type: str = field(repr=False)
+    metadata: dict[str, str] = field(repr=False, hash=False)
+    modified: datetime = field(repr=False)
+    generation: int = field(repr=False)
+    _place: Place = field(repr=False, compare=False)
+
+    def read(self) -> bytes:
+        """Returns the data. Raises `ConflictError` if the path has other data by now."""
+        return self._download().read()
+
+    def open(self) -> IO[bytes]:
+        """Opens the data for reading. Raises `ConflictError` if the path has other data by now."""
+        return _files.reader(self._place, self._download())
+
+    def _download(self) -> Download:
+        download = Download.of(self._place, self.path)
+        if (download.entry.size, download.entry.checksum) != (self.size, self.checksum):
+            raise changed(self._place, self.path)
+        return download
+
+
+@dataclass(frozen=True)
+class Directory:
+    """The common beginning of paths, with its slash."""
+
+    path: str
+
+
+@dataclass(frozen=True)
+class Url:
+    """A presigned URL. Whoever has it can get the data until it expires."""
+
+    object: Object
+    url: str = field(repr=False)
+    expires_at: datetime
+
+
+@dataclass(frozen=True)
+class Commit:
+    """A commit. The first parent of a merge is its destination."""
+
+    id: str
+    message: str
+    committer: str
+    created_at: datetime
+    parents: tuple[str, ...] = field(repr=False)
+    metadata: dict[str, str] = field(repr=False, hash=False)
+
+
+@dataclass(frozen=True)
+class Change:
+    """A path that differs. `conflict` is set if a merge would conflict on it."""
+
+    path: str
+    kind: Literal["added", "removed", "changed"]
+    old: Object | None = field(repr=False)
+    new: Object | None = field(repr=False)
+    conflict: bool
+
+
+@dataclass(frozen=True)
+class Event:
+    """An event of docs/change-feed.md. Fields that its kind lacks are empty."""
+
+    kind: str
+    ref: str
+    path: str
+    position: str
+    time: datetime = field(repr=False)
+    user: str = field(repr=False)
+    request_id: str = field(repr=False)
+    source: str = field(repr=False)
+    old: Object | None = field(repr=False)
+    new: Object | None = field(repr=False)
+    old_commit: str = field(repr=False)
+    commit: str = field(repr=False)
+    message: str = field(repr=False)
+    layer: int | None = field(repr=False)
+    attributes: dict[str, str] = field(repr=False, hash=False)
+
+
+def time_of(stamp: Timestamp) -> datetime:
+    return stamp.ToDatetime(timezone.utc)
+
+
+def object_of(place: Place, entry: object_pb2.Object) -> Object:
+    metadata, modified = dict(entry.metadata), time_of(entry.mtime)
+    return Object(
+        entry.path, entry.size, entry.checksum, entry.content_type, metadata, modified, entry.generation, place
+    )
+
+
+def url_of(place: Place, found: object_pb2.Download) -> Url:
+    return Url(object_of(place, found.object), found.url, time_of(found.expires_at))
+
+
+def commit_of(commit: commit_pb2.Commit) -> Commit:
+    created_at, parents = time_of(commit.created_at), tuple(commit.parents)
+    return Commit(commit.id, commit.message, commit.committer, created_at, parents, dict(commit.metadata))
+
+
+def change_of(left: Place, right: Place, entry: commit_pb2.DiffEntry) -> Change:
+    old = object_of(left, entry.left) if entry.HasField("left") else None
+    new = object_of(right, entry.right) if entry.HasField("right") else None
+    return Change(entry.path, "changed" if old and new else "added" if new else "removed", old, new, entry.conflict)
+
+
+def event_of(place: Place, event: feed_pb2.Event) -> Event:
+    return Event(
+        kind=event.kind,
+        ref=event.reference,
+        path=event.path,
+        position=event.position,
+        time=time_of(event.time),
+        user=event.user,
+        request_id=event.request_id,
+        source=event.source,
+        old=object_of(place, event.old) if event.HasField("old") else None,
+        new=object_of(place, event.new) if event.HasField("new") else None,
+        old_commit=event.old_commit,
+        commit=event.commit,
+        message=event.message,
+        layer=event.layer if event.HasField("layer") else None,
+        attributes=dict(event.attributes),
+    )

@@ -1,0 +1,44 @@
+"""Retries and backoff."""
+
+import logging
+import random
+import time
+
+from braid.errors import BraidError
+
+_FIRST_DELAY_SECONDS = 0.1
+_LONGEST_DELAY_SECONDS = 5.0
+
+_log = logging.getLogger("braid")
+# Programs seed the shared generator, and expect that nothing else draws from it.
+_chance = random.SystemRandom()
+
+
+class Retries:
+    """The attempts of one operation."""
+
+    def __init__(self, attempts: int) -> None:
+        self._attempts = attempts
+        self._made = 0
+        self._renewed = 0
+        self._is_unsure = False
+
+    def wait_after(self, error: BraidError) -> None:
+        """Waits until the next attempt is due, or raises the error if there is none."""
+        self._made += 1
+        self._is_unsure |= error.may_have_happened
+        if not error.retryable:
+            raise error from None
+        if self._made >= self._attempts:
+            # Only the server's answer to the request id settles an attempt whose response was lost.
+            error.may_have_happened = self._is_unsure
+            raise error from None
+        longest = min(_FIRST_DELAY_SECONDS * 2 ** min(self._made - 1, 10), _LONGEST_DELAY_SECONDS)
+        _log.info("trying again after: %s", error)
+        time.sleep(_chance.uniform(longest / 2, longest))
+
+    def allow_renewal(self, error: BraidError) -> None:
+        """Counts a new URL, or raises the error if there were enough."""
+        self._renewed += 1
+        if self._renewed > self._attempts:
+            raise error from None

@@ -1,0 +1,179 @@
+"""Calls to the servers: channels, credentials, request ids, retries, pages and streams.
+
+The type of a request names its method: `StatObjectRequest` goes to `StatObject`.
+"""
+
+import os
+import ssl
+import uuid
+import warnings
+from collections.abc import Callable, Generator, Iterator
+from functools import cache
+from pathlib import Path
+from typing import Any, TypeVar
+from urllib.parse import urlsplit
+
+import grpc
+from google.protobuf.message import Message
+
+from braid import _fork
+from braid._retries import Retries
+from braid._settings import Settings
+from braid._status import error_of
+from braid.errors import BraidError, ExpiredError, UnsupportedError
+
+R = TypeVar("R", bound=Message)
+Headers = tuple[tuple[str, str], ...]
+
+_CALL_SECONDS = 60
+# For calls whose work grows with the branch.
+_LONG_CALL_SECONDS = 15 * 60
+_LONG_CALLS = {"CommitRequest", "CommitPathsRequest", "MergeRequest", "SearchRequest", "GetUsageRequest"}
+
+_OPTIONS = [
+    ("grpc.max_receive_message_length", 64 << 20),
+    ("grpc.enable_http_proxy", 0),
+    ("grpc.enable_retries", 0),
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    ("grpc.max_reconnect_backoff_ms", 1000),
+    # Pings end a stream whose server is gone.
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.keepalive_timeout_ms", 20_000),
+    ("grpc.http2.max_pings_without_data", 0),
+    # After a fork, no connection of the parent is found again, and no thread of a stream is inside gRPC.
+    ("grpc.use_local_subchannel_pool", 1),
+    ("SingleThreadedUnaryStream", 1),
+]
+
+
+class Rpc:
+    """Calls one node until it fails, and then the next. Each process opens channels of its own."""
+
+    def __init__(self, settings: Settings, attempts: int) -> None:
+        self._settings = settings
+        self._attempts = attempts
+        self._channels: dict[tuple[int, str], grpc.Channel] = {}
+        self._failures = 0
+
+    def call(self, request: Any, response: type[R], headers: Headers = ()) -> R:
+        """Makes a call. A change gets one request id for all its attempts, so that it is made once."""
+        is_write = hasattr(request, "request_id")
+        if is_write:
+            request.request_id = uuid.uuid4().hex
+        retries = Retries(self._attempts)
+        while True:
+            endpoint = self._endpoint()
+            try:
+                answer: R = response.FromString(self._call_once(endpoint, request, headers))
+                return answer
+            except grpc.RpcError as failure:
+                error = self._failed(failure, endpoint, is_write)
+            retries.wait_after(error)
+
+    def pages(self, request: Any, response: type[R], headers: Headers = ()) -> Iterator[R]:
+        """Yields the pages of a list."""
+        while True:
+            page: Any = self.call(request, response, headers)
+            yield page
+            if not page.next_page_token:
+                return
+            request.page_token = page.next_page_token
+
+    def stream(
+        self, request: Message, response: type[R], advance: Callable[[R], None], headers: Headers = ()
+    ) -> Generator[R, None, None]:
+        """Yields the batches of a stream, and opens it again if it breaks.
+
+        `advance` changes the request so that it goes on after a batch.
+        """
+        retries = Retries(self._attempts)
+        while True:
+            endpoint, has_advanced = self._endpoint(), False
+            try:
+                for message in self._stream_once(endpoint, request, headers):
+                    batch = response.FromString(message)
+                    advance(batch)
+                    retries, has_advanced = Retries(self._attempts), True
+                    yield batch
+                return
+            except grpc.RpcError as failure:
+                error = self._failed(failure, endpoint, is_write=False)
+            if not (has_advanced and isinstance(error, ExpiredError)):
+                retries.wait_after(error)
+
+    def close(self) -> None:
+        for key in [key for key in list(self._channels) if key[0] == os.getpid()]:
+            with _fork.gate:
+                self._channels.pop(key).close()
+
+    def __del__(self) -> None:
+        _fork.inherited.extend(channel for (process, _), channel in self._channels.items() if process != os.getpid())
+
+    def _call_once(self, endpoint: str, request: Message, headers: Headers) -> bytes:
+        seconds = _LONG_CALL_SECONDS if type(request).__name__ in _LONG_CALLS else _CALL_SECONDS
+        metadata = self._metadata(headers)
+        with _fork.gate:
+            method: Any = self._channel(endpoint).unary_unary(_method_of(request.DESCRIPTOR))
+            answer, call = method.with_call(request.SerializeToString(), timeout=seconds, metadata=metadata)
+        for name, value in call.initial_metadata() or ():
+            if name == "braid-warning":
+                warnings.warn(value, RuntimeWarning, stacklevel=4)
+        return bytes(answer)
+
+    def _stream_once(self, endpoint: str, request: Message, headers: Headers) -> Iterator[bytes]:
+        process, metadata = os.getpid(), self._metadata(headers)
+        with _fork.gate:
+            method: Any = self._channel(endpoint).unary_stream(_method_of(request.DESCRIPTOR))
+            call = method(request.SerializeToString(), metadata=metadata)
+        try:
+            while os.getpid() == process:
+                with _fork.gate:
+                    message = next(call, None)
+                if message is None:
+                    return
+                yield message
+            raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
+        finally:
+            if os.getpid() == process:
+                with _fork.gate:
+                    call.cancel()
+            else:
+                _fork.inherited.append(call)
+
+    def _endpoint(self) -> str:
+        """Processes begin at different nodes, which spreads a job's workers over them."""
+        endpoints = self._settings.endpoints
+        return endpoints[(os.getpid() + self._failures) % len(endpoints)]
+
+    def _failed(self, failure: grpc.RpcError, endpoint: str, is_write: bool) -> BraidError:
+        error = error_of(failure, endpoint, is_write)
+        if error.retryable and endpoint == self._endpoint():
+            self._failures += 1
+        return error
+
+    def _metadata(self, headers: Headers) -> Headers:
+        authorization = self._settings.authorization()
+        return (*headers, ("authorization", authorization)) if authorization else headers
+
+    def _channel(self, endpoint: str) -> grpc.Channel:
+        key = (os.getpid(), endpoint)
+        return self._channels.get(key) or self._channels.setdefault(key, _connect(endpoint, self._settings))
+
+
+@cache
+def _method_of(request: Any) -> str:
+    name = request.name.removesuffix("Request")
+    (service,) = request.file.services_by_name.values()
+    return f"/{service.full_name}/{service.methods_by_name[name].name}"
+
+
+def _connect(endpoint: str, settings: Settings) -> grpc.Channel:
+    url = urlsplit(endpoint)
+    has_port = url.netloc.rpartition(":")[2].isdecimal()
+    target = "dns:///" + (url.netloc if has_port else f"{url.netloc}:{80 if url.scheme == 'http' else 443}")
+    if url.scheme == "http":
+        return grpc.insecure_channel(target, _OPTIONS)
+    of_system = ssl.get_default_verify_paths().cafile
+    authorities = (Path(of_system).read_bytes() + b"\n" if of_system else b"") + (settings.authorities or "").encode()
+    key, chain = (pem.encode() if pem else None for pem in (settings.client_key, settings.client_cert))
+    return grpc.secure_channel(target, grpc.ssl_channel_credentials(authorities or None, key, chain), _OPTIONS)

@@ -1,0 +1,89 @@
+"""The objects of a data set: their runs, their URLs and their data."""
+
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from braid import _listing
+from braid._connection import INLINE, Place
+from braid._download import Download, request_url, stream_urls
+from braid._order import Run, Slot, runs_of
+from braid._parallel import in_order
+from braid.errors import ConflictError, PermissionDeniedError
+from braid.v1 import object_pb2, search_pb2
+
+# The share of their lifetime after which URLs are renewed.
+_RENEW_AT = 0.75
+# A wrong clock must not make a call for each sample.
+_SHORTEST_USE_SECONDS = 1.0
+
+Found = object_pb2.Download | search_pb2.SearchHit
+
+
+class Sample(NamedTuple):
+    """An object of a data set. PyTorch's loader makes a batch of each field."""
+
+    path: str
+    data: bytes
+    metadata: dict[str, str]
+
+
+@dataclass(frozen=True)
+class Selection:
+    """The objects of a commit that have a prefix and match a query. Markers of directories are none of them."""
+
+    place: Place
+    prefix: str
+    query: str | None
+    cached: bool
+
+    def runs(self) -> list[Run]:
+        entries: Iterable[object_pb2.Object]
+        if self.query is None:
+            headers = (("braid-omit-generations", "1"),)
+            entries = (item.object for item in _listing.items(self.place, self.prefix, headers=headers))
+        else:
+            entries = (hit.object for hit in _listing.hits(self.place, self.prefix, self.query))
+        return runs_of([entry.path for entry in entries if _is_sample(entry)])
+
+    def read(self, runs: Sequence[Run], windows: Iterable[list[Slot]], parallel: int) -> Iterator[Sample]:
+        """Yields the samples of the slots in order, and reads ahead."""
+        downloads = (download for window in windows for download in self._downloads(runs, window))
+        return in_order(_sample_of, downloads, parallel, lambda download: download.entry.size)
+
+    def _downloads(self, runs: Sequence[Run], window: list[Slot]) -> Iterator[Download]:
+        signed: dict[int, tuple[list[Found], float]] = {}
+        for number, index in window:
+            urls, renew_at = signed.get(number) or ([], 0.0)
+            if (now := time.time()) >= renew_at:
+                urls = self._sign(runs[number])
+                # Inline objects have no URL that could end.
+                lifetime = min((found.expires_at.seconds for found in urls if found.url), default=float("inf")) - now
+                signed[number] = urls, now + max(lifetime * _RENEW_AT, _SHORTEST_USE_SECONDS)
+            found = urls[index]
+            yield Download(self.place, found.object, found.url, found.expires_at.seconds)
+
+    def _sign(self, run: Run) -> list[Found]:
+        headers = INLINE + self.place.connection.cache_headers(self.cached)
+        listed: Iterable[Found]
+        if run.objects == 1:
+            listed = [request_url(self.place, run.prefix, headers)]
+        elif self.query is None:
+            listed = stream_urls(self.place, run.prefix, headers)
+        else:
+            listed = _listing.hits(self.place, run.prefix, self.query, presign=True, headers=headers)
+        urls = [found for found in listed if _is_sample(found.object)]
+        if len(urls) != run.objects:
+            message = f"{len(urls)} objects with prefix '{run.prefix}' can be read, but {run.objects} were listed"
+            kind = PermissionDeniedError if len(urls) < run.objects else ConflictError
+            raise kind(f"{message}: check the rights to '{self.place.address(self.prefix)}'", subject=run.prefix)
+        return urls
+
+
+def _is_sample(entry: object_pb2.Object) -> bool:
+    return bool(entry.size) or not entry.path.endswith("/")
+
+
+def _sample_of(download: Download) -> Sample:
+    return Sample(download.entry.path, download.read(), dict(download.entry.metadata))

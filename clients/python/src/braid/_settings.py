@@ -1,0 +1,173 @@
+"""Endpoint and credentials, found as the command line finds them.
+
+In rising precedence: defaults, the session of `braid login`, the configuration file, variables, arguments.
+"""
+
+import base64
+import codecs
+import hashlib
+import ipaddress
+import re
+import sys
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from braid.errors import InvalidArgumentError
+
+if sys.version_info >= (3, 11):
+    import tomllib
+else:
+    import tomli as tomllib
+
+Layer = dict[str, str]
+
+_DEFAULT_ENDPOINT = "http://127.0.0.1:8001"
+_TOKEN = {"token", "token_file"}
+_SECRET = {"secret_access_key", "secret_access_key_file"}
+_ALL = {"endpoint", "access_key_id", "ca_file", "client_cert", "client_key"} | _TOKEN | _SECRET
+
+
+@dataclass(frozen=True)
+class Settings:
+    """What a process needs to reach the servers. Certificates and keys are PEM."""
+
+    endpoints: tuple[str, ...]
+    authorities: str | None = field(default=None, repr=False)
+    login: str | None = field(default=None, repr=False)
+    token_file: Path | None = None
+    client_cert: str | None = field(default=None, repr=False)
+    client_key: str | None = field(default=None, repr=False)
+
+    def authorization(self) -> str | None:
+        """Returns the header for a call. A token's file is read each time, because jobs outlive tokens."""
+        return _bearer(_secret_in(self.token_file)) if self.token_file else self.login
+
+
+def load(arguments: Layer, config: str | None, variables: Mapping[str, str]) -> Settings:
+    """Combines the arguments with the variables and the configuration file."""
+    variables = {name: value for name, value in variables.items() if value}
+    of_variables = {name: variables.get(f"BRAID_{name.upper()}", "") for name in _ALL - {"secret_access_key_file"}}
+    of_variables = {name: value for name, value in of_variables.items() if value}
+    folder = _config_folder(variables)
+    given = _over(_over(arguments, of_variables), _from_file(config or variables.get("BRAID_CONFIG"), folder))
+
+    endpoints = tuple(endpoint.strip() for endpoint in given.get("endpoint", _DEFAULT_ENDPOINT).split(","))
+    if not given.keys() - {"endpoint", "ca_file"} and folder:
+        # A token goes only to the server that issued it.
+        session = folder / "sessions" / hashlib.md5(",".join(endpoints).encode(), usedforsecurity=False).hexdigest()
+        if session.exists():
+            given["token_file"] = str(session)
+    settings = _with_credentials(endpoints, given)
+    for endpoint in endpoints:
+        _check_endpoint(endpoint, has_credentials=bool(settings.authorization() or settings.client_cert))
+    return settings
+
+
+def is_this_machine(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+def _config_folder(variables: Mapping[str, str]) -> Path | None:
+    if (xdg := Path(variables.get("XDG_CONFIG_HOME", ""))).is_absolute():
+        return xdg / "braid"
+    return Path(variables["HOME"], ".config", "braid") if "HOME" in variables else None
+
+
+def _from_file(named: str | None, folder: Path | None) -> Layer:
+    path = Path(named) if named else folder and folder / "config.toml"
+    if not path or not (named or path.exists()):
+        return {}
+    try:
+        layer: Layer = tomllib.loads(_text_in(path))
+    except tomllib.TOMLDecodeError as error:
+        raise InvalidArgumentError(f"configuration file '{path}' is not TOML: {error}") from None
+    known = _ALL - {"token"}
+    for name, value in layer.items():
+        if name not in known or not isinstance(value, str):
+            message = f"configuration file '{path}' has '{name}'; it takes text for {', '.join(sorted(known))}"
+            raise InvalidArgumentError(message)
+    return layer
+
+
+def _over(above: Layer, below: Layer) -> Layer:
+    """A layer that names a kind of credentials hides the kinds below it that would go first."""
+    has_key = bool(above.keys() & {"access_key_id", "secret_access_key_file"})
+    hidden: set[str] = set()
+    if has_key or above.keys() & _TOKEN or "client_cert" in above:
+        hidden |= _TOKEN
+    if "client_cert" in above and not has_key:
+        hidden |= _SECRET | {"access_key_id"}
+    if above.keys() & _SECRET:
+        hidden |= _SECRET
+    return {name: value for name, value in below.items() if name not in hidden} | above
+
+
+def _with_credentials(endpoints: tuple[str, ...], given: Layer) -> Settings:
+    """A token goes before a key, and a key before a certificate."""
+    authorities = _text_in(Path(given["ca_file"])) if "ca_file" in given else None
+    if authorities is not None and "-----BEGIN CERTIFICATE-----" not in authorities:
+        raise InvalidArgumentError(f"'{given['ca_file']}' has no certificate in PEM")
+    if "token" in given:
+        return Settings(endpoints, authorities, login=_bearer(given["token"].strip()))
+    if "token_file" in given:
+        return Settings(endpoints, authorities, token_file=Path(given["token_file"]).absolute())
+    if given.keys() & (_SECRET | {"access_key_id"}):
+        return Settings(endpoints, authorities, login=_basic(given))
+    if ("client_cert" in given) != ("client_key" in given):
+        raise InvalidArgumentError("a client certificate needs both BRAID_CLIENT_CERT and BRAID_CLIENT_KEY")
+    if "client_cert" in given:
+        chain, key = _text_in(Path(given["client_cert"])), _text_in(Path(given["client_key"]))
+        return Settings(endpoints, authorities, client_cert=chain, client_key=key)
+    return Settings(endpoints, authorities)
+
+
+def _basic(given: Layer) -> str:
+    key = given.get("access_key_id")
+    if key is None:
+        raise InvalidArgumentError("a secret is given without its access key: set BRAID_ACCESS_KEY_ID")
+    if not key or ":" in key:
+        raise InvalidArgumentError("an access key id must not be empty or contain a ':'")
+    if not given.keys() & _SECRET:
+        raise InvalidArgumentError(f"access key '{key}' has no secret: set BRAID_SECRET_ACCESS_KEY")
+    if given.keys() >= _SECRET:
+        raise InvalidArgumentError("'secret_access_key' and 'secret_access_key_file' are both given: remove one")
+    file = given.get("secret_access_key_file")
+    secret = given["secret_access_key"] if file is None else _secret_in(Path(file))
+    return "Basic " + base64.b64encode(f"{key}:{secret}".encode()).decode()
+
+
+def _bearer(token: str) -> str:
+    if not re.fullmatch("[!-~]+", token):
+        raise InvalidArgumentError("a token is one word of ASCII characters")
+    return f"Bearer {token}"
+
+
+def _check_endpoint(endpoint: str, has_credentials: bool) -> None:
+    if not re.fullmatch(r"https?://([\w.-]+|\[[0-9A-Fa-f:.]+\])(:\d{1,5})?/?", endpoint):
+        raise InvalidArgumentError(f"endpoint '{endpoint}' must be http://HOST:PORT or https://HOST:PORT")
+    url = urlsplit(endpoint)
+    if has_credentials and url.scheme == "http" and not is_this_machine(url.hostname or ""):
+        raise InvalidArgumentError(f"credentials are not sent to '{endpoint}' without encryption: use https://")
+
+
+def _secret_in(path: Path) -> str:
+    if secret := _text_in(path).strip():
+        return secret
+    raise InvalidArgumentError(f"secret file '{path}' is empty")
+
+
+def _text_in(path: Path) -> str:
+    """Reads text as editors and shells save it."""
+    try:
+        content = path.read_bytes()
+        is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+        return content.decode("utf-16" if is_wide else "utf-8-sig")
+    except OSError as error:
+        raise InvalidArgumentError(f"cannot read '{path}': {error.strerror}") from None
+    except UnicodeDecodeError:
+        raise InvalidArgumentError(f"'{path}' is not text: save it as UTF-8") from None

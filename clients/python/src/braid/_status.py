@@ -1,0 +1,83 @@
+"""Turns a gRPC status into an exception."""
+
+from typing import Any
+
+import grpc
+from google.protobuf import any_pb2, empty_pb2, unknown_fields
+
+from braid import errors
+from braid.v1.errors_pb2 import ErrorDetail
+
+_BY_STATUS: dict[grpc.StatusCode, type[errors.BraidError]] = {
+    grpc.StatusCode.INVALID_ARGUMENT: errors.InvalidArgumentError,
+    grpc.StatusCode.NOT_FOUND: errors.NotFoundError,
+    grpc.StatusCode.ALREADY_EXISTS: errors.AlreadyExistsError,
+    grpc.StatusCode.UNAUTHENTICATED: errors.UnauthenticatedError,
+    grpc.StatusCode.PERMISSION_DENIED: errors.PermissionDeniedError,
+    grpc.StatusCode.FAILED_PRECONDITION: errors.PreconditionFailedError,
+    grpc.StatusCode.ABORTED: errors.ConflictError,
+    grpc.StatusCode.OUT_OF_RANGE: errors.ExpiredError,
+    grpc.StatusCode.UNAVAILABLE: errors.UnavailableError,
+    grpc.StatusCode.DEADLINE_EXCEEDED: errors.UnavailableError,
+    grpc.StatusCode.CANCELLED: errors.UnavailableError,
+    grpc.StatusCode.RESOURCE_EXHAUSTED: errors.BusyError,
+    grpc.StatusCode.DATA_LOSS: errors.CorruptError,
+    grpc.StatusCode.UNIMPLEMENTED: errors.UnsupportedError,
+}
+
+_BY_CODE: dict[str, type[errors.BraidError]] = {
+    "merge_conflict": errors.MergeConflictError,
+    "nothing_to_commit": errors.NothingToDoError,
+    "nothing_to_merge": errors.NothingToDoError,
+    # Libraries take a `FileNotFoundError` for a file that was never written.
+    "data_not_found": errors.CorruptError,
+}
+
+# The number of `details` in `google.rpc.Status`.
+_DETAILS_FIELD = 3
+
+
+def error_of(failure: grpc.RpcError, endpoint: str, is_write: bool) -> errors.BraidError:
+    """Returns the exception for a failed call."""
+    kind = _BY_STATUS.get(failure.code(), errors.BraidError)
+    detail = _detail(failure)
+    if detail is None:
+        return _error_on_the_way(kind, failure, endpoint, is_write)
+    return _BY_CODE.get(detail.code, kind)(
+        detail.message,
+        code=detail.code,
+        subject=detail.subject,
+        reason=detail.reason,
+        retryable=detail.retryable,
+        may_have_happened=detail.may_have_happened,
+    )
+
+
+def _error_on_the_way(
+    kind: type[errors.BraidError], failure: grpc.RpcError, endpoint: str, is_write: bool
+) -> errors.BraidError:
+    """A status without a detail comes from the transport or a proxy. It says nothing of what exists."""
+    said = failure.details() or ""
+    if issubclass(kind, errors.NotFoundError | errors.AlreadyExistsError):
+        kind = errors.BraidError
+    is_broken = kind is errors.BraidError or issubclass(kind, errors.UnavailableError)
+    never_arrived = said.startswith(("failed to connect", "DNS resolution failed", "errors resolving"))
+    way_out = "; check that it runs, and BRAID_ENDPOINT" if never_arrived else ""
+    return kind(
+        f"the call to the server at {endpoint} failed: {said} (gRPC status {failure.code().name}){way_out}",
+        subject=endpoint,
+        retryable=is_broken,
+        may_have_happened=is_write and is_broken and not never_arrived,
+    )
+
+
+def _detail(failure: grpc.RpcError) -> ErrorDetail | None:
+    """Reads a `google.rpc.Status` by the number of its field, which saves the package that defines it."""
+    trailers: Any = failure.trailing_metadata() or ()
+    status = dict(trailers).get("grpc-status-details-bin", b"")
+    fields: Any = unknown_fields.UnknownFieldSet(empty_pb2.Empty.FromString(status))
+    for field in fields:
+        detail = ErrorDetail()
+        if field.field_number == _DETAILS_FIELD and any_pb2.Any.FromString(field.data).Unpack(detail):
+            return detail
+    return None

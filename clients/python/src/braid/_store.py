@@ -1,0 +1,84 @@
+"""What the object store's responses mean."""
+
+import re
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+
+from braid._http import BrokenError, Response, origin_of
+from braid.errors import BraidError, BusyError, CorruptError, PermissionDeniedError, UnavailableError
+
+_REFUSAL_BYTES = 4096
+_MD5 = re.compile("[0-9a-fA-F]{32}")
+
+
+class StaleUrlError(PermissionDeniedError):
+    """The URL has expired, or its address is taken: a new one may work."""
+
+
+class NeedsMd5Error(BraidError):
+    """The bucket takes uploads only with their MD5."""
+
+
+@dataclass(frozen=True)
+class Tag:
+    """An entity tag without quotes, and whether this store makes those of single uploads by MD5."""
+
+    text: str | None
+    may_be_md5: bool
+
+    @staticmethod
+    def of(headers: Mapping[str, str], address: str) -> "Tag":
+        """S3 does, except with KMS keys or a customer's, and in directory buckets."""
+        is_other = (
+            headers.get("x-amz-server-side-encryption", "").startswith("aws:kms")
+            or "x-amz-server-side-encryption-customer-algorithm" in headers
+            or address.partition("://")[2].partition("/")[0].endswith("--x-s3")
+        )
+        text = headers.get("etag")
+        return Tag(text and text.removeprefix("W/").strip('"'), not is_other)
+
+    def is_md5(self, checksum: str | None) -> bool:
+        """Returns whether a checksum from this store is the MD5 of its data."""
+        return self.may_be_md5 and bool(checksum and _MD5.fullmatch(checksum))
+
+
+def broken(url: str, path: str, cause: object) -> BraidError:
+    """Returns the error for a transfer that did not reach its end."""
+    message = f"the transfer of '{path}' with {origin_of(url)} failed: {cause}"
+    return UnavailableError(message, subject=path, retryable=True)
+
+
+def refusal(response: Response, path: str) -> BraidError:
+    """Returns the error for a response that is no success."""
+    text, status = _beginning(response), response.status
+    code, said = _element(text, "Code"), _element(text, "Message")
+    message = ": ".join(filter(None, [f"the object store answered {status} for '{path}'", code, said]))
+    if status in (404, 410):
+        return CorruptError(f"{message}; its data is gone", code="data_not_found", subject=path)
+    if status == 416:
+        return CorruptError(f"{message}; its data is shorter than recorded", subject=path)
+    if status == 507:
+        return BusyError(message, code="storage_full", subject=path, retryable=True)
+    if status in (408, 429) or (status >= 500 and status != 501) or code in ("RequestTimeout", "IncompleteBody"):
+        return UnavailableError(message, subject=path, retryable=True)
+    if status == 400 and "Content-MD5" in text:
+        return NeedsMd5Error(message, subject=path)
+    if status in (400, 403, 409, 412):
+        return StaleUrlError(message, subject=path)
+    return BraidError(message, subject=path)
+
+
+def _beginning(response: Response) -> str:
+    text = b""
+    with suppress(BrokenError):
+        for chunk in response.body():
+            text += chunk
+            if len(text) >= _REFUSAL_BYTES:
+                break
+    return text.decode(errors="replace")
+
+
+def _element(document: str, name: str) -> str:
+    found = re.search(f"<{name}>([^<]*)</", document)
+    return found[1].strip() if found else ""

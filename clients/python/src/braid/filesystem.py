@@ -1,0 +1,397 @@
+"""The fsspec file system `braid://REPOSITORY/REF/PATH`.
+
+Only a missing name counts as missing. The defaults of fsspec would take any failure for that.
+"""
+
+import io
+import os
+import re
+from collections.abc import Iterator, Mapping
+from datetime import datetime
+from glob import has_magic
+from pathlib import Path
+from typing import IO, Any
+
+import fsspec
+from fsspec.callbacks import DEFAULT_CALLBACK
+from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
+
+from braid import _files, _folders, _listing, _moves
+from braid._branch import Branch
+from braid._client import Client
+from braid._connection import Place
+from braid._download import Download, changed
+from braid._paths import Info, Location, directory_info, file_info
+from braid._transaction import Transaction
+from braid._upload import Body, Target
+from braid.errors import InvalidArgumentError, NotFoundError, PreconditionFailedError, UnsupportedError
+
+# What fsspec and its users pass to every file system. There is no cache of listings that they could tune.
+_COMMON_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous", "loop"}
+
+
+class BraidTransaction(fsspec.transaction.Transaction):  # type: ignore[misc]
+    """Stages the changes of a `with` block together at its end, on any branches and repositories."""
+
+    def start(self) -> None:
+        if self.fs._intrans:
+            raise InvalidArgumentError("a transaction has begun already: they cannot be nested")
+        self.fs._changes = Transaction(self.fs.client._connection)
+        self.fs._unstored = set()
+        super().start()
+
+    def complete(self, commit: bool = True) -> None:
+        fs = self.fs
+        changes, unstored = fs._changes, fs._unstored
+        fs._changes, fs._unstored, fs._intrans, fs._transaction = None, set(), False, None
+        self.files.clear()
+        try:
+            if commit and unstored:
+                raise InvalidArgumentError(f"'{min(unstored)}' was not stored: close it inside the transaction")
+            if commit:
+                changes.apply()
+        finally:
+            changes.discard()
+
+
+class BraidFile(AbstractBufferedFile):  # type: ignore[misc]
+    """One version of a file, for reading."""
+
+    def __init__(self, fs: "BraidFileSystem", at: Location, download: Download, **options: Any) -> None:
+        self._download = download
+        self._details = file_info(at.place, download.entry)
+        # A pickled copy is opened with the same options, and so finds out if the file was replaced.
+        super().__init__(fs, at.name, "rb", size=download.entry.size, checksum=download.entry.checksum, **options)
+
+    def _fetch_range(self, start: int, end: int) -> bytes:
+        return self._download.read(start, end)
+
+
+class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
+    """Repositories, their refs and their files. Takes a `client`, or the arguments of `Client`."""
+
+    protocol = "braid"
+    transaction_type = BraidTransaction
+
+    def __init__(self, client: Client | None = None, **options: Any) -> None:
+        super().__init__()
+        options = {name: value for name, value in options.items() if name not in _COMMON_OPTIONS}
+        if client and options:
+            raise InvalidArgumentError(f"give either a client or its arguments, such as '{min(options)}'")
+        self.client = client or Client(**options)
+        self._changes: Transaction | None = None
+        # The files of the transaction that were opened for writing and are not part of it yet.
+        self._unstored: set[str] = set()
+
+    def __reduce__(self) -> Any:
+        if self._changes:
+            raise TypeError("the file system is in a transaction, which another process cannot take part in")
+        return super().__reduce__()
+
+    def start_transaction(self) -> Any:
+        self.transaction.start()
+        return self.transaction
+
+    def info(self, path: str, **_: Any) -> Info:
+        name = self._strip_protocol(path)
+        if "/" in name:
+            return self._locate(name).info()
+        if name:
+            self.client.repository(name).default_branch()
+        return directory_info(name)
+
+    def exists(self, path: str, **_: Any) -> bool:
+        return self._type(path) is not None
+
+    def isdir(self, path: str) -> bool:
+        return self._type(path) == "directory"
+
+    def isfile(self, path: str) -> bool:
+        return self._type(path) == "file"
+
+    def modified(self, path: str) -> datetime:
+        at = self._locate(path)
+        modified: datetime = file_info(at.place, _listing.stat(at.place, at.path))["mtime"]
+        return modified
+
+    def ls(self, path: str, detail: bool = True, **_: Any) -> list[Any]:
+        name = self._strip_protocol(path)
+        if not name:
+            found = [directory_info(repository.name) for repository in self.client.repositories()]
+        elif "/" not in name:
+            repository = self.client.repository(name)
+            found = [directory_info(f"{name}/{ref.name}") for ref in (*repository.branches(), *repository.tags())]
+        else:
+            found = self._entries(self._locate(name))
+        return found if detail else [info["name"] for info in found]
+
+    def walk(
+        self, path: str, maxdepth: int | None = None, topdown: bool = True, on_error: Any = None, **options: Any
+    ) -> Iterator[Any]:
+        yield from super().walk(path, maxdepth, topdown, on_error or _raise_unless_missing, **options)
+
+    def find(
+        self, path: str, maxdepth: int | None = None, withdirs: bool = False, detail: bool = False, **options: Any
+    ) -> Any:
+        name = self._strip_protocol(path)
+        if maxdepth is not None or "/" not in name:
+            return super().find(name, maxdepth, withdirs, detail, **options)
+        at = self._locate(name)
+        try:
+            found = at.tree(withdirs)
+            if not found and ((info := at.info())["type"] == "file" or withdirs):
+                found = {name: info}
+        except NotFoundError:
+            found = {}
+        return dict(sorted(found.items())) if detail else sorted(found)
+
+    def sign(self, path: str, expiration: int | None = None, **_: Any) -> str:
+        if expiration is not None:
+            raise UnsupportedError("the server decides when a URL expires: give no expiration")
+        at = self._locate(path)
+        return Branch(at.place).url(at.path).url
+
+    def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
+        download = self._download(self._locate(path))
+        start, end, _step = slice(start, end).indices(download.entry.size)
+        return download.read(start, end)
+
+    def get_file(
+        self, rpath: str, lpath: Any = None, callback: Any = DEFAULT_CALLBACK, outfile: Any = None, **options: Any
+    ) -> None:
+        if outfile is not None or not isinstance(lpath, str | os.PathLike):
+            super().get_file(rpath, lpath, callback, outfile, **options)
+            return
+        try:
+            download = self._download(self._locate(rpath))
+        except IsADirectoryError:
+            os.makedirs(lpath, exist_ok=True)
+            return
+        callback.set_size(download.entry.size)
+        _folders.save(download, Path(lpath), callback.relative_update)
+
+    def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
+        at = self._locate(path)
+        _files.store(at.place, _target(at, mode, **options), Body(io.BytesIO(value)), self._changes)
+
+    def put_file(
+        self, lpath: str, rpath: str, callback: Any = DEFAULT_CALLBACK, mode: str = "overwrite", **options: Any
+    ) -> None:
+        if os.path.isdir(lpath):
+            if not os.listdir(lpath):
+                self.makedirs(rpath, exist_ok=True)
+            return
+        at = self._locate(rpath)
+        with open(lpath, "rb") as content:
+            body = Body(content, callback.relative_update)
+            callback.set_size(body.size)
+            _files.store(at.place, _target(at, mode, **options), body, self._changes)
+
+    def cp_file(self, path1: str, path2: str, **_: Any) -> None:
+        source, destination = self._locate(path1), self._locate(path2)
+        kind = source.kind(self._changes)
+        if kind is None:
+            raise source.not_found()
+        if kind == "directory":
+            if _listing.first_path(source.place, source.prefix, after=source.prefix) is None:
+                self.makedirs(path2, exist_ok=True)
+        elif source.place.repository == destination.place.repository:
+            self._branch(destination).copy(source.path, destination.path, ref=source.place.reference)
+        else:
+            download = self._download(source)
+            kept = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}
+            with self.open(path2, "wb", **kept) as file:
+                file.writelines(download.chunks(0, download.entry.size))
+
+    def copy(
+        self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any
+    ) -> None:
+        # By default, a recursive copy to a branch that does not exist would succeed.
+        super().copy(path1, path2, recursive, maxdepth, options.pop("on_error", None) or "raise", **options)
+
+    def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> None:
+        """Moves atomically. A directory that is named moves whole; one that a pattern matches only if `recursive`."""
+        if maxdepth is not None:
+            raise UnsupportedError("a move takes no maxdepth: name the files by a pattern")
+        _moves.move(self._pairs(path1, path2, recursive), self._changes)
+
+    def rm_file(self, path: str) -> None:
+        self._remove([self._locate(path)], recursive=False)
+
+    def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
+        """Removes atomically. A directory that is named alone may have any size."""
+        if maxdepth is not None:
+            names = [name for name in self.expand_path(path, recursive, maxdepth) if not self.isdir(name)]
+        else:
+            named = [path] if isinstance(path, str | os.PathLike) else path
+            names = [name for each in named for name in self._matches(os.fspath(each), recursive)]
+        self._remove([self._locate(name) for name in names], recursive)
+
+    def mkdir(self, path: str, create_parents: bool = True, **_: Any) -> None:
+        """Stages the empty object `DIRECTORY/`. A directory that is there already is accepted with `create_parents`."""
+        if not create_parents:
+            parent = self._locate(self._parent(path))
+            if parent.kind(self._changes) != "directory":
+                raise parent.not_found()
+        self.makedirs(path, exist_ok=create_parents)
+
+    def makedirs(self, path: str, exist_ok: bool = False) -> None:
+        at = self._locate(path)
+        kind = at.kind(self._changes)
+        if kind is None:
+            _files.store(at.place, Target(at.prefix), Body(io.BytesIO()), self._changes)
+        elif kind == "file" or not exist_ok:
+            raise _files.exists(at.place, at.path)
+
+    def rmdir(self, path: str) -> None:
+        at = self._locate(path)
+        kind = at.kind(self._changes)
+        if kind != "directory":
+            raise NotADirectoryError(f"'{at.name}' is a file: use rm") if kind else at.not_found()
+        left = self._changes.paths(at.place, at.prefix) if self._changes else None
+        if set(left or [_listing.first_path(at.place, at.prefix, after=at.prefix) or at.prefix]) != {at.prefix}:
+            raise PreconditionFailedError(f"'{at.name}' is not empty: use rm", reason="directory_not_empty")
+        self._branch(at).delete(at.prefix)
+
+    def open(self, path: str, mode: str = "rb", *arguments: Any, **options: Any) -> Any:
+        if "b" in mode:
+            return super().open(path, mode, *arguments, **options)
+        text = [options.pop(name, None) for name in ("encoding", "errors", "newline")]
+        return _files.as_text(super().open(path, mode.replace("t", "") + "b", *arguments, **options), *text)
+
+    def _open(
+        self,
+        path: str,
+        mode: str = "rb",
+        block_size: int | None = None,
+        autocommit: bool = True,
+        cache_options: Mapping[str, Any] | None = None,
+        **options: Any,
+    ) -> Any:
+        at = self._locate(path)
+        if mode == "rb":
+            download = self._download(at)
+            if options.get("checksum", download.entry.checksum) != download.entry.checksum:
+                raise changed(at.place, at.path)
+            cache_type = options.get("cache_type", "readahead")
+            return BraidFile(
+                self, at, download, block_size=block_size, cache_type=cache_type, cache_options=cache_options
+            )
+        if mode not in ("wb", "xb"):
+            raise UnsupportedError(f"mode '{mode}' is not possible, because an object is written whole: use 'wb'")
+        if not autocommit and not self._changes:
+            raise UnsupportedError("autocommit=False needs a transaction: use `with fs.transaction:`")
+        if mode == "xb" and at.kind(self._changes):
+            raise _files.exists(at.place, at.path)
+        target = _target(at, "create" if mode == "xb" else "overwrite", **options)
+        changes, unstored = None if autocommit else self._changes, self._unstored
+
+        def store(content: IO[bytes]) -> None:
+            _files.store(at.place, target, Body(content), changes)
+            unstored.discard(at.name)
+
+        if changes:
+            unstored.add(at.name)
+        return _files.Writer(at.place.address(at.path), store)
+
+    def _locate(self, path: str) -> Location:
+        repository, _, rest = self._strip_protocol(path).partition("/")
+        reference, _, inside = rest.partition("/")
+        if not repository or not reference:
+            raise InvalidArgumentError(f"'{path}' names no ref: write braid://REPOSITORY/REF/PATH", subject=str(path))
+        return Location(Place(self.client._connection, repository, reference), inside)
+
+    def _branch(self, at: Location) -> Branch:
+        branch = Branch(at.place)
+        branch._transaction = self._changes
+        return branch
+
+    def _type(self, path: str) -> str | None:
+        """Inside a transaction, this is what its changes leave."""
+        try:
+            if "/" in self._strip_protocol(path):
+                return self._locate(path).kind(self._changes)
+            return str(self.info(path)["type"])
+        except NotFoundError:
+            return None
+
+    @staticmethod
+    def _entries(at: Location) -> list[Info]:
+        root = Location(at.place, "").name
+        found = [
+            directory_info(f"{root}/{item.common_prefix[:-1]}")
+            if item.common_prefix
+            else file_info(at.place, item.object)
+            for item in _listing.items(at.place, at.prefix, "/")
+            # Neither the directory's marker nor an empty name can be told from the directory itself.
+            if (item.common_prefix or item.object.path) not in (at.prefix, at.prefix + "/")
+        ]
+        return found or [info for info in [at.info()] if info["type"] == "file"]
+
+    @staticmethod
+    def _download(at: Location) -> Download:
+        try:
+            if at.path:
+                return Download.of(at.place, at.path)
+        except NotFoundError:
+            if at.kind(None) != "directory":
+                raise
+        raise IsADirectoryError(f"'{at.name}' is a directory")
+
+    def _matches(self, path: str, recursive: bool) -> list[str]:
+        """Returns what a pattern matches. The name of something that exists is no pattern."""
+        if not has_magic(path) or self.exists(path):
+            return [path]
+        found = self.glob(path, detail=True)
+        if names := [name for name, info in found.items() if recursive or info["type"] == "file"]:
+            return names
+        raise NotFoundError(f"no file matches '{path}'", subject=path)
+
+    def _pairs(self, source: Any, destination: Any, recursive: bool) -> list[_moves.Move]:
+        if isinstance(destination, list):
+            return [(self._locate(old), self._locate(new)) for old, new in zip(source, destination, strict=True)]
+        to = self._locate(destination)
+        if isinstance(source, list):
+            names = [name for each in source for name in self._matches(each, recursive)]
+            return [(at, to.child(at.name.rpartition("/")[2])) for at in map(self._locate, names)]
+        source = os.fspath(source)
+        if (names := self._matches(source, recursive)) != [source]:
+            root = re.split(r"[*?\[]", self._strip_protocol(source))[0].rpartition("/")[0]
+            return [(self._locate(name), to.child(name[len(root) + 1 :])) for name in names if name != root]
+        at = self._locate(source)
+        is_directory = os.fspath(destination).endswith("/") or to.kind(self._changes) == "directory"
+        goes_inside = is_directory and not source.endswith("/") and at.name != to.name
+        return [(at, to.child(at.name.rpartition("/")[2]) if goes_inside else to)]
+
+    def _remove(self, locations: list[Location], recursive: bool) -> None:
+        changes = self._changes or Transaction(self.client._connection)
+        kinds = [(at, at.kind(self._changes)) for at in locations]
+        for at, kind in kinds:
+            if kind is None:
+                raise at.not_found()
+            if not at.path:
+                raise InvalidArgumentError(f"'{at.name}' is a whole ref: remove '{at.name}/*', or delete the branch")
+            if kind == "directory" and not recursive:
+                raise IsADirectoryError(f"'{at.name}' is a directory: pass recursive=True")
+        for at, kind in kinds:
+            if kind == "directory" and len(kinds) == 1:
+                self._branch(at).delete_directory(at.path)
+            else:
+                for path in [at.path] if kind == "file" else changes.paths(at.place, at.prefix):
+                    changes.delete(at.place, path)
+        if not self._changes:
+            changes.apply()
+
+
+def _target(
+    at: Location, mode: str, content_type: str | None = None, metadata: Mapping[str, str] | None = None, **_: Any
+) -> Target:
+    if mode not in ("overwrite", "create"):
+        raise InvalidArgumentError(f"mode '{mode}' is neither 'overwrite' nor 'create'")
+    content_type = _files.content_type_of(at.path) if content_type is None else content_type
+    return Target(at.path, content_type, dict(metadata or {}), 0 if mode == "create" else None)
+
+
+def _raise_unless_missing(error: OSError) -> None:
+    if not isinstance(error, NotFoundError):
+        raise error
