@@ -13,13 +13,12 @@ from braid.v1 import object_pb2
 class Check:
     """The running checksum of one object's data from its first byte: the store's CRC64NVME, or else the MD5."""
 
-    def __init__(self, entry: object_pb2.Object, headers: Mapping[str, str]) -> None:
+    def __init__(self, entry: object_pb2.Object, headers: Mapping[str, str], tag: Tag) -> None:
         self.position = 0
         self._checksum = entry.checksum
         self._stored_crc = headers.get("x-amz-checksum-crc64nvme")
         self._crc = 0
         self._md5 = hashlib.md5(usedforsecurity=False)
-        tag = Tag.of(headers, entry.physical_address)
         # A tag that is no MD5 vouches for the version, and hashing would show nothing more.
         self._needs_md5 = tag.text != entry.checksum or tag.is_md5(entry.checksum)
 

@@ -93,7 +93,7 @@ class Download:
         try:
             response = self._get(start, end)
             if start == 0:
-                self._check = Check(self.entry, response.headers)
+                self._check = Check(self.entry, response.headers, self._tag)
             check = self._check if self._check and self._check.position == start else None
             # Only the MD5 of all of it can show that data with another tag is the same.
             is_judged_later = check and end == size and self._tag.is_md5(self.entry.checksum)

@@ -21,6 +21,8 @@ from braid._settings import is_this_machine
 _CONNECT_SECONDS = 10
 _IDLE_SECONDS = 60
 _HEAD_BYTES = 64 << 10
+# A small object comes with its head, in one call to the system.
+_FIRST_BYTES = 120 << 10
 _CHUNK_BYTES = 1 << 20
 _KEPT_CONNECTIONS = 256
 
@@ -46,7 +48,7 @@ class _Connection:
 
     def receive_until(self, end: bytes) -> bytes:
         while (found := self.received.find(end)) < 0:
-            more = self.socket.recv(4096)
+            more = self.socket.recv(_FIRST_BYTES)
             if not more or len(self.received) > _HEAD_BYTES:
                 raise ConnectionError("the response ended early")
             self.received += more

@@ -10,12 +10,14 @@ import random
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import cache
 from itertools import chain, islice
 from typing import Literal, NamedTuple
 
 Slot = tuple[int, int]
 Remainder = Literal["keep", "drop", "repeat"]
 
+# At most 256: an index is a byte.
 RUN_OBJECTS = 128
 # If a rank would get fewer runs, they are dealt in smaller pieces, so that a small data set mixes well too.
 _PIECES_OF_RANK = 256
@@ -91,17 +93,20 @@ class Order:
             skipped = max(skipped - len(window), 0)
 
     def _slots(self, epoch: int, share: range) -> Iterator[Slot]:
+        @cache
+        def indexes(number: int) -> bytearray:
+            found = bytearray(range(self.runs[number].objects))
+            if self.shuffle:
+                random.Random(f"{self.seed} {epoch} run {number}").shuffle(found)
+            return found
+
         pieces, position = self._pieces(epoch), 0
         for number, piece in chain.from_iterable(pieces for _ in range(self.world_size + 1)):
             if position >= share.stop:
                 return
             wanted = piece[max(share.start - position, 0) : share.stop - position]
             position += len(piece)
-            if wanted:
-                indexes = list(range(self.runs[number].objects))
-                if self.shuffle:
-                    random.Random(f"{self.seed} {epoch} run {number}").shuffle(indexes)
-                yield from ((number, indexes[place]) for place in wanted)
+            yield from ((number, indexes(number)[place]) for place in wanted)
 
     def _pieces(self, epoch: int) -> list[tuple[int, range]]:
         total = sum(run.objects for run in self.runs)

@@ -1,10 +1,14 @@
-"""Work in threads, with the results in order."""
+"""Work in threads, with the results in order.
+
+A `ThreadPoolExecutor` would take a quarter of the time of a small read.
+"""
 
 import os
+import threading
 from collections import deque
 from collections.abc import Callable, Generator, Iterable
-from concurrent.futures import Future, ThreadPoolExecutor
-from typing import TypeVar
+from queue import SimpleQueue
+from typing import Generic, TypeVar
 
 from braid.errors import InvalidArgumentError, UnsupportedError
 
@@ -16,6 +20,64 @@ _AHEAD = 4
 _AHEAD_BYTES = 256 << 20
 
 
+class _Task(Generic[T, R]):
+    result: R
+
+    def __init__(self, item: T, size: int) -> None:
+        self.item, self.size = item, size
+        self.error: BaseException | None = None
+        self.unfinished = threading.Lock()
+        self.unfinished.acquire()
+
+
+class _Pool(Generic[T, R]):
+    def __init__(self, work: Callable[[T], R], most_threads: int) -> None:
+        self.tasks: deque[_Task[T, R]] = deque()
+        self.held_bytes = 0
+        self._work, self._most_threads = work, most_threads
+        self._queue: SimpleQueue[_Task[T, R] | None] = SimpleQueue()
+        self._threads: list[threading.Thread] = []
+        self._process = os.getpid()
+        self._is_stopped = False
+
+    def add(self, item: T, size: int) -> None:
+        task: _Task[T, R] = _Task(item, size)
+        self.tasks.append(task)
+        self.held_bytes += size
+        self._queue.put(task)
+        if len(self._threads) < self._most_threads:
+            thread = threading.Thread(target=self._serve, name="braid", daemon=True)
+            thread.start()
+            self._threads.append(thread)
+
+    def take(self) -> R:
+        if os.getpid() != self._process:
+            raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
+        task = self.tasks.popleft()
+        self.held_bytes -= task.size
+        task.unfinished.acquire()
+        if task.error:
+            raise task.error
+        return task.result
+
+    def stop(self) -> None:
+        self._is_stopped = True
+        for _ in self._threads:
+            self._queue.put(None)
+
+    def join(self) -> None:
+        for thread in self._threads:
+            thread.join()
+
+    def _serve(self) -> None:
+        while (task := self._queue.get()) and not self._is_stopped:
+            try:
+                task.result = self._work(task.item)
+            except BaseException as error:
+                task.error = error
+            task.unfinished.release()
+
+
 def in_order(
     work: Callable[[T], R], items: Iterable[T], threads: int, size: Callable[[T], int] = lambda _: 0
 ) -> Generator[R, None, None]:
@@ -25,36 +87,19 @@ def in_order(
     """
     if threads < 1:
         raise InvalidArgumentError(f"parallel must be at least 1, but is {threads}")
-    process, pool = os.getpid(), ThreadPoolExecutor(threads, thread_name_prefix="braid")
-    waiting: deque[tuple[Future[R], int]] = deque()
-    held = 0
-
-    def take() -> R:
-        nonlocal held
-        if os.getpid() != process:
-            raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
-        future, needed = waiting.popleft()
-        held -= needed
-        return future.result()
-
+    pool = _Pool(work, threads)
     try:
         for item in items:
             needed = size(item)
-            while waiting and (
-                len(waiting) >= threads * _AHEAD or held + needed > _AHEAD_BYTES or waiting[0][0].done()
-            ):
-                yield take()
-            waiting.append((pool.submit(work, item), needed))
-            held += needed
-        while waiting:
-            yield take()
-    except GeneratorExit:
-        # The garbage collector may run this in any thread, even in one of the pool.
-        if os.getpid() == process:
-            pool.shutdown(wait=False, cancel_futures=True)
+            while pool.tasks and (len(pool.tasks) >= threads * _AHEAD or pool.held_bytes + needed > _AHEAD_BYTES):
+                yield pool.take()
+            pool.add(item, needed)
+        while pool.tasks:
+            yield pool.take()
+    except (Exception, KeyboardInterrupt):
+        pool.stop()
+        pool.join()
         raise
-    except BaseException:
-        if os.getpid() == process:
-            pool.shutdown(cancel_futures=True)
-        raise
-    pool.shutdown()
+    finally:
+        # An iterator that is dropped does not wait: the garbage collector may do that in any thread.
+        pool.stop()

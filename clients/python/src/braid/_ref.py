@@ -119,7 +119,7 @@ class Ref:
         paths = listed(paths)
         request = commit_pb2.LogRequest(
             repository=self._place.repository,
-            reference=self.head().id,
+            reference=self.name,
             first_parent=first_parent,
             paths=[path for path in paths if not path.endswith("/")],
             prefixes=[path for path in paths if path.endswith("/")],

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from braid import _listing
@@ -11,7 +11,7 @@ from braid._download import Download, request_url, stream_urls
 from braid._order import Run, Slot, runs_of
 from braid._parallel import in_order
 from braid.errors import ConflictError, PermissionDeniedError
-from braid.v1 import object_pb2, search_pb2
+from braid.v1 import object_pb2, ref_pb2, search_pb2
 
 # The share of their lifetime after which URLs are renewed.
 _RENEW_AT = 0.75
@@ -34,9 +34,22 @@ class Selection:
     """The objects of a commit that have a prefix and match a query. Markers of directories are none of them."""
 
     place: Place
+    commit: str
     prefix: str
     query: str | None
     cached: bool
+
+    @staticmethod
+    def of(place: Place, prefix: str, query: str | None, cached: bool) -> "Selection":
+        """Selects from the commit that a ref names now. Rights that are limited to the ref need its name."""
+        resolved = resolve(place)
+        pinned = replace(place, reference=resolved.commit_id)
+        try:
+            _listing.first_path(pinned, prefix)
+        except PermissionDeniedError:
+            branch = branch_of(place, resolved)
+            pinned = replace(place, reference=f"{branch}@") if branch else place
+        return Selection(pinned, resolved.commit_id, prefix, query, cached)
 
     def runs(self) -> list[Run]:
         entries: Iterable[object_pb2.Object]
@@ -45,7 +58,9 @@ class Selection:
             entries = (item.object for item in _listing.items(self.place, self.prefix, headers=headers))
         else:
             entries = (hit.object for hit in _listing.hits(self.place, self.prefix, self.query))
-        return runs_of([entry.path for entry in entries if _is_sample(entry)])
+        paths = [entry.path for entry in entries if _is_sample(entry)]
+        self._check_commit()
+        return runs_of(paths)
 
     def read(self, runs: Sequence[Run], windows: Iterable[list[Slot]], parallel: int) -> Iterator[Sample]:
         """Yields the samples of the slots in order, and reads ahead."""
@@ -74,11 +89,28 @@ class Selection:
         else:
             listed = _listing.hits(self.place, run.prefix, self.query, presign=True, headers=headers)
         urls = [found for found in listed if _is_sample(found.object)]
+        self._check_commit()
         if len(urls) != run.objects:
             message = f"{len(urls)} objects with prefix '{run.prefix}' can be read, but {run.objects} were listed"
             kind = PermissionDeniedError if len(urls) < run.objects else ConflictError
             raise kind(f"{message}: check the rights to '{self.place.address(self.prefix)}'", subject=run.prefix)
         return urls
+
+    def _check_commit(self) -> None:
+        if self.place.reference != self.commit and resolve(self.place).commit_id != self.commit:
+            message = f"'{self.place.address()}' has moved, and you may not read its old commit: use a tag"
+            raise ConflictError(message, subject=self.place.reference)
+
+
+def resolve(place: Place) -> ref_pb2.ResolvedRef:
+    request = ref_pb2.ResolveRefRequest(repository=place.repository, reference=place.reference)
+    return place.connection.rpc.call(request, ref_pb2.ResolvedRef)
+
+
+def branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:
+    """Returns the name of the branch, if the ref shows its uncommitted changes."""
+    name = place.reference.removesuffix("$")
+    return name if resolved.kind == ref_pb2.REF_KIND_BRANCH and not set(name) & set("@~^") else None
 
 
 def _is_sample(entry: object_pb2.Object) -> bool:

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from typing import NamedTuple
 
 from braid._http import BrokenError, Response, origin_of
 from braid.errors import BraidError, BusyError, CorruptError, PermissionDeniedError, UnavailableError
@@ -20,8 +20,7 @@ class NeedsMd5Error(BraidError):
     """The bucket takes uploads only with their MD5."""
 
 
-@dataclass(frozen=True)
-class Tag:
+class Tag(NamedTuple):
     """An entity tag without quotes, and whether this store makes those of single uploads by MD5."""
 
     text: str | None

@@ -12,9 +12,9 @@ from typing import Any, get_args
 
 from braid._order import Order, Pass, Remainder
 from braid._ref import Ref
-from braid._samples import Sample, Selection
+from braid._samples import Sample, Selection, branch_of, resolve
 from braid.errors import InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2, ref_pb2
+from braid.v1 import commit_pb2
 
 # The places in the memory that a loader's workers share with their parent.
 _EPOCH, _RESUMPTIONS = 0, 1
@@ -51,7 +51,7 @@ class Dataset:
             raise InvalidArgumentError(f"remainder '{remainder}' is none of {', '.join(get_args(Remainder))}")
         if window < 1 or parallel < 1:
             raise InvalidArgumentError(f"window and parallel must be at least 1, but are {window} and {parallel}")
-        self._selection = Selection(ref.pin()._place, prefix, query, cached)
+        self._selection = Selection.of(ref._place, prefix, query, cached)
         _warn_of_uncommitted(ref, prefix)
         runs = self._selection.runs()
         if not runs:
@@ -68,7 +68,7 @@ class Dataset:
     @property
     def commit(self) -> str:
         """The id of the commit that it reads."""
-        return self._selection.place.reference
+        return self._selection.commit
 
     @property
     def epoch(self) -> int:
@@ -173,11 +173,8 @@ def _rank_and_world_size(rank: int | None, world_size: int | None) -> tuple[int,
 
 
 def _warn_of_uncommitted(ref: Ref, prefix: str) -> None:
-    place, name = ref._place, ref.name.removesuffix("$")
-    if not name or set(name) & set("@~^"):
-        return
-    resolve = ref_pb2.ResolveRefRequest(repository=place.repository, reference=name)
-    if place.connection.rpc.call(resolve, ref_pb2.ResolvedRef).kind != ref_pb2.REF_KIND_BRANCH:
+    place = ref._place
+    if not (name := branch_of(place, resolve(place))):
         return
     request = commit_pb2.ListDiffRequest(
         repository=place.repository,

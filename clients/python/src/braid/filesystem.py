@@ -6,6 +6,7 @@ Only a missing name counts as missing. The defaults of fsspec would take any fai
 import io
 import os
 import re
+import shutil
 from collections.abc import Iterator, Mapping
 from datetime import datetime
 from glob import has_magic
@@ -14,6 +15,8 @@ from typing import IO, Any
 
 import fsspec
 from fsspec.callbacks import DEFAULT_CALLBACK
+from fsspec.compression import compr
+from fsspec.core import get_compression
 from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 
 from braid import _files, _folders, _listing, _moves
@@ -28,6 +31,7 @@ from braid.errors import InvalidArgumentError, NotFoundError, PreconditionFailed
 
 # What fsspec and its users pass to every file system. There is no cache of listings that they could tune.
 _COMMON_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous", "loop"}
+_BUFFER_OPTIONS = {"block_size", "cache_type", "cache_options", "size"}
 
 
 class BraidTransaction(fsspec.transaction.Transaction):  # type: ignore[misc]
@@ -199,7 +203,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             self._branch(destination).copy(source.path, destination.path, ref=source.place.reference)
         else:
             download = self._download(source)
-            kept = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}
+            kept: dict[str, Any] = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}
             with self.open(path2, "wb", **kept) as file:
                 file.writelines(download.chunks(0, download.entry.size))
 
@@ -253,11 +257,22 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             raise PreconditionFailedError(f"'{at.name}' is not empty: use rm", reason="directory_not_empty")
         self._branch(at).delete(at.prefix)
 
-    def open(self, path: str, mode: str = "rb", *arguments: Any, **options: Any) -> Any:
-        if "b" in mode:
-            return super().open(path, mode, *arguments, **options)
-        text = [options.pop(name, None) for name in ("encoding", "errors", "newline")]
-        return _files.as_text(super().open(path, mode.replace("t", "") + "b", *arguments, **options), *text)
+    def open(
+        self,
+        path: str,
+        mode: str = "rb",
+        block_size: int | None = None,
+        cache_options: Mapping[str, Any] | None = None,
+        compression: str | None = None,
+        **options: Any,
+    ) -> Any:
+        if "b" not in mode:
+            text = [options.pop(name, None) for name in ("encoding", "errors", "newline")]
+            file = self.open(path, mode.replace("t", "") + "b", block_size, cache_options, compression, **options)
+            return _files.as_text(file, *text)
+        if mode == "rb":
+            return super().open(path, mode, block_size, cache_options, compression, **options)
+        return self._writer(self._locate(path), mode, get_compression(path, compression), **options)
 
     def _open(
         self,
@@ -269,30 +284,41 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         **options: Any,
     ) -> Any:
         at = self._locate(path)
-        if mode == "rb":
-            download = self._download(at)
-            if options.get("checksum", download.entry.checksum) != download.entry.checksum:
-                raise changed(at.place, at.path)
-            cache_type = options.get("cache_type", "readahead")
-            return BraidFile(
-                self, at, download, block_size=block_size, cache_type=cache_type, cache_options=cache_options
-            )
+        if mode != "rb":
+            return self._writer(at, mode, None, autocommit, **options)
+        download = self._download(at)
+        if options.get("checksum", download.entry.checksum) != download.entry.checksum:
+            raise changed(at.place, at.path)
+        cache = {"cache_type": options.get("cache_type", "readahead"), "cache_options": cache_options}
+        return BraidFile(self, at, download, block_size=block_size, **cache)
+
+    def _writer(
+        self, at: Location, mode: str, compression: str | None, autocommit: bool | None = None, **options: Any
+    ) -> _files.Writer:
         if mode not in ("wb", "xb"):
             raise UnsupportedError(f"mode '{mode}' is not possible, because an object is written whole: use 'wb'")
-        if not autocommit and not self._changes:
+        if autocommit is False and not self._changes:
             raise UnsupportedError("autocommit=False needs a transaction: use `with fs.transaction:`")
         if mode == "xb" and at.kind(self._changes):
             raise _files.exists(at.place, at.path)
-        target = _target(at, "create" if mode == "xb" else "overwrite", **options)
+        target, name = _target(at, "create" if mode == "xb" else "overwrite", **options), at.place.address(at.path)
         changes, unstored = None if autocommit else self._changes, self._unstored
 
         def store(content: IO[bytes]) -> None:
             _files.store(at.place, target, Body(content), changes)
             unstored.discard(at.name)
 
+        # A compressor need not close the file below it, so it cannot be what the caller closes.
+        def compress(content: IO[bytes]) -> None:
+            content.seek(0)
+            with _files.Writer(name, store) as file:
+                compressor = compr[compression](file, mode="w")
+                shutil.copyfileobj(content, compressor)
+                compressor.close()
+
         if changes:
             unstored.add(at.name)
-        return _files.Writer(at.place.address(at.path), store)
+        return _files.Writer(name, compress if compression else store)
 
     def _locate(self, path: str) -> Location:
         repository, _, rest = self._strip_protocol(path).partition("/")
@@ -384,8 +410,10 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
 
 def _target(
-    at: Location, mode: str, content_type: str | None = None, metadata: Mapping[str, str] | None = None, **_: Any
+    at: Location, mode: str, content_type: str | None = None, metadata: Mapping[str, str] | None = None, **others: Any
 ) -> Target:
+    if unknown := others.keys() - _BUFFER_OPTIONS:
+        raise InvalidArgumentError(f"a write takes content_type and metadata, but not '{min(unknown)}'")
     if mode not in ("overwrite", "create"):
         raise InvalidArgumentError(f"mode '{mode}' is neither 'overwrite' nor 'create'")
     content_type = _files.content_type_of(at.path) if content_type is None else content_type
