@@ -29,6 +29,8 @@ help:
 	@echo "make test-clients-spark  Spark with S3A and its committers, Delta Lake, Iceberg and DuckDB; needs Python, Java 17 and Maven"
 	@echo "make test-clients-hadoop  Hadoop's contract suites, its shell, fsspec and hdfs over WebHDFS; needs Python, Java 17, Maven and OpenSSL"
 	@echo "make test-clients-hadoop-spark  Spark and Delta Lake over WebHDFS; needs Python, Java 17 and Maven"
+	@echo "make test-clients-python  the Python package, with fsspec's suites and libraries that use it; needs Python and OpenSSL"
+	@echo "make test-clients-python-torch  its data set in PyTorch's loader; needs micromamba, and 1 GB"
 	@echo "make image          the container image IMAGE=$(IMAGE), by docker, podman or buildah; PROGRAM=FILE takes a program that is compiled already"
 	@echo "make lint           proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing"
 	@echo "make test-lint      each check of 'make lint' on a fault that it must find"
@@ -52,6 +54,7 @@ help:
 	@echo "make bench-durability  lag of copies from S3 Express at RATE=300 commits a second, and after a crash; takes BEFORE"
 	@echo "make bench-hadoop   WebHDFS beside S3A and a real HDFS; PARTS='rename commit metadata reads memory'; needs Python, Java 17 and Maven"
 	@echo "make bench-pages    pages of a million objects, a million changes and 100,000 commits beside small ones; needs Python"
+	@echo "make bench-python   an epoch by the data set and from a mount, beside lakeFS's SDK and rclone; PARTS='dataset mount first-ls'; FILES=2000 OBJECTS=100000 makes a short run"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"
 	@echo "make bench-txn      benchmarks of transactions on both backends, on a lake of 1,000,000 entries; ENTRIES=100000 makes a short run"
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
@@ -161,7 +164,16 @@ test-clients-hadoop-spark:
 # Clients run against BRAID, or else against a program built for them.
 BUILD_BRAID = $(if $(BRAID),@true,cargo build -p braid)
 
-test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark test-clients-hadoop test-clients-hadoop-spark
+test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark test-clients-hadoop test-clients-hadoop-spark test-clients-python
+
+.PHONY: test-clients-python test-clients-python-torch bench-python
+
+test-clients-python:
+	clients/python/tests/run.sh
+
+test-clients-python-torch:
+	$(BUILD_BRAID)
+	clients/python/tests/torch.sh
 
 test-clients-lakefs:
 	$(BUILD_BRAID)
@@ -291,6 +303,9 @@ bench-pages:
 bench-hadoop:
 	$(if $(BRAID),,cargo build --release -p braid -p braid-tikv --features braid-tikv/testing --bins --example tikv-test-server && \
 	    BRAID=$(RELEASE_PROGRAMS)/braid TIKV_TEST_SERVER=$(RELEASE_PROGRAMS)/examples/tikv-test-server) benches/hadoop/run $(PARTS)
+
+bench-python:
+	$(if $(BRAID),,cargo build --release -p braid && BRAID=$(RELEASE_PROGRAMS)/braid) benches/python/run $(PARTS)
 
 soak-cluster:
 	$(ON_CLUSTER) benches/cluster/soak.py

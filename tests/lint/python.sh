@@ -14,6 +14,8 @@ sources=()
 for file in "${scripts[@]}"; do
   case /$file in
     */tests/* | */test_*.py | */conftest.py) ;;
+    # The package needs the types of its dependencies: `make test-clients-python` checks it.
+    /clients/python/src/*) ;;
     *) sources+=("$file") ;;
   esac
 done

@@ -1,0 +1,73 @@
+"""One server over the local S3, and a repository for each test."""
+
+import itertools
+import os
+
+import fsspec
+import pytest
+from cluster import Cluster, program
+from lakes import Lake
+
+import braid
+from braid.filesystem import BraidFileSystem
+
+# The tests run on the sources. test_package.py shows that an installed package needs no such line.
+fsspec.register_implementation("braid", BraidFileSystem, clobber=True)
+names = (f"lake-{number}" for number in itertools.count())
+
+
+@pytest.fixture(scope="session")
+def shared_lake():
+    with Cluster(program("BRAID")) as cluster:
+        yield Lake(cluster)
+
+
+@pytest.fixture(autouse=True)
+def no_settings_of_the_user(monkeypatch, tmp_path):
+    for name in list(os.environ):
+        if name.startswith("BRAID_") or name in ("RANK", "WORLD_SIZE"):
+            monkeypatch.delenv(name)
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
+
+
+@pytest.fixture
+def lake(shared_lake, monkeypatch):
+    for name, value in shared_lake.variables.items():
+        monkeypatch.setenv(name, value)
+    yield shared_lake
+    shared_lake.cluster.set_s3(faults=shared_lake.no_faults)
+
+
+@pytest.fixture
+def cluster():
+    """For a test that needs servers of its own."""
+    with Cluster(program("BRAID")) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def client(lake):
+    with braid.Client() as client:
+        yield client
+
+
+@pytest.fixture
+def repository(client):
+    return client.create_repository(next(names))
+
+
+@pytest.fixture
+def main(repository):
+    return repository.branch("main")
+
+
+@pytest.fixture
+def fs(lake):
+    BraidFileSystem.clear_instance_cache()
+    return fsspec.filesystem("braid")
+
+
+@pytest.fixture
+def root(repository):
+    """The main branch in the file system."""
+    return f"{repository.name}/main"

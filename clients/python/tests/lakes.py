@@ -1,0 +1,118 @@
+"""Servers for tests, and data to put into them."""
+
+import json
+import random
+import socket
+import threading
+from contextlib import contextmanager, suppress
+
+from cluster import Key, request
+
+import braid
+
+
+class Lake:
+    """A node over the local S3."""
+
+    no_faults = dict.fromkeys(["slow-down", "lost-reply", "cut-body", "flipped-bit"], 0)
+
+    def __init__(self, cluster, *options):
+        self.cluster, self.options = cluster, options
+        if not cluster.s3_address:
+            cluster.s3()
+        self.node = cluster.node(*options)
+        if "BRAID_KV" in cluster.variables:
+            self.key = cluster.create_key()
+        else:
+            self.node.wait_until("prints its key", lambda: "SECRET_ACCESS_KEY=" in self.node.log.read_text())
+            self.key = Key.printed_in(self.node.log.read_text())
+        self.endpoint = f"http://{self.node.grpc}"
+        self.variables = self.key.variables() | {"BRAID_ENDPOINT": self.endpoint}
+
+    def client(self, endpoint=None, **options):
+        login = {"access_key_id": self.key.id, "secret_access_key": self.key.secret}
+        return braid.Client(endpoint or self.endpoint, **login, **options)
+
+    def run(self, *arguments):
+        return self.cluster.command(self.node, self.key, *arguments)
+
+    def start_again(self):
+        self.node = self.cluster.node(*self.options, like=self.node)
+
+    def faults(self, **rates):
+        self.cluster.set_s3(faults=self.no_faults | {name.replace("_", "-"): rate for name, rate in rates.items()})
+
+    def calls(self, operation):
+        return self.node.metric("braid_requests_total", api="grpc", operation=operation)
+
+    def store_requests(self, operation):
+        counters = json.loads(request(self.cluster.s3_address, "GET", "/_dev/counters")[1])
+        return sum(count["requests"] for count in counters["operations"] if count["operation"] == operation)
+
+
+@contextmanager
+def counting(count, *operations):
+    """Yields a dictionary that has, after the block, how much each count has grown."""
+    grown = {operation: count(operation) for operation in operations}
+    yield grown
+    grown.update({operation: count(operation) - before for operation, before in grown.items()})
+
+
+def data(size, seed=0):
+    return random.Random(seed).randbytes(size)
+
+
+def contents(ref):
+    return {found.path: found.read() for found in ref.objects()}
+
+
+def fill(branch, paths):
+    """Commits objects that share one small piece of data."""
+    with branch.transaction():
+        branch.write(paths[0], b"x")
+        for path in paths[1:]:
+            branch.copy(paths[0], path)
+    return branch.commit("Fill")
+
+
+class Proxy:
+    """Passes connections on. Once `cut_after` more bytes of responses have passed, it ends that connection."""
+
+    def __init__(self, address):
+        host, port = address.split(":")
+        self.target, self.cut_after, self.cuts = (host, int(port)), None, 0
+        self.cut_at_word = None
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.endpoint = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with suppress(OSError):
+            while True:
+                near, far = self.listener.accept()[0], socket.create_connection(self.target)
+                for ends in [(near, far, False), (far, near, True)]:
+                    threading.Thread(target=self.pass_on, args=ends, daemon=True).start()
+
+    def pass_on(self, source, sink, is_response):
+        with suppress(OSError):
+            while (chunk := source.recv(16384)) and not (is_response and self.is_cut(chunk)):
+                sink.sendall(chunk)
+        for end in (source, sink):
+            with suppress(OSError):
+                end.shutdown(socket.SHUT_RDWR)
+        source.close()
+
+    def is_cut(self, chunk):
+        if self.cut_after is not None:
+            self.cut_after -= len(chunk)
+        if (self.cut_at_word and self.cut_at_word in chunk) or (self.cut_after or 0) < 0:
+            self.cut_after, self.cut_at_word, self.cuts = None, None, self.cuts + 1
+            return True
+        return False
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.listener.close()

@@ -1,0 +1,162 @@
+"""What the file system promises beyond fsspec's own tests."""
+
+import pickle
+
+import fsspec
+import pytest
+from lakes import contents, counting, data, fill
+
+import braid
+
+
+@pytest.fixture
+def tree(main):
+    for path in ["a/1.txt", "a/2.csv", "a/b/3.txt", "c/4.txt", "top"]:
+        main.write(path, path)
+
+
+def paths(ref):
+    return [found.path for found in ref.objects()]
+
+
+def test_listings_from_the_root_down(fs, repository, root, tree):
+    assert repository.name in fs.ls("", detail=False)
+    assert fs.ls(f"braid://{repository.name}", detail=False) == [root]
+    assert [(info["name"], info["type"]) for info in fs.ls(f"{root}/a")] == [
+        (f"{root}/a/1.txt", "file"),
+        (f"{root}/a/2.csv", "file"),
+        (f"{root}/a/b", "directory"),
+    ]
+    assert fs.ls(f"{root}/top") == [fs.info(f"{root}/top")]
+    assert fs.glob(f"{root}/**/*.txt") == [f"{root}/{path}" for path in ["a/1.txt", "a/b/3.txt", "c/4.txt"]]
+    assert fs.find(root, withdirs=True) == fs.find(root, withdirs=True, maxdepth=9)
+    assert fs.modified(f"{root}/top") == fs.info(f"{root}/top")["mtime"]
+    for missing in ["missing", f"{repository.name}/missing", f"{root}/to"]:
+        assert not fs.exists(missing) and fs.find(missing) == []
+        with pytest.raises(FileNotFoundError):
+            fs.ls(missing)
+
+
+def test_a_failure_is_not_taken_for_a_missing_file(lake, root):
+    fs = fsspec.filesystem("braid", endpoint=f"http://{lake.cluster.address()}", attempts=1)
+    for ask in [fs.exists, fs.isfile, fs.isdir, fs.find, lambda path: fs.glob(f"{path}/*"), fs.get_mapper(root).get]:
+        with pytest.raises(braid.UnavailableError):
+            ask(f"{root}/a")
+
+
+def test_ranges_and_pickles_keep_their_version(fs, root):
+    content, path = data(3 << 20), f"{root}/large"
+    fs.pipe_file(path, content, metadata={"a": "b"})
+    assert fs.info(path)["metadata"] == {"a": "b"}
+    for start, end in [(5, 10), (-10, None), (None, -5), (10, 5), (1 << 30, None)]:
+        assert fs.cat_file(path, start, end) == content[start:end]
+    file = fs.open(path)
+    file.seek(100)
+    pickled = pickle.dumps(file)
+    assert pickle.loads(pickled).read(5) == content[100:105]
+    fs.pipe_file(path, b"other")
+    assert file.read(5) == content[100:105]
+    with pytest.raises(braid.ConflictError):
+        pickle.loads(pickled)
+
+
+@pytest.mark.parametrize("name", ["a.gz", "a.bz2", "a.xz"])
+def test_a_compressed_file_is_staged_when_it_is_closed(fs, root, name):
+    with fs.open(f"{root}/{name}", "w", compression="infer") as file:
+        file.write("text" * 1000)
+    assert fs.size(f"{root}/{name}") < 1000
+    assert fs.read_text(f"{root}/{name}", compression="infer") == "text" * 1000
+
+
+def test_a_directory_of_any_size_moves_and_goes_in_one_call(lake, fs, root, main):
+    for half in "ab":
+        fill(main, [f"old/{half}{number}" for number in range(5100)])
+    with counting(lake.calls, "MoveDirectory", "DeletePrefix", "Apply") as made:
+        fs.mv(f"{root}/old", f"{root}/new", recursive=True)
+        assert len(fs.find(f"{root}/new")) == 10_200 and not fs.exists(f"{root}/old")
+        fs.rm(f"{root}/new", recursive=True)
+    assert made == {"MoveDirectory": 1, "DeletePrefix": 1, "Apply": 0}
+    assert paths(main) == []
+
+
+@pytest.mark.parametrize(
+    "source, destination, after",
+    [
+        ("top", "c/4.txt", ["a/1.txt", "a/2.csv", "a/b/3.txt", "c/4.txt"]),
+        ("top", "c", ["a/1.txt", "a/2.csv", "a/b/3.txt", "c/4.txt", "c/top"]),
+        ("a/", "c", ["c/1.txt", "c/2.csv", "c/4.txt", "c/b/3.txt", "top"]),
+        ("a/b/", "a", ["a/1.txt", "a/2.csv", "a/3.txt", "c/4.txt", "top"]),
+        ("a/**/*.txt", "d", ["a/2.csv", "c/4.txt", "d/1.txt", "d/b/3.txt", "top"]),
+        (["top", "a/b"], "c", ["a/1.txt", "a/2.csv", "c/4.txt", "c/b/3.txt", "c/top"]),
+    ],
+)
+def test_other_moves_are_one_transaction(lake, fs, root, main, tree, source, destination, after):
+    source = f"{root}/{source}" if isinstance(source, str) else [f"{root}/{path}" for path in source]
+    with counting(lake.calls, "Apply") as made:
+        fs.mv(source, f"{root}/{destination}")
+    assert (paths(main), made) == (after, {"Apply": 1})
+
+
+def test_what_would_lose_data_is_refused(fs, client, repository, root, main, tree):
+    other = client.create_repository(f"{repository.name}-other")
+    before, a, top, four = contents(main), f"{root}/a", f"{root}/top", f"{root}/c/4.txt"
+    for change, kind in [
+        (lambda: fs.mv(a, f"{a}/b/deeper"), ValueError),
+        (lambda: fs.mv(a, top), FileExistsError),
+        (lambda: fs.mv([top, four], [four, top]), ValueError),
+        (lambda: fs.mv([top, f"{root}/missing"], a), FileNotFoundError),
+        (lambda: fs.mv(top, f"{other.name}/main/top"), NotImplementedError),
+        (lambda: fs.copy(a, f"{repository.name}/missing/a", recursive=True), FileNotFoundError),
+        (lambda: fs.rm([top, a]), IsADirectoryError),
+        (lambda: fs.rm(root, recursive=True), ValueError),
+        (lambda: fs.rmdir(a), OSError),
+        (lambda: fs.pipe_file(top, b"", if_generation=1), ValueError),
+        (lambda: fs.open(top, "ab"), NotImplementedError),
+    ]:
+        with pytest.raises(kind):
+            change()
+    assert contents(main) == before
+
+
+def test_directories_can_be_empty(fs, root, main):
+    fs.mkdir(f"{root}/d")
+    assert fs.isdir(f"{root}/d") and fs.ls(f"{root}/d") == [] and paths(main) == ["d/"]
+    with pytest.raises(FileExistsError):
+        fs.makedirs(f"{root}/d")
+    fs.rmdir(f"{root}/d")
+    assert paths(main) == []
+
+
+def test_a_transaction_spans_branches_and_repositories(lake, fs, client, repository, root, main, tree):
+    other, side = client.create_repository(f"{repository.name}-other"), repository.create_branch("side")
+    before = contents(main)
+
+    def change():
+        with fs.open(f"{root}/temporary", "w") as file:
+            file.write("new")
+        fs.mv(f"{root}/temporary", f"{root}/final")
+        fs.copy(f"{root}/top", f"{other.name}/main/copy")
+        fs.mv(f"{root}/c", f"{repository.name}/side/c")
+        fs.rm(f"{root}/a", recursive=True)
+        assert fs.exists(f"{root}/final") and not fs.exists(f"{root}/a")
+        assert contents(main) == before
+
+    with pytest.raises(KeyError), fs.transaction:
+        change()
+        raise KeyError
+    assert contents(main) == before
+    with counting(lake.calls, "Apply") as made, fs.transaction:
+        change()
+    assert made == {"Apply": 1}
+    assert contents(main) == {"final": b"new", "top": b"top"}
+    assert (contents(side), contents(other.branch("main"))) == ({"c/4.txt": b"c/4.txt"}, {"copy": b"top"})
+
+
+def test_a_transaction_that_is_refused_leaves_nothing_and_ends(fs, repository, root, main):
+    with pytest.raises(FileNotFoundError), fs.transaction:
+        fs.pipe_file(f"{root}/a", b"1")
+        repository.create_branch("side")
+        fs.pipe_file(f"{repository.name}/side/a", b"1")
+        repository.delete_branch("side")
+    fs.pipe_file(f"{root}/b", b"2")
+    assert contents(main) == {"b": b"2"}
