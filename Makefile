@@ -80,7 +80,7 @@ verify:
 	@tests/timed clippy cargo clippy --workspace --all-targets -- -D warnings
 	@tests/timed build cargo test --workspace --no-run --quiet
 	@tests/timed test $(MAKE) test
-	@RUSTDOCFLAGS="-D warnings" tests/timed docs cargo doc --workspace --no-deps --document-private-items
+	@RUSTDOC="$(CURDIR)/tests/rustdoc" RUSTDOCFLAGS="-D warnings" tests/timed docs cargo doc --workspace --no-deps --document-private-items
 
 verify-all: verify
 	tests/slow-checks

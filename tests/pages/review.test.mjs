@@ -223,6 +223,40 @@ test('a review shows what would be merged, and a commit takes only what is selec
   assert.deepEqual(Object.keys(archive), ['f', 'n (object)', 'n/other']);
 });
 
+test('a table of the catalog shows its rows, files and columns, and its changes can be combined', async (t) => {
+  const iceberg = async (branch, path, body) => {
+    const headers = { authorization: `Basic ${btoa(`${server.admin.id}:${server.admin.secret}`)}` };
+    const response = await fetch(`${server.url}/iceberg/v1/tables/${branch}/namespaces${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
+    assert.ok(response.ok, await response.text());
+  };
+  const schema = (...names) => ({ type: 'struct', fields: names.map((name, index) => ({ id: index + 1, name, type: 'long', required: false })) });
+  const change = async (branch, ...updates) => {
+    await iceberg(branch, '/sales/tables/orders', { requirements: [], updates });
+    server.run(`commit braid://tables/${branch} -m Change`);
+  };
+  server.run('repo create tables');
+  await iceberg('main', '', { namespace: ['sales'] });
+  await iceberg('main', '/sales/tables', { name: 'orders', schema: schema('id') });
+  server.run('commit braid://tables/main -m Create');
+  server.run('branch create braid://tables/job');
+  await change('job', { action: 'add-schema', schema: schema('id', 'amount') }, { action: 'set-current-schema', 'schema-id': -1 });
+  await change('main', { action: 'set-properties', updates: { owner: 'ml' } });
+
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/r/tables/compare?ref=job');
+  await admin.sees('amount', 'Files', '0 rows');
+  await admin.press('Merge into main');
+  assert.match(await admin.refused('Merge into main'), /not combined/);
+  await admin.page.getByLabel('Keep the rows that both sides appended').check();
+  await admin.press('Merge into main');
+  await admin.page.goto('/ui/r/tables/?path=_tables/sales/');
+  await admin.follow('orders');
+  await admin.sees('Iceberg table sales.orders · 0 rows · 0 files', 'amount', 'load_table("sales.orders")');
+  await admin.inspect('table');
+  await admin.follow('Metadata file');
+  await admin.sees('"owner"');
+});
+
 test('a pull request is opened with the keyboard alone, and without scripts', async (t) => {
   server.run('branch create braid://lakes/keys');
   await server.put('lakes/keys', { 'note.txt': 'x' }, 'Note');

@@ -12,7 +12,7 @@ use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
     completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, log, login, ls,
     merge, merge_base, mount, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat,
-    status,table, tag, token, user, warm, whoami,
+    status, table, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;

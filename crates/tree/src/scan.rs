@@ -10,7 +10,7 @@ use futures::future::{self, BoxFuture, FutureExt, try_join_all};
 use crate::intervals::{ChangedIntervals, Interval};
 use crate::limits::Limits;
 use crate::opener::Opener;
-use crate::run::{Bounds, Run};
+use crate::run::{Bounds, Opened, Run};
 use crate::window::Window;
 use crate::{Metarange, Pool, RangeStore, TreeError, TreeId, open_tree};
 
@@ -54,11 +54,22 @@ pub(crate) struct Scan<const K: usize, L: Look<K>> {
     wanted: Option<usize>,
 }
 
+/// The results of an interval, or of its beginning.
+struct Searched<T> {
+    found: Vec<T>,
+    rest: Option<Rest<T>>,
+}
+
+/// The rest of an interval: its first key, and a search that runs only if it is awaited.
+type Rest<T> = (Bytes, BoxFuture<'static, Result<Vec<T>, TreeError>>);
+
 /// The work in progress.
 struct Ahead<const K: usize, T> {
     intervals: ChangedIntervals<K>,
     opener: Opener,
-    window: Window<Result<Vec<T>, TreeError>>,
+    window: Window<Result<Searched<T>, TreeError>>,
+    /// What is left of the last interval that has left the window.
+    rest: Option<Rest<T>>,
     /// The intervals in the window: their first keys, and the bytes of their records.
     begun: VecDeque<(Bytes, u64)>,
     /// The number of results in the intervals that have left the window.
@@ -128,11 +139,20 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             if let Some(found) = self.ready.next() {
                 return Ok(Some(found));
             }
+            if let Some(ahead) = &mut self.ahead
+                && let Some((_, search)) = &mut ahead.rest
+            {
+                self.ready = search.await?.into_iter();
+                (ahead.found, ahead.rest) = (ahead.found + self.ready.len(), None);
+                continue;
+            }
             let ahead = self.go_ahead().await?;
-            let Some(found) = ahead.window.next().await else {
+            let Some(searched) = ahead.window.next().await else {
                 return Ok(None);
             };
-            let ((_, bytes), found) = (ahead.begun.pop_front().expect("the window had an interval"), found?);
+            let (_, bytes) = ahead.begun.pop_front().expect("the window had an interval");
+            let Searched { found, rest } = searched?;
+            ahead.rest = rest;
             (ahead.found, ahead.searched) = (ahead.found + found.len(), ahead.searched + bytes);
             self.ready = found.into_iter();
         }
@@ -140,7 +160,8 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
 
     /// Returns a lower bound on the keys of results after the ready ones; `None` if there are no more.
     pub(crate) async fn next_key_bound(&mut self) -> Result<Option<&Bytes>, TreeError> {
-        Ok(self.go_ahead().await?.begun.front().map(|(start, _)| start))
+        let ahead = self.go_ahead().await?;
+        Ok(ahead.rest.as_ref().map(|(start, _)| start).or(ahead.begun.front().map(|(start, _)| start)))
     }
 
     /// Starts as much work as the limits allow.
@@ -154,17 +175,20 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             intervals: ChangedIntervals::new(metaranges.clone(), self.bounds.clone(), self.limits.ramp()),
             opener: Opener::new(Arc::clone(&self.store)),
             window: Window::growing(self.limits.units),
+            rest: None,
             begun: VecDeque::new(),
             found: 0,
             searched: 0,
         });
         self.wanted.take_if(|wanted| ahead.found >= *wanted);
         while ahead.window.has_room()
+            && ahead.rest.is_none()
             && self.wanted.is_none_or(|wanted| ahead.falls_short_of(wanted))
             && let Some(start) = ahead.intervals.first_key()
         {
             let interval = ahead.intervals.next().expect("there is an interval where there is a key");
-            ahead.begin(&self.look, &self.pool, start, interval);
+            let first = self.wanted.filter(|_| ahead.searched == 0 && ahead.begun.is_empty());
+            ahead.begin((&self.look, &self.pool), start, interval, first);
         }
         Ok(ahead)
     }
@@ -177,12 +201,19 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
         begun == 0 || self.found as f64 * (1.0 + begun as f64 / self.searched.max(1) as f64) < wanted as f64
     }
 
-    fn begin(&mut self, look: &impl Look<K, Found = T>, pool: &Pool, start: Bytes, interval: Interval<K>) {
+    /// Begins the search of an interval. With `first`, it pauses after that many records: a page of a dense diff needs few of a range's.
+    fn begin(
+        &mut self,
+        (look, pool): (&impl Look<K, Found = T>, &Pool),
+        start: Bytes,
+        interval: Interval<K>,
+        first: Option<usize>,
+    ) {
         let ranges = (0..K).flat_map(|tree| self.intervals.ranges(&interval, tree));
         let bytes = ranges.map(|range| range.size).sum();
         let work = match look.unread(&self.intervals, &interval) {
             Some(found) if found.is_empty() => return,
-            Some(found) => future::ok(found).boxed(),
+            Some(found) => future::ok(Searched { found, rest: None }).boxed(),
             None => {
                 let ranges = std::array::from_fn(|tree| self.intervals.ranges(&interval, tree));
                 let opening = self.opener.open::<K>(ranges);
@@ -192,10 +223,10 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
                     if let Some(elsewhere) = elsewhere
                         && let Some(found) = elsewhere.await
                     {
-                        return Ok(found);
+                        return Ok(Searched { found, rest: None });
                     }
                     let opened = opening.await?;
-                    pool.run(move || look.look(opened.map(|ranges| Run::new(ranges, bounds.clone())))).await
+                    pool.clone().run(move || search((look, pool), opened, bounds, first)).await
                 }
                 .boxed()
             }
@@ -203,4 +234,32 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
         self.window.begin(work);
         self.begun.push_back((start, bytes));
     }
+}
+
+/// Searches ranges within bounds, up to the first key that follows `first` records of one tree.
+fn search<const K: usize, L: Look<K>>(
+    (look, pool): (L, Pool),
+    opened: [Vec<Opened>; K],
+    bounds: Bounds,
+    first: Option<usize>,
+) -> Result<Searched<L::Found>, TreeError> {
+    let runs =
+        |opened: [Vec<Opened>; K], bounds: &Bounds| opened.map(|ranges| Run::new(ranges, bounds.clone()));
+    let mut cuts = Vec::new();
+    if let Some(records) = first {
+        for mut run in runs(opened.clone(), &bounds) {
+            let mut left = records.max(1);
+            while run.advance()? && left > 0 {
+                left -= 1;
+            }
+            cuts.extend(run.key().map(Bytes::copy_from_slice));
+        }
+    }
+    let Some(cut) = cuts.into_iter().min() else {
+        return Ok(Searched { found: look.look(runs(opened, &bounds))?, rest: None });
+    };
+    let found = look.look(runs(opened.clone(), &Bounds { from: bounds.from, until: Some(cut.clone()) }))?;
+    let after = Bounds { from: Some(cut.clone()), until: bounds.until };
+    let rest = async move { pool.run(move || look.look(runs(opened, &after))).await };
+    Ok(Searched { found, rest: Some((cut, rest.boxed())) })
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod archive;
 pub(crate) mod blame;
+pub(crate) mod catalog;
 mod decoders;
 pub(crate) mod folder;
 pub(crate) mod object;

@@ -67,11 +67,13 @@ proptest! {
     #[test]
     fn items_are_those_of_the_maps(
         format in formats(), left in models(), edits in edits(), query in queries(), pool in pools(), limits in limits(),
+        announced in prop::option::of(0..6_usize),
     ) {
         let stored = Stored::new();
         let right = applied(&left, &edits);
         let trees = (stored.build(&format, &left), stored.build(&format, &right));
-        let diff = DirectoryDiff::new(Arc::clone(&stored.store), &pool, trees.0, trees.1, &query);
+        let mut diff = DirectoryDiff::new(Arc::clone(&stored.store), &pool, trees.0, trees.1, &query);
+        announced.into_iter().for_each(|items| diff.expect(items));
         let wanted: Vec<_> = all_items(&left, &right, &DirectoryQuery { after: None, ..query.clone() })
             .into_iter()
             .filter(|(name, _)| query.after.as_ref().is_none_or(|after| name > after))

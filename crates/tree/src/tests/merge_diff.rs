@@ -64,6 +64,7 @@ proptest! {
     #[test]
     fn items_of_a_merge_are_those_of_the_maps(
         format in formats(), three in threes(), query in queries(), pool in pools(), limits in limits(),
+        page in prop::option::of(0..6_usize),
     ) {
         let stored = Stored::new();
         let task = three.stored(&stored, &format);
@@ -72,7 +73,9 @@ proptest! {
         let mut wanted: Vec<_> = in_prefix.flat_map(|difference| rolled.add(difference)).flatten().collect();
         wanted.extend(rolled.finish());
         wanted.retain(|item| query.after.as_ref().is_none_or(|after| item.name() > after));
-        prop_assert_eq!(drain!(diff(&stored, &pool, &task, &query).within(limits)), wanted);
+        let mut diff = diff(&stored, &pool, &task, &query).within(limits);
+        page.into_iter().for_each(|items| diff.expect(items));
+        prop_assert_eq!(drain!(diff), wanted);
     }
 
     #[test]

@@ -11,6 +11,7 @@ use braid_wire::{GetCommit, GetUsage, ListItemView, ListObjects, Object};
 use futures::{StreamExt, stream};
 use tokio::time::{Instant, timeout_at};
 
+use super::catalog;
 use super::preview::{self, Preview};
 use crate::change::uncommitted;
 use crate::format::{self, counted, slot};
@@ -135,15 +136,16 @@ async fn list(
 fn row(place: &Place<'_>, folder: &str, path: String, object: Option<&Object>) -> Row {
     let can_open = object.is_none() || place.may_on(Action::ReadObject, &path);
     let kind = object.map(|object| (Kind::of(&path, &object.entry.content_type), object.entry.size));
+    let table = object.and_then(catalog::summary);
     Row {
         name: one_line(&path[folder.len()..]),
         value: encoded(&path),
         slot: slot(&path),
-        icon: kind.map_or("folder", |(kind, _)| preview::icon(kind)),
+        icon: if table.is_some() { "table" } else { kind.map_or("folder", |(kind, _)| preview::icon(kind)) },
         link: can_open.then(|| place.path_link(&path)),
         picture: (can_open && matches!(kind, Some((Kind::Picture(_), ..=THUMBNAIL_BYTES))))
             .then(|| place.link("picture", &path)),
-        size: kind.map(|(_, size)| format::size(size)).unwrap_or_default(),
+        size: object.map(catalog::size_of).unwrap_or_default(),
         objects: String::new(),
         last: None,
         path,

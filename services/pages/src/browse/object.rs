@@ -10,6 +10,7 @@ use futures::TryStreamExt;
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH};
 
+use super::catalog;
 use super::preview::{self, Content, PICTURE_BYTES, Preview};
 use super::snippets::Source;
 use crate::fields::invalid;
@@ -37,6 +38,9 @@ struct Page<'a> {
     /// The other of the preview and the source text.
     other_view: Option<(&'static str, Link)>,
     snippets: [(&'static str, String); 3],
+    attributes: Vec<(&'a String, &'a String)>,
+    /// Whether it is a table or a view of the catalog, whose own data is only a metadata file.
+    is_table: bool,
     download: Link,
     may_delete: bool,
     may_move: bool,
@@ -60,7 +64,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         delimiter,
         encoding: preview.encoding,
     };
-    let plain = visit.here_without(&["view", "details"]);
+    let (plain, table) = (visit.here_without(&["view", "details"]), catalog::summary(&data.object));
     let may_delete = place.is_open() && !path.ends_with('/') && place.may_on(Action::DeleteObject, path);
     let page = Page {
         folder: parent(path),
@@ -77,12 +81,17 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         },
         other_view: match kind {
             _ if as_source => Some(("Preview", plain)),
+            _ if table.is_some() => Some(("Metadata file", plain.with("view", "source"))),
             Kind::Markdown | Kind::Csv | Kind::Picture("image/svg+xml") => {
                 Some(("Source", plain.with("view", "source")))
             }
             _ => None,
         },
-        snippets: source.snippets(),
+        snippets: table
+            .as_ref()
+            .map_or_else(|| source.snippets(), |table| source.table_snippets(&table.name)),
+        attributes: catalog::attributes(&data.object).collect(),
+        is_table: table.is_some(),
         download: Link::rest(&format!("repositories/{repository}/refs/{}/objects", encoded(reference)))
             .with("path", path),
         may_move: may_delete && place.may_within(Action::WriteObject, ""),

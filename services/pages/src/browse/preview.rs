@@ -2,11 +2,13 @@
 
 use askama::Template;
 use braid_metadata::{ObjectData, Service};
-use braid_preview::{Kind, Table, Target, Text};
+use braid_preview::{Column, Kind, Table, Target, Text};
+use braid_tables::TableSummary;
 use braid_types::{Code, Error, ObjectPath, RefExpression, Result};
 use braid_wire::StatObject;
 use futures::TryStreamExt;
 
+use super::catalog;
 use crate::fields::{decoded, invalid};
 use crate::format::{self, counted};
 use crate::link::Link;
@@ -40,6 +42,8 @@ pub(crate) enum Content {
     /// HTML that is safe.
     Markdown(String),
     Table(Table),
+    /// The columns of a table of the catalog.
+    Columns(Vec<Column>),
     Message(String),
 }
 
@@ -63,6 +67,17 @@ impl Preview {
                 .then(|| format!("These are the first {}.", counted(shown, "row"))),
         );
         Self { facts, notes, ..Self::new(Content::Table(table)) }
+    }
+
+    fn catalog_table(summary: TableSummary) -> Self {
+        let (title, table) =
+            (format!("Iceberg {} {}", summary.kind, summary.name), catalog::described(summary));
+        let facts = [title]
+            .into_iter()
+            .chain(table.row_count.map(|rows| counted(rows, "row")))
+            .chain(table.facts)
+            .collect();
+        Self { facts, notes: table.notes, ..Self::new(Content::Columns(table.columns)) }
     }
 
     fn lines(text: &str) -> Self {
@@ -122,6 +137,9 @@ pub(crate) async fn compute<T: Send + 'static>(work: impl FnOnce() -> T + Send +
 
 /// Returns the preview of an object, or of its source text. A failure is a message.
 pub(crate) async fn of(place: &Place<'_>, data: &ObjectData, as_source: bool) -> Preview {
+    if let Some(summary) = catalog::summary(&data.object).filter(|_| !as_source) {
+        return Preview::catalog_table(summary);
+    }
     let made =
         within(SECONDS, "the preview", make(place, data, if as_source { Kind::Other } else { kind(data) }))
             .await;

@@ -18,6 +18,25 @@ impl Source<'_> {
         [("Python", self.python()), ("Spark", self.spark()), ("Shell", self.shell())]
     }
 
+    /// Returns those for a table of the catalog.
+    pub(super) fn table_snippets(&self, name: &str) -> [(&'static str, String); 3] {
+        let (uri, warehouse) =
+            (format!("{}/iceberg", self.origin), format!("{}/{}", self.repository, self.reference));
+        let [quoted_uri, quoted_warehouse, table, in_spark] =
+            [&uri, &warehouse, name, &format!("lake.{name}")].map(literal);
+        let python = format!(
+            "from pyiceberg.catalog import load_catalog\n\n\
+             catalog = load_catalog(\"lake\", uri={quoted_uri}, warehouse={quoted_warehouse}, credential=\"KEY_ID:SECRET\")\n\
+             table = catalog.load_table({table}).scan().to_arrow()"
+        );
+        let spark = format!(
+            "# With spark.sql.catalog.lake=org.apache.iceberg.spark.SparkCatalog, and below that name\n\
+             # type=rest, uri={uri}, warehouse={warehouse} and credential=KEY_ID:SECRET\nframe = spark.table({in_spark})"
+        );
+        let shell = format!("braid table show {} {}", quoted(&format!("braid://{warehouse}")), quoted(name));
+        [("Python", python), ("Spark", spark), ("Shell", shell)]
+    }
+
     fn key(&self) -> String {
         format!("{}/{}", self.reference, self.path)
     }
@@ -73,9 +92,13 @@ impl Source<'_> {
     }
 
     fn shell(&self) -> String {
-        let url = format!("braid://{}/{}", self.repository, self.key());
-        format!("braid get '{}' .", url.replace('\'', r"'\''"))
+        format!("braid get {} .", quoted(&format!("braid://{}/{}", self.repository, self.key())))
     }
+}
+
+/// Returns a word of the shell.
+fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// Returns a string of Python.

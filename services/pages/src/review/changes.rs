@@ -8,7 +8,8 @@ use braid_preview::one_line;
 use braid_types::{DiffMode, PathPrefix, PrefixChanges, RefExpression, Result};
 use braid_wire::{DiffEntry, DiffItem, DiffKind, ListDiff};
 
-use crate::format::{self, number, slot};
+use crate::browse::catalog;
+use crate::format::{number, slot};
 use crate::link::{Link, encoded};
 use crate::place::Crumbs;
 use crate::visit::{Pager, ROWS, Visit, within};
@@ -181,8 +182,7 @@ impl Rows<'_> {
     fn object(&self, entry: &DiffEntry) -> Row {
         let (path, folder) = (entry.path.as_str(), self.folder_of(entry.path.as_str()));
         let name = &path[folder.unwrap_or(self.prefix.as_str()).len()..];
-        let sizes =
-            [&entry.left, &entry.right].into_iter().flatten().map(|object| format::size(object.entry.size));
+        let sizes = [&entry.left, &entry.right].into_iter().flatten().map(catalog::size_of);
         Row {
             path: path.to_owned(),
             name: if name.is_empty() { "(the folder itself)".to_owned() } else { one_line(name) },

@@ -9,6 +9,7 @@ use braid_preview::{ColumnChange, Kind, LineKind, Table, TextDiff, one_line};
 use braid_types::{Code, Error, RefExpression, RefKind, Result};
 use braid_wire::{FindMergeBase, ResolveRef};
 
+use crate::browse::catalog;
 use crate::browse::preview::{self, PICTURE_BYTES, compute};
 use crate::format::{self, number, slot};
 use crate::link::Link;
@@ -39,6 +40,8 @@ struct Shown {
 
 struct TableChange {
     rows: String,
+    /// For a table of the catalog.
+    files: Option<String>,
     /// The numbers of columns, if not all were compared.
     counts: Option<String>,
     columns: Vec<ColumnChange>,
@@ -102,7 +105,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         within(preview::SECONDS, "the comparison", compare(visit, preview::kind(&newest.data), &versions))
             .await;
     let version = |version: &Version| {
-        (version.word, version.link(visit, "object"), format::size(version.data.object.entry.size))
+        (version.word, version.link(visit, "object"), catalog::size_of(&version.data.object))
     };
     let page = Page {
         name: one_line(path),
@@ -117,7 +120,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 fn attribute_changes(versions: &[Option<Version>; 2]) -> Vec<ColumnChange> {
     let [old, new] =
         versions.each_ref().map(|version| version.as_ref().map(|version| &version.data.object.entry));
-    let names: BTreeSet<&String> = old.iter().chain(&new).flat_map(|entry| entry.metadata.keys()).collect();
+    let own = versions.iter().flatten().flat_map(|version| catalog::attributes(&version.data.object));
+    let names: BTreeSet<&String> = own.map(|(name, _)| name).collect();
     let attributes = names.into_iter().map(|name| {
         let [before, after] = [old, new].map(|entry| entry?.metadata.get(name).cloned());
         ColumnChange { name: name.clone(), before, after }
@@ -136,6 +140,16 @@ async fn compare(visit: &Visit, kind: Kind, versions: &[Option<Version>; 2]) -> 
         |version: &Version| (version.data.object.entry.size, version.data.object.entry.checksum.clone());
     let largest =
         versions.iter().flatten().map(|version| version.data.object.entry.size).max().unwrap_or_default();
+    let summaries = versions.each_ref().map(|version| catalog::summary(&version.as_ref()?.data.object));
+    if summaries.iter().any(Option::is_some) {
+        let files =
+            summaries.each_ref().map(|summary| summary.as_ref().map_or(Some(0), |summary| summary.files));
+        let tables = summaries.map(|summary| summary.map_or_else(empty_table, catalog::described));
+        let table =
+            TableChange { files: Some(count_change(files[0].zip(files[1]))), ..table_change(&tables) };
+        let note = tables.iter().flat_map(|table| &table.notes).next().cloned();
+        return Ok(Shown { table: Some(table), note, ..Shown::default() });
+    }
     match kind {
         _ if versions[0].as_ref().map(identity) == versions[1].as_ref().map(identity) => {
             noted("The data is the same.")
@@ -203,8 +217,8 @@ fn empty_table() -> Table {
     Table { row_count: Some(0), ..Table::default() }
 }
 
-fn table_change([old, new]: &[Table; 2]) -> TableChange {
-    let rows = match old.row_count.zip(new.row_count) {
+fn count_change(counts: Option<(u64, u64)>) -> String {
+    match counts {
         Some((old, new)) if old == new => format!("{}, as before", number(new)),
         Some((old, new)) => {
             format!(
@@ -215,13 +229,17 @@ fn table_change([old, new]: &[Table; 2]) -> TableChange {
                 number(old.abs_diff(new))
             )
         }
-        None => "too many to count here".to_owned(),
-    };
+        None => "not counted".to_owned(),
+    }
+}
+
+fn table_change([old, new]: &[Table; 2]) -> TableChange {
+    let rows = count_change(old.row_count.zip(new.row_count));
     let is_partial = old.unlisted_columns + new.unlisted_columns > 0;
     let counts = is_partial.then(|| {
         format!("{} → {}, too many to compare all", number(old.column_count()), number(new.column_count()))
     });
-    TableChange { rows, counts, columns: old.column_changes(new) }
+    TableChange { rows, files: None, counts, columns: old.column_changes(new) }
 }
 
 fn class(kind: &LineKind) -> &'static str {

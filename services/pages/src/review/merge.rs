@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{Service, TABLES_KEY};
 use braid_preview::one_line;
 use braid_types::{BranchName, Code, CommitId, DiffMode, Error, PathPattern, PullId, RefExpression, Result};
 use braid_wire::{
@@ -12,11 +12,12 @@ use braid_wire::{
 };
 
 use super::changes::Sides;
+use crate::browse::catalog;
 use crate::fields::{Fields, decoded};
-use crate::format::{self, counted};
+use crate::format::counted;
 use crate::link::{Link, encoded};
 use crate::place::parent;
-use crate::visit::{Answer, Visit, done, unless, within};
+use crate::visit::{Answer, Visit, done, within};
 
 /// Number of conflicts on the page.
 const CONFLICTS: usize = 200;
@@ -50,6 +51,8 @@ struct Page {
     is_cut: bool,
     message: String,
     squashes: bool,
+    /// Whether a conflict is in an Iceberg or Delta table.
+    has_tables: bool,
     /// The name of each folder, that of its field, and its conflicts.
     folders: Vec<(String, String, Vec<Row>)>,
 }
@@ -141,10 +144,16 @@ pub(crate) async fn conflicts(visit: &Visit) -> Answer {
         },
         is_cut,
         message: visit.query.text("message"),
+        has_tables: found.iter().any(is_in_table),
         squashes: visit.query.has("squash"),
         folders: folders.into_iter().map(|(folder, rows)| (one_line(folder), field(folder), rows)).collect(),
     };
     visit.page("Conflicts", &page)
+}
+
+fn is_in_table(conflict: &MergeConflict) -> bool {
+    conflict.path.as_str().split('/').any(|name| name == "_delta_log")
+        || conflict.source.as_ref().and_then(catalog::summary).is_some()
 }
 
 fn field(path: &str) -> String {
@@ -153,7 +162,7 @@ fn field(path: &str) -> String {
 
 fn what_happened(base: Option<&Object>, side: Option<&Object>) -> String {
     let verb = if base.is_some() { "changed" } else { "added" };
-    side.map_or_else(|| "removed".to_owned(), |object| format!("{verb}, {}", format::size(object.entry.size)))
+    side.map_or_else(|| "removed".to_owned(), |object| format!("{verb}, {}", catalog::size_of(object)))
 }
 
 /// Returns the choices of a form. The last that matches wins, so those for folders come before those for what is in them.
@@ -183,8 +192,9 @@ pub(crate) async fn merge(visit: &Visit) -> Answer {
     if let Some(onto) = visit.query.optional("onto")? {
         check_unmoved(visit, proposal.destination.as_str(), onto).await?;
     }
-    let (repository, strategy, metadata) =
-        (visit.repository().clone(), MergeStrategy::Refuse, BTreeMap::new());
+    let (repository, strategy) = (visit.repository().clone(), MergeStrategy::Refuse);
+    let metadata =
+        form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())).into_iter().collect();
     let (message, squash, choices) = (form.optional_text("message"), form.has("squash"), choices(form)?);
     let merged = match proposal.pull {
         Some(id) => {
@@ -209,14 +219,14 @@ pub(crate) async fn merge(visit: &Visit) -> Answer {
             merged.map(|_| visit.link("commits").with("ref", &proposal.destination))
         }
     };
-    match unless(Code::MergeConflict, merged)? {
-        Some(page) => done(&page, "merged"),
-        None if visit.query.has("onto") => {
-            let message =
-                "some conflicts have no choice yet: choose a version for each, or one for all conflicts";
-            Err(Error::new(Code::MergeConflict, "", message))
+    match merged {
+        Ok(page) => done(&page, "merged"),
+        Err(error) if error.code() != Code::MergeConflict => Err(error),
+        Err(error) if visit.query.has("onto") => {
+            let message = format!("choose a version for each conflict, or one for all: {error}");
+            Err(Error::new(Code::MergeConflict, error.subject(), message))
         }
-        None => {
+        Err(_) => {
             let page = proposal.link(visit, "conflicts").with("squash", form.get("squash"));
             done(&page.with("message", form.text("message")), "conflicts")
         }
