@@ -30,12 +30,18 @@ def no_settings_of_the_user(monkeypatch, tmp_path):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "quiet: counts the store's requests, so other tests must leave it no work")
+
+
 @pytest.fixture
-def lake(shared_lake, monkeypatch):
-    for name, value in shared_lake.variables.items():
+def lake(request, monkeypatch):
+    is_quiet = request.node.get_closest_marker("quiet")
+    lake = Lake(request.getfixturevalue("cluster")) if is_quiet else request.getfixturevalue("shared_lake")
+    for name, value in lake.variables.items():
         monkeypatch.setenv(name, value)
-    yield shared_lake
-    shared_lake.cluster.set_s3(faults=shared_lake.no_faults)
+    yield lake
+    lake.faults()
 
 
 @pytest.fixture

@@ -16,10 +16,10 @@ def paths(samples):
     return [sample.path for sample in samples]
 
 
+@pytest.mark.quiet
 def test_an_epoch_takes_a_call_for_each_run_and_a_request_for_each_object(lake, main):
     fill(main, PATHS)
     dataset = braid.Dataset(main, "d/")
-    next(iter(dataset))
     with counting(lake.calls, "StreamDownloads", "GetDownloadUrl") as calls:
         first = paths(dataset)
     assert calls == {"StreamDownloads": 3, "GetDownloadUrl": 0}

@@ -23,6 +23,7 @@ def test_transfers_outlast_the_faults_of_the_store(lake, repository):
     assert main.open("23").read(2 * MIB) == written["23"][: 2 * MIB]
 
 
+@pytest.mark.quiet
 def test_a_flipped_bit_is_an_error(lake, main):
     main.write("small", data(1000))
     main.write("large", data(9 * MIB))

@@ -102,6 +102,7 @@ def test_a_large_object_goes_in_parts(lake, main):
     assert main.stat("large").metadata == {"a": "b"}
 
 
+@pytest.mark.quiet
 def test_inline_objects_take_no_request_to_the_store(lake, repository, main):
     lake.run("repo", "options", repository.name, "--inline-limit")
     with counting(lake.store_requests, "PutObject", "GetObject") as made:

@@ -83,6 +83,26 @@ def test_a_child_without_fork_support_fails_and_does_not_hang(lake, monkeypatch)
     )
 
 
+def test_a_program_and_its_child_end_with_unfinished_iterators(repository, main):
+    fill(main, [f"{number:04}" for number in range(1000)])
+    script = (
+        "import braid, os, sys\n"
+        "repository = braid.Client().repository(sys.argv[1]); main = repository.branch('main')\n"
+        "events, objects, samples = repository.watch(), main.objects(), iter(braid.Dataset(main))\n"
+        "next(objects), next(samples)\n"
+        "if not os.fork(): main.write('child', b''); sys.exit()\n"
+        "print(os.wait()[1], next(events).path, len(list(objects)), next(samples).data)"
+    )
+    said = subprocess.check_output([sys.executable, "-c", script, repository.name], text=True, timeout=120)
+    assert said == "0 child 999 b'x'\n"
+
+
+def test_a_program_ends_quietly_with_an_open_watch(repository):
+    script = "import braid, sys; events = braid.Client().repository(sys.argv[1]).watch()"
+    ended = subprocess.run([sys.executable, "-c", script, repository.name], capture_output=True, timeout=120)
+    assert (ended.returncode, ended.stderr) == (0, b"")
+
+
 def test_pickles_work_without_the_variables(client, repository, main, monkeypatch):
     main.write("a", b"1")
     pickled = pickle.dumps([client, main, main.stat("a"), braid.BusyError("later", reason="queue_full")])

@@ -3,10 +3,13 @@
 The type of a request names its method: `StatObjectRequest` goes to `StatObject`.
 """
 
+import atexit
 import os
 import ssl
+import sys
 import uuid
 import warnings
+import weakref
 from collections.abc import Callable, Generator, Iterator
 from functools import cache
 from pathlib import Path
@@ -44,6 +47,9 @@ _OPTIONS = [
     ("grpc.use_local_subchannel_pool", 1),
     ("SingleThreadedUnaryStream", 1),
 ]
+
+# The calls of streams, each with its process.
+_streams: weakref.WeakKeyDictionary[Any, int] = weakref.WeakKeyDictionary()
 
 
 class Rpc:
@@ -125,6 +131,7 @@ class Rpc:
         with _fork.gate:
             method: Any = self._channel(endpoint).unary_stream(_method_of(request.DESCRIPTOR))
             call = method(request.SerializeToString(), metadata=metadata)
+        _streams[call] = process
         try:
             while os.getpid() == process:
                 with _fork.gate:
@@ -134,11 +141,12 @@ class Rpc:
                 yield message
             raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
         finally:
-            if os.getpid() == process:
+            if os.getpid() != process:
+                _fork.inherited.append(call)
+            elif not sys.is_finalizing():
+                # At the end of a program, a thread that was stopped may hold the gate.
                 with _fork.gate:
                     call.cancel()
-            else:
-                _fork.inherited.append(call)
 
     def _endpoint(self) -> str:
         """Processes begin at different nodes, which spreads a job's workers over them."""
@@ -158,6 +166,14 @@ class Rpc:
     def _channel(self, endpoint: str) -> grpc.Channel:
         key = (os.getpid(), endpoint)
         return self._channels.get(key) or self._channels.setdefault(key, _connect(endpoint, self._settings))
+
+
+@atexit.register
+def _end_streams() -> None:
+    """gRPC prints an error for a stream that is still open when its modules are gone."""
+    for reference in _streams.keyrefs():
+        if (call := reference()) is not None and _streams[call] == os.getpid():
+            call.cancel()
 
 
 @cache
