@@ -261,9 +261,9 @@ impl Filesystem for FileSystem {
     fn open(&self, _: &Request, _: INodeNo, _: OpenFlags, _: bool, reply: ReplyOpen) {
         // After this error, the kernel opens all files by itself and keeps their data.
         if self.opens_alone {
-            reply.error(Errno::ENOSYS)
+            reply.error(Errno::ENOSYS);
         } else {
-            reply.opened(FileHandle(0), FopenFlags::FOPEN_KEEP_CACHE)
+            reply.opened(FileHandle(0), FopenFlags::FOPEN_KEEP_CACHE);
         }
     }
 

@@ -159,7 +159,7 @@ async fn follow(source: &Source, state: &State) -> CommitId {
             Ok(head) if std::mem::replace(&mut *state.version.lock(), head) != head => return head.commit,
             Ok(_) => has_warned = false,
             Err(error) if !std::mem::replace(&mut has_warned, true) => {
-                tracing::warn!("the mount stays at its commit: {error}")
+                tracing::warn!("the mount stays at its commit: {error}");
             }
             Err(_) => {}
         }

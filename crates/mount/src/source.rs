@@ -46,7 +46,7 @@ async fn patiently<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) ->
         match attempt().await {
             Err(error) if error.code() == Code::Corrupt && repeats.next().is_some() => {}
             Err(error) if error.is_retryable() && Instant::now() < deadline => {
-                tokio::time::sleep(PAUSE).await
+                tokio::time::sleep(PAUSE).await;
             }
             ended => return ended,
         }

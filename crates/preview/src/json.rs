@@ -21,7 +21,7 @@ pub fn indent(text: &str) -> Option<String> {
         match character {
             '"' => copy_string(&mut characters, &mut out),
             '{' | '[' if characters.peek().is_some_and(|next| matches!(next, '}' | ']')) => {
-                out.extend(characters.next())
+                out.extend(characters.next());
             }
             '{' | '[' if depth == DEPTH => return None,
             '{' | '[' | ',' => {

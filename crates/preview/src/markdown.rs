@@ -28,11 +28,11 @@ pub fn markdown(text: &str, resolve: &dyn Fn(Target, &str) -> Option<String>) ->
     for event in Parser::new_ext(without_front_matter(text), options) {
         match event {
             Event::Text(text) | Event::Html(text) | Event::InlineHtml(text) => {
-                events.push(Event::Text(plain(&text)))
+                events.push(Event::Text(plain(&text)));
             }
             Event::Code(text) => events.push(Event::Code(plain(&text))),
             Event::TaskListMarker(is_done) => {
-                events.push(Event::Text(if is_done { "☑ " } else { "☐ " }.into()))
+                events.push(Event::Text(if is_done { "☑ " } else { "☐ " }.into()));
             }
             Event::Start(tag @ (Tag::Link { .. } | Tag::Image { .. })) => {
                 let tag = resolved(tag, resolve);

@@ -17,7 +17,7 @@ pub fn token<B>(request: &Request<B>) -> Option<&str> {
 /// other ports and other hosts of a domain are the same site.
 pub fn is_forged<B>(request: &Request<B>) -> bool {
     let text = |name: &str| request.headers().get(name).map(|value| value.to_str().unwrap_or_default());
-    let host = text(HOST.as_str()).or(request.uri().authority().map(|authority| authority.as_str()));
+    let host = text(HOST.as_str()).or(request.uri().authority().map(http::uri::Authority::as_str));
     let is_foreign = match (text("sec-fetch-site"), text(ORIGIN.as_str())) {
         (Some(site), _) => !matches!(site, "same-origin" | "none"),
         // Browsers send the first header only by HTTPS and to loopback.

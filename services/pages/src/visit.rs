@@ -134,7 +134,7 @@ impl Visit {
     /// Returns the scheme and the host by which the browser has reached this server.
     pub(crate) fn origin(&self) -> String {
         let host = self.headers.get(HOST).and_then(|host| host.to_str().ok());
-        let host = host.or(self.uri.authority().map(|host| host.as_str())).unwrap_or("localhost");
+        let host = host.or(self.uri.authority().map(http::uri::Authority::as_str)).unwrap_or("localhost");
         format!("http{}://{host}", if self.is_secure { "s" } else { "" })
     }
 

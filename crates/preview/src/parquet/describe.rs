@@ -52,7 +52,8 @@ pub(super) fn schema(file: &dyn FileReader) -> Table {
 }
 
 fn codecs(file: &dyn FileReader) -> BTreeSet<&'static str> {
-    let chunks = file.metadata().row_groups().iter().flat_map(|group| group.columns());
+    let chunks =
+        file.metadata().row_groups().iter().flat_map(parquet::file::metadata::RowGroupMetaData::columns);
     let names = chunks.map(|chunk| match chunk.compression() {
         Compression::UNCOMPRESSED => "not compressed",
         Compression::SNAPPY => "Snappy",

@@ -91,7 +91,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
     match form.get("do") {
         "add" => visit.call(Service::add_group_member, AddGroupMember::new(name, form.text("user"))).await?,
         "remove" => {
-            visit.call(Service::remove_group_member, RemoveGroupMember::new(name, form.get("user"))).await?
+            visit.call(Service::remove_group_member, RemoveGroupMember::new(name, form.get("user"))).await?;
         }
         "delete" if is_confirmed(visit) => {
             visit.call(Service::delete_group, DeleteGroup::new(name)).await?;

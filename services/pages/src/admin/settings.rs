@@ -97,7 +97,7 @@ pub(crate) async fn set_retention(visit: &Visit) -> Answer {
                 .await?;
         }
         None if branches.is_empty() => {
-            visit.call(Service::delete_retention, DeleteRetention { repository }).await?
+            visit.call(Service::delete_retention, DeleteRetention { repository }).await?;
         }
         None => return Err(invalid("rules for single branches need the days for all other branches, too")),
     }

@@ -42,7 +42,7 @@ fn row(worker: ClusterWorker) -> Row {
         .figures
         .iter()
         .flat_map(|of| [(of.memory_bytes, of.memory_limit_bytes), (of.disk_bytes, of.disk_limit_bytes)]);
-    let hits = worker.figures.as_ref().and_then(|figures| figures.hit_rate());
+    let hits = worker.figures.as_ref().and_then(braid_wire::WorkerFigures::hit_rate);
     Row {
         state: match worker.state {
             WorkerState::Active => "active",

@@ -167,7 +167,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
         "comment" => {
             visit
                 .call(Service::add_comment, AddComment { repository, pull: id, text: form.text("text") })
-                .await?
+                .await?;
         }
         "delete-comment" => {
             visit
@@ -175,7 +175,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
                     Service::delete_comment,
                     DeleteComment { repository, pull: id, id: form.text("comment") },
                 )
-                .await?
+                .await?;
         }
         action @ ("approve" | "withdraw") => {
             let mut approve = ApprovePullRequest::new(repository, id);
