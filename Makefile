@@ -31,6 +31,8 @@ help:
 	@echo "make test-clients-hadoop-spark  Spark and Delta Lake over WebHDFS; needs Python, Java 17 and Maven"
 	@echo "make test-clients-python  the Python package, with fsspec's suites and libraries that use it; needs Python and OpenSSL"
 	@echo "make test-clients-python-torch  its data set in PyTorch's loader; needs micromamba, and 1 GB"
+	@echo "make test-clients-iceberg  Iceberg's tests for catalogs, pyiceberg, DuckDB, deltalake and a model of merges; needs Python, Java 17 and Maven"
+	@echo "make test-clients-iceberg-spark  Spark with the Iceberg catalog; needs Python, Java 17 and Maven"
 	@echo "make image          the container image IMAGE=$(IMAGE), by docker, podman or buildah; PROGRAM=FILE takes a program that is compiled already"
 	@echo "make lint           proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing"
 	@echo "make test-lint      each check of 'make lint' on a fault that it must find"
@@ -55,6 +57,7 @@ help:
 	@echo "make bench-hadoop   WebHDFS beside S3A and a real HDFS; PARTS='rename commit metadata reads memory'; needs Python, Java 17 and Maven"
 	@echo "make bench-pages    pages of a million objects, a million changes and 100,000 commits beside small ones; needs Python"
 	@echo "make bench-python   an epoch by the data set and from a mount, beside lakeFS's SDK and rclone; PARTS='dataset mount first-ls'; FILES=2000 OBJECTS=100000 makes a short run"
+	@echo "make bench-tables   jobs that merge appends beside writers that retry, and large catalogs and tables; PARTS='jobs catalog merges'; needs Python"
 	@echo "make bench-tree     benchmarks of trees of 10,000,000 entries; ENTRIES=1000000 makes a short run"
 	@echo "make bench-txn      benchmarks of transactions on both backends, on a lake of 1,000,000 entries; ENTRIES=100000 makes a short run"
 	@echo "make bench-express  benchmarks of a repository of 1,000 ranges in S3 Standard and in S3 Express, by their latencies; ENTRIES=1000000 makes a short run"
@@ -161,6 +164,14 @@ test-clients-hadoop:
 test-clients-hadoop-spark:
 	tests/clients/hadoop/spark/run.sh
 
+.PHONY: test-clients-iceberg test-clients-iceberg-spark bench-tables
+
+test-clients-iceberg:
+	tests/clients/iceberg/run.sh
+
+test-clients-iceberg-spark:
+	tests/clients/iceberg/spark/run.sh
+
 # Clients run against BRAID, or else against a program built for them.
 BUILD_BRAID = $(if $(BRAID),@true,cargo build -p braid)
 
@@ -173,7 +184,7 @@ test-clients-python:
 
 test-clients-python-torch:
 	$(BUILD_BRAID)
-	clients/python/tests/torch.sh
+	clients/python/tests/torch.shtest-clients-iceberg test-clients-iceberg-spark
 
 test-clients-lakefs:
 	$(BUILD_BRAID)
@@ -306,6 +317,9 @@ bench-hadoop:
 
 bench-python:
 	$(if $(BRAID),,cargo build --release -p braid && BRAID=$(RELEASE_PROGRAMS)/braid) benches/python/run $(PARTS)
+
+bench-tables:
+	$(if $(BRAID),,cargo build --release -p braid && BRAID=$(RELEASE_PROGRAMS)/braid) benches/tables/run $(PARTS)
 
 soak-cluster:
 	$(ON_CLUSTER) benches/cluster/soak.py
