@@ -72,10 +72,14 @@ pub async fn combine(trees: &dyn Trees, directory: &str, stamp: &Stamp) -> Resul
         actions.push(action(*is_added, file.clone(), stamp));
     }
     let is_append = actions.iter().all(|action| action.get("add").is_some());
-    for (application, transaction) in &theirs.transactions {
+    let is_new = |path: &String| theirs.files.contains_key(path) && !ours.files.contains_key(path);
+    for (application, batches) in &theirs.transactions {
         match ours.transactions.get(application) {
-            None => actions.push(json!({"txn": transaction})),
-            Some(other) if other == transaction => {}
+            None => actions.push(json!({"txn": batches.last})),
+            // Two runs of one batch record the same, but write different files.
+            Some(other)
+                if other.last == batches.last
+                    && !batches.files.iter().any(|paths| paths.iter().any(is_new)) => {}
             Some(_) => {
                 return Err(conflict(format_args!("the application '{application}' wrote to both sides")));
             }

@@ -1,6 +1,7 @@
 //! How the log of one side differs from the base's.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use braid_types::{Entry, Result};
 use futures::future::try_join_all;
@@ -24,8 +25,17 @@ pub(super) struct Divergence {
     pub(super) version: u64,
     /// The files that only one of them has: whether that is the side, and an action on the file.
     pub(super) files: BTreeMap<String, (bool, Value)>,
-    /// The applications that wrote to the side, with their last `txn` actions.
-    pub(super) transactions: BTreeMap<String, Value>,
+    /// What applications wrote to the side, by their ids.
+    pub(super) transactions: BTreeMap<String, Batches>,
+}
+
+/// The versions in which one application recorded its progress.
+#[derive(Debug, Default)]
+pub(super) struct Batches {
+    /// Its last `txn` action.
+    pub(super) last: Value,
+    /// The paths in each of these versions.
+    pub(super) files: Vec<Arc<[String]>>,
 }
 
 /// What consecutive versions do together.
@@ -33,7 +43,7 @@ pub(super) struct Divergence {
 struct Effect {
     /// Whether each file is in the table before and after them, and an action on it.
     files: BTreeMap<String, (bool, bool, Value)>,
-    transactions: BTreeMap<String, Value>,
+    transactions: BTreeMap<String, Batches>,
 }
 
 pub(super) fn file_name(version: u64) -> String {
@@ -106,7 +116,9 @@ impl Divergence {
         }
         let undone = old.files.into_iter().filter(|(_, (before, after, _))| before != after);
         files.extend(undone.map(|(path, (before, _, action))| (path, (before, action))));
-        new.transactions.retain(|application, last| old.transactions.get(application) != Some(last));
+        new.transactions.retain(|application, new| {
+            old.transactions.get(application).is_none_or(|old| old.last != new.last)
+        });
         Self { base_version, version, files, transactions: new.transactions }
     }
 }
@@ -122,11 +134,16 @@ impl Effect {
             for (file, (number, _)) in try_join_all(reads).await?.into_iter().zip(versions) {
                 let version = Version::parse(&file)
                     .map_err(|error| conflict(format_args!("version {number} of {side} {error}")))?;
+                let paths: Arc<[_]> = version.files.iter().map(|(path, ..)| path.clone()).collect();
+                for (application, action) in version.transactions {
+                    let batches = effect.transactions.entry(application).or_default();
+                    batches.last = action;
+                    batches.files.push(Arc::clone(&paths));
+                }
                 for (path, is_added, action) in version.files {
                     let before = effect.files.get(&path).map_or(!is_added, |(before, ..)| *before);
                     effect.files.insert(path, (before, is_added, action));
                 }
-                effect.transactions.extend(version.transactions);
             }
         }
         Ok(effect)

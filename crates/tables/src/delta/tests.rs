@@ -182,6 +182,18 @@ fn the_transactions_of_the_source_come_along_once() {
     assert_eq!(merge(&base, &merged, &theirs, 1).unwrap(), merged);
 }
 
+#[test]
+fn two_runs_of_one_batch_are_not_both_kept() {
+    let base = Tree::with_features(&[]);
+    let run = |name: &str| {
+        base.commit(&[json!({"txn": {"appId": "job", "version": 1}}), add(name)])
+            .with(&format!("t/{name}"), Some("rows"))
+    };
+    let merged = merge(&base, &base.append("a"), &run("first"), 0).unwrap();
+    assert_eq!(merge(&base, &merged, &run("first"), 1).unwrap(), merged);
+    assert!(merge(&base, &merged, &run("second"), 1).unwrap_err().message().contains("'job' wrote to both"));
+}
+
 proptest::proptest! {
     /// Any three versions stand for every merge, revert and cherry-pick.
     #[test]

@@ -12,6 +12,9 @@ pub(super) const FORMAT: u64 = 1;
 /// Maximum size of an action.
 const LINE_BYTES: usize = 4 << 20;
 
+/// Maximum number of applications that record their progress in one version.
+const TRANSACTIONS: usize = 100;
+
 /// The fields of an added file that do not depend on the version that adds it.
 const PLAIN_FIELDS: [&str; 8] = [
     "path",
@@ -70,6 +73,9 @@ impl Version {
                         version.files.push((text("path")?, true, action));
                     }
                     "remove" if is_marked => version.files.push((text("path")?, false, action)),
+                    "txn" if version.transactions.len() == TRANSACTIONS => {
+                        return Err(conflict("has too many transactions"));
+                    }
                     "txn" => version.transactions.push((text("appId")?, action)),
                     "remove" | "cdc" => return Err(conflict("deletes or rewrites rows")),
                     "metaData" => return Err(conflict("changes the schema or the properties")),

@@ -51,6 +51,8 @@ fn class(error: &Error, operation: Option<Operation>) -> (u16, &'static str) {
             403 => (403, "ForbiddenException"),
             500.. => (500, "ServiceFailureException"),
             _ if error.subject() == "removals" => (422, "UnprocessableEntityException"),
+            // Java's client throws the same for a view that it finds invalid itself.
+            _ if is_view || operation == Some(Create(Kind::View)) => (400, "IllegalArgumentException"),
             _ => (400, "BadRequestException"),
         },
     }

@@ -35,8 +35,8 @@ braid_s3_server::s3_operations! { @of TableS3:
     upload_part => put_part(UploadPartInput) -> UploadPartOutput;
     complete_multipart_upload => complete_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput;
     abort_multipart_upload => abort_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
-    delete_object => refuse_deletion(DeleteObjectInput) -> DeleteObjectOutput;
-    delete_objects => refuse_deletion(DeleteObjectsInput) -> DeleteObjectsOutput;
+    delete_object => delete(DeleteObjectInput) -> DeleteObjectOutput;
+    delete_objects => delete_many(DeleteObjectsInput) -> DeleteObjectsOutput;
 }
 
 pub(super) fn front(shared: &Arc<Shared>, encryption: Encryption) -> Front {
@@ -250,10 +250,29 @@ impl TableS3 {
         Ok(S3Response::new(AbortMultipartUploadOutput::default()))
     }
 
-    async fn refuse_deletion<I, O>(&self, _: S3Request<I>) -> S3Result<S3Response<O>> {
-        Err(refuse!(
-            AccessDenied,
-            "other branches may need a file of a table: only garbage collection deletes it"
-        ))
+    /// Other branches may need the file, so the deletion is left to collections. A refusal would hide the conflict after which
+    /// a client cleans up.
+    async fn delete(
+        &self,
+        request: S3Request<DeleteObjectInput>,
+    ) -> S3Result<S3Response<DeleteObjectOutput>> {
+        self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        Ok(S3Response::new(DeleteObjectOutput::default()))
+    }
+
+    async fn delete_many(
+        &self,
+        request: S3Request<DeleteObjectsInput>,
+    ) -> S3Result<S3Response<DeleteObjectsOutput>> {
+        let (input, mut deleted) = (&request.input, Vec::new());
+        if input.delete.objects.len() > MAX_PAGE {
+            return Err(refuse!(MalformedXML, "a request can delete at most {MAX_PAGE} files"));
+        }
+        for object in &input.delete.objects {
+            self.open(&request, (&input.bucket, &object.key), true).await?;
+            deleted.push(DeletedObject { key: Some(object.key.clone()), ..DeletedObject::default() });
+        }
+        let deleted = (input.delete.quiet != Some(true)).then_some(deleted);
+        Ok(S3Response::new(DeleteObjectsOutput { deleted, ..DeleteObjectsOutput::default() }))
     }
 }

@@ -28,7 +28,7 @@ macro_rules! status {
 
 impl Lake {
     /// Returns a client with the keys in an answer, the key of the table's folder, and the server.
-    async fn s3(&self, table: &Value) -> (Client, String, impl Sized) {
+    async fn s3(&self, table: &Value) -> (Client, String, impl Sized + use<>) {
         let text = |key: &str| table["config"][key].as_str().unwrap().to_owned();
         let served = serve_router(Router::new().fallback_service(self.installed.gateway.s3())).await;
         let (access_key_id, secret_access_key) = (text("s3.access-key-id"), text("s3.secret-access-key"));
@@ -54,7 +54,7 @@ async fn keys_read_and_add_files_in_the_folder_and_nothing_else() {
     );
     assert_eq!(
         [status!(put(b"2"), &new), status!(put(&large), &old), status!(s3.delete_object(), &old)],
-        [403; 3]
+        [403, 403, 200]
     );
     assert_eq!(status!(put(&large), format!("{folder}/data/p=1/c")), 200);
     let listed = Box::pin(
@@ -86,7 +86,14 @@ async fn keys_follow_the_ref_the_rights_and_the_clock() {
     let lake = Lake::new().await;
     let (tagged, folder, _server) = lake.s3(&lake.load("main@").await).await;
     let (old, new) = (format!("{folder}/data/a"), format!("{folder}/data/b"));
-    assert_eq!([status!(tagged.get_object(), &old), status!(tagged.put_object(), &new)], [200, 403]);
+    assert_eq!(
+        [
+            status!(tagged.get_object(), &old),
+            status!(tagged.put_object(), &new),
+            status!(tagged.delete_object(), &old)
+        ],
+        [200, 403, 403]
+    );
 
     let (mut mixed, loaded) = (lake.load("main").await, lake.load("main").await);
     mixed["config"]["s3.session-token"] = loaded["config"]["s3.session-token"].clone();
