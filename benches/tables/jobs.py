@@ -5,7 +5,7 @@ Braid. Its waits are Iceberg's defaults, but end at 1 s instead of 60 s, and it 
 
 Variables:
     WRITERS       32
-    LATENCIES_MS  of S3: '0 30'
+    LATENCIES_MS  of S3, such as '0 30': 30
 """
 
 import logging
@@ -58,7 +58,7 @@ def rate(lake: Lake, work: Work, writers: int) -> float:
 
 def measure(server: Lake) -> None:
     writers = int(setting("WRITERS", 32))
-    for latency in counts("LATENCIES_MS", "0 30", least=0):
+    for latency in counts("LATENCIES_MS", "30", least=0):
         server.cluster.set_s3(latency_ms=latency)
         rates = []
         for work in (merging, retrying):
