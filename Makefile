@@ -175,7 +175,7 @@ test-clients-iceberg-spark:
 # Clients run against BRAID, or else against a program built for them.
 BUILD_BRAID = $(if $(BRAID),@true,cargo build -p braid)
 
-test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark test-clients-hadoop test-clients-hadoop-spark test-clients-python
+test-clients: test-clients-access test-clients-checks test-clients-lakefs test-clients-lakectl test-clients-s3 test-clients-dev-s3 test-clients-spark test-clients-hadoop test-clients-hadoop-spark test-clients-python test-clients-iceberg test-clients-iceberg-spark
 
 .PHONY: test-clients-python test-clients-python-torch bench-python
 
@@ -184,7 +184,7 @@ test-clients-python:
 
 test-clients-python-torch:
 	$(BUILD_BRAID)
-	clients/python/tests/torch.shtest-clients-iceberg test-clients-iceberg-spark
+	clients/python/tests/torch.sh
 
 test-clients-lakefs:
 	$(BUILD_BRAID)

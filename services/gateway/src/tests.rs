@@ -16,7 +16,7 @@ use braid_auth::{AccessChange, Keys, MasterKey, Principal, Subject};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_kv::{Kv, Memory, MemorySettings};
 use braid_metadata::{Caller, Metadata, Service};
-use braid_objects::{Counted, MemoryStore, SingleStore};
+use braid_objects::{Counted, Counters, MemoryStore, ObjectStore, SingleStore};
 use braid_policy::{Document, Rights};
 use braid_types::{Clock, ManualClock, Random, SeededRandom, Time};
 use http::{Request, StatusCode};
@@ -30,7 +30,8 @@ struct Installation {
     gateway: Gateway,
     service: Arc<Service>,
     keys: Arc<Keys>,
-    objects: Arc<Counted>,
+    objects: Arc<dyn ObjectStore>,
+    counters: Arc<Counters>,
     clock: Arc<ManualClock>,
     /// The `Authorization` header of the user `ada`, who has full access.
     authorization: String,
@@ -83,7 +84,15 @@ async fn installation(settings: braid_metadata::Settings) -> Installation {
     let authorization = format!("Basic {}", STANDARD.encode(format!("{}:{}", key.id, key.secret.expose())));
     let gateway =
         Gateway::new(Parts { service: service.clone(), keys: keys.clone(), clock, random }, settings);
-    Installation { gateway, service, keys, objects, clock: manual, authorization }
+    Installation {
+        gateway,
+        service,
+        keys,
+        counters: objects.counters(),
+        objects,
+        clock: manual,
+        authorization,
+    }
 }
 
 /// Gives `ada` exactly these actions.

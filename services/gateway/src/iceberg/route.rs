@@ -117,9 +117,18 @@ fn parameters<'a>(template: &str, path: &'a str) -> Option<Vec<&'a str>> {
     parts.next().is_none().then_some(found)
 }
 
+/// DuckDB escapes the slash in a prefix that has other escapes. No repository has one in its name.
+fn with_plain_prefix(path: &str) -> String {
+    match path.split('/').nth(1) {
+        Some(first) if first.contains("%2F") => path.replacen("%2F", "/", 1),
+        _ => path.to_owned(),
+    }
+}
+
 impl Route {
     /// Java's client writes a space as `+`, and all clients escape `+` itself.
     pub(super) fn parse(method: &Method, path: &str) -> Result<Self> {
+        let path = &with_plain_prefix(path);
         let mut routes = ROUTES.iter().filter(|(expected, ..)| method == expected);
         let found = routes.find_map(|(_, template, name, operation)| {
             Some((*name, *operation, parameters(template, path)?))

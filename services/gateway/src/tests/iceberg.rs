@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use braid_objects::{ObjectStore, PutOptions};
+use braid_objects::PutOptions;
 use braid_tables::iceberg::Metadata;
 use braid_tables::testing::{new_table, write};
 use braid_tables::{Kind, Stamp};

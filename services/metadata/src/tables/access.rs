@@ -238,10 +238,16 @@ impl TableObject {
         parts: &[(u16, String)],
     ) -> Result<String, ObjectError> {
         match self.head().await {
-            Err(ObjectError::NotFound { .. }) => {
-                Ok(self.writable()?.complete_upload(&self.key, upload, parts).await?.etag)
+            Err(ObjectError::NotFound { .. }) => {}
+            Err(error) => return Err(error),
+            Ok(_) => return Err(ObjectError::AlreadyExists { key: self.key.clone() }),
+        }
+        match self.writable()?.complete_upload(&self.key, upload, parts).await {
+            // The store's client repeats a completion whose answer was lost.
+            Err(gone @ ObjectError::NoSuchUpload { .. }) => {
+                self.head().await.map(|found| found.etag).map_err(|_| gone)
             }
-            found => Err(found.err().unwrap_or_else(|| ObjectError::AlreadyExists { key: self.key.clone() })),
+            completed => Ok(completed?.etag),
         }
     }
 

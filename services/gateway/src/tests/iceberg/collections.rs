@@ -1,6 +1,5 @@
 use std::time::Duration;
 
-use braid_objects::ObjectStore;
 use braid_types::{GcOptions, GcState, GcStatus};
 use braid_wire::{GetGcStatus, StartGc};
 use serde_json::Value::Null;

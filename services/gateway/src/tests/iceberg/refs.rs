@@ -25,6 +25,11 @@ async fn a_table_is_branched_and_a_tag_can_only_be_read() {
             "{reference}"
         );
     }
+    let escaped = "/iceberg/v1/name%2Fmain%40/namespaces/db/tables/t";
+    assert_eq!(
+        crate::tests::send(&lake.routes, &lake.installed.authorization, "HEAD", escaped, "").await.0,
+        204
+    );
     assert_eq!(lake.status("DELETE missing/namespaces/db/tables/t", Null).await, 404);
 }
 
@@ -86,7 +91,7 @@ async fn lists_and_diffs_tell_rows_files_and_columns_without_reading_files() {
     lake.branch("job").await;
     lake.append("job", "b").await;
     let (service, caller, before) =
-        (&lake.installed.service, lake.installed.caller(), lake.installed.objects.counters().counts());
+        (&lake.installed.service, lake.installed.caller(), lake.installed.counters.counts());
     let [repository, left, right] = ["name", "main", "job"];
     let (repository, [left, right]) =
         (repository.parse().unwrap(), [left, right].map(|name| RefExpression::parse(name).unwrap()));
@@ -117,13 +122,13 @@ async fn lists_and_diffs_tell_rows_files_and_columns_without_reading_files() {
         service.diff_tables(&caller, diff, 9).await.unwrap()[0].1.to_string(),
         "table db.t: +10 rows, +1 file"
     );
-    assert_eq!(lake.installed.objects.counters().counts().since(&before).requests(), 0);
+    assert_eq!(lake.installed.counters.counts().since(&before).requests(), 0);
 }
 
 #[tokio::test]
 async fn a_load_and_a_commit_make_one_request_to_the_store() {
     let lake = Lake::new().await;
-    let (commit, counters) = (lake.prepare("main", "append", "b").await, lake.installed.objects.counters());
+    let (commit, counters) = (lake.prepare("main", "append", "b").await, &lake.installed.counters);
     let before = counters.counts();
     lake.load("main").await;
     lake.ok("POST main/namespaces/db/tables/t", commit).await;
