@@ -9,6 +9,7 @@ import re
 import signal
 import socket
 import subprocess
+import threading
 import time
 import urllib.request
 from contextlib import contextmanager
@@ -58,11 +59,20 @@ class Lake:
         raise AssertionError(f"{words} has ended with {process.wait()}")
 
     def up(self, last="data "):
-        options = ["--data", self.folder / "data", "--storage", "s3://bucket/lake", "--s3-endpoint", f"http://{self.store}"]
+        options = [
+            "--data",
+            self.folder / "data",
+            "--storage",
+            "s3://bucket/lake",
+            "--s3-endpoint",
+            f"http://{self.store}",
+        ]
         self.server = self.start(["up", "--grpc", self.grpc, "--http", "127.0.0.1:0", *options], last)
 
     def run(self, *words, stdin="", succeeds=True):
-        ended = subprocess.run([BRAID, *words], env=self.variables, input=stdin, capture_output=True, text=True, timeout=120)
+        ended = subprocess.run(
+            [BRAID, *words], env=self.variables, input=stdin, capture_output=True, text=True, timeout=120
+        )
         assert (ended.returncode == 0) == succeeds, ended.stderr
         return ended.stdout + ended.stderr
 
@@ -121,22 +131,23 @@ def lake(tmp_path_factory):
 
 def test_tools_agree_with_get_while_the_store_has_faults_and_the_server_restarts(lake, tmp_path):
     got, names = lake.folder / "got", r"find . -type f -printf '%p %s\n' -o -printf '%p\n' | sort"
-    with lake.faults(slow_down=0.02, cut_body=0.02, flipped_bit=0.05):
-        with lake.mount("lake/main/", "--cache-size", "6MiB") as folder:
-            assert shell(names, folder) == shell(names, got)
-            with subprocess.Popen(["tar", "-cf", tmp_path / "all.tar", "."], cwd=folder) as tar:
-                eventually(lambda: (tmp_path / "all.tar").exists() and (tmp_path / "all.tar").stat().st_size > MIB)
-                lake.server.kill()
-                lake.server.wait()
-                time.sleep(4)
-                assert tar.poll() is None
-                with lake.faults():
-                    lake.up()
-            assert tar.returncode == 0
-            assert checksums(folder) == checksums(got)
+    faults = {"slow_down": 0.02, "cut_body": 0.02, "flipped_bit": 0.05}
+    with lake.faults(**faults), lake.mount("lake/main/", "--cache-size", "6MiB") as folder:
+        assert shell(names, folder) == shell(names, got)
+        # While nobody reads its output, tar waits in the middle of its work.
+        with subprocess.Popen(["tar", "-cf", "-", "."], cwd=folder, stdout=subprocess.PIPE) as tar:
+            first = tar.stdout.read(MIB)
+            lake.server.kill()
+            lake.server.wait()
+            restart = threading.Timer(4, lake.up)
+            restart.start()
+            (tmp_path / "all.tar").write_bytes(first + tar.stdout.read())
+            restart.join()
+        assert tar.returncode == 0
+        assert checksums(folder) == checksums(got)
     shell("mkdir tar && tar -xf all.tar -C tar", tmp_path)
     assert checksums(tmp_path / "tar") == checksums(got)
-    with lake.faults(slow_down=0.02, cut_body=0.02, flipped_bit=0.05), lake.mount("lake/main/") as folder:
+    with lake.faults(**faults), lake.mount("lake/main/") as folder:
         shell(f"rsync -a ./ '{tmp_path}/rsync/'", folder)
     assert checksums(tmp_path / "rsync") == checksums(got)
 
@@ -198,7 +209,11 @@ def test_attributes_are_extended_attributes_and_nothing_can_be_written(lake):
         assert os.listxattr(folder / "a.txt") == ["user.braid.checksum", "user.label"]
         assert [os.getxattr(folder / "a.txt", "user.label"), os.getxattr(folder / "a", "user.owner")] == [b"cat", b"ml"]
         assert os.getxattr(folder, "user.braid.commit").decode() in lake.run("log", "braid://lake/labels", "-o", "json")
-        for change in (lambda: (folder / "new").touch(), (folder / "a.txt").unlink, lambda: (folder / "a.txt").open("a")):
+        for change in (
+            lambda: (folder / "new").touch(),
+            (folder / "a.txt").unlink,
+            lambda: (folder / "a.txt").open("a"),
+        ):
             with pytest.raises(OSError, match="Read-only"):
                 change()
 
