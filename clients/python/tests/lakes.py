@@ -81,7 +81,7 @@ class Proxy:
     def __init__(self, address):
         host, port = address.split(":")
         self.target, self.cut_after, self.cuts = (host, int(port)), None, 0
-        self.cut_at_word = None
+        self.cut_at_word, self.is_frozen = None, False
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.endpoint = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
@@ -96,7 +96,8 @@ class Proxy:
     def pass_on(self, source, sink, is_response):
         with suppress(OSError):
             while (chunk := source.recv(16384)) and not (is_response and self.is_cut(chunk)):
-                sink.sendall(chunk)
+                if not self.is_frozen:
+                    sink.sendall(chunk)
         for end in (source, sink):
             with suppress(OSError):
                 end.shutdown(socket.SHUT_RDWR)

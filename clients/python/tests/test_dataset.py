@@ -113,3 +113,14 @@ def test_a_sample_that_cannot_be_read_ends_the_epoch(lake, main):
     lake.faults(flipped_bit=1)
     with pytest.raises(braid.CorruptError):
         list(dataset)
+
+
+def test_a_checkpoint_past_the_end_of_the_epoch_is_refused(main):
+    fill(main, PATHS[:5])
+    # The other rank has three samples.
+    dataset = braid.Dataset(main, rank=1, world_size=2)
+    for batches in (4, 9999):
+        with pytest.raises(braid.InvalidArgumentError, match="past the end"):
+            dataset.resume(dataset.checkpoint(batches))
+    dataset.resume(dataset.checkpoint(3))
+    assert paths(dataset) == []

@@ -149,3 +149,15 @@ def test_data_comes_from_a_worker_and_from_the_store_when_that_is_lost(cluster):
     file = main.open("large")
     worker.kill()
     assert file.read() == data(2 * MIB)
+
+
+def test_a_frozen_node_is_left_before_the_deadline_of_the_call(lake, repository):
+    with Proxy(lake.node.grpc) as one, Proxy(lake.node.grpc) as two:
+        client = lake.client(f"{one.endpoint},{two.endpoint}")
+        branch = client.repository(repository.name).branch("main")
+        branch.write("a", b"1")
+        (one, two)[os.getpid() % 2].is_frozen = True
+        began = time.monotonic()
+        assert branch.exists("a")
+        assert 5 < time.monotonic() - began < 40
+        client.close()

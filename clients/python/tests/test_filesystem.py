@@ -1,5 +1,7 @@
 """What the file system promises beyond fsspec's own tests."""
 
+import glob
+import json
 import pickle
 
 import fsspec
@@ -160,3 +162,87 @@ def test_a_transaction_that_is_refused_leaves_nothing_and_ends(fs, repository, r
         repository.delete_branch("side")
     fs.pipe_file(f"{root}/b", b"2")
     assert contents(main) == {"b": b"2"}
+
+
+def test_a_slash_at_the_end_never_means_a_file(fs, root, main, tmp_path):
+    main.write("a", b"file")
+    a, b = f"{root}/a/", f"{root}/b"
+    assert not fs.exists(a) and fs.find(a) == fs.find(a, maxdepth=1) == fs.glob(a) == list(fs.walk(a)) == []
+    for call in [
+        lambda: fs.rm(a, recursive=True),
+        lambda: fs.rm(f"{root}/*/", recursive=True),
+        lambda: fs.mv(a, b),
+        lambda: fs.cp(a, b, recursive=True),
+        lambda: fs.cat(a),
+        lambda: fs.open(a),
+        lambda: fs.ls(a),
+        lambda: fs.pipe(a, b"other"),
+        lambda: fs.touch(a),
+        lambda: fs.mkdir(a),
+    ]:
+        with pytest.raises((FileNotFoundError, IsADirectoryError, FileExistsError)):
+            call()
+    assert contents(main) == {"a": b"file"}
+
+    main.write("a/x", b"x")
+    assert fs.isdir(a) and not fs.isfile(a) and fs.isfile(f"{root}/a")
+    fs.get(a, str(tmp_path / "got"), recursive=True)
+    assert (tmp_path / "got/x").read_bytes() == b"x"
+    fs.cp(a, b, recursive=True)
+    fs.mv(a, f"{root}/c")
+    assert paths(main) == ["a", "b/x", "c/x"]
+    for path, left in [(a, ["a", "b/x", "c/x"]), (f"{root}/*/", ["a"])]:
+        main.write("a/x", b"x")
+        fs.rm(path, recursive=True)
+        assert paths(main) == left
+
+
+def test_all_calls_have_one_rule_for_a_name_that_is_also_a_pattern(fs, root, main, tmp_path):
+    main.write("p/k[1]", b"name")
+    main.write("p/k1", b"match")
+    path, to, local = f"{root}/p/k[1]", f"{root}/copy", tmp_path / "got"
+    for call, *others in [(fs.cat,), (fs.rm,), (fs.cp, to), (fs.mv, to), (fs.get, str(local))]:
+        with pytest.raises(braid.InvalidArgumentError, match="also a pattern"):
+            call(path, *others)
+    assert fs.cat_file(path) == b"name" and fs.cat(glob.escape(path)) == {path: b"name"}
+    fs.rm(f"{root}/p/k1")
+    fs.get(path, str(local))
+    assert fs.cat(path) == local.read_bytes() == b"name"
+    fs.cp(path, to)
+    fs.rm(path)
+    assert contents(main) == {"copy": b"name"}
+
+
+def test_a_copy_skips_no_object_silently(fs, root, main, tmp_path):
+    for path in ["y/x", "y//x", "w/v/", "w/x", "z/../x"]:
+        main.write(path, path)
+    before, local = contents(main), tmp_path / "got"
+    for call in [
+        *(lambda name=name: fs.get(f"{root}/{name}", str(local), recursive=True) for name in "ywz"),
+        lambda: fs.cp(f"{root}/w", f"{root}/new", recursive=True),
+        lambda: fs.cp(f"{root}/w/*", f"{root}/new", recursive=True),
+        lambda: fs.cp(f"{root}/y", f"{root}/new", recursive=True, maxdepth=3),
+        lambda: main.copy("y/x", "e/"),
+    ]:
+        with pytest.raises(braid.InvalidArgumentError):
+            call()
+    assert contents(main) == before and not local.exists()
+    fs.cp(f"{root}/y", f"{root}/new", recursive=True)
+    assert contents(main) == before | {"new/x": b"y/x", "new//x": b"y//x"}
+
+
+def test_rights_that_begin_at_a_directory_are_enough_for_it(lake, repository, root, main, tmp_path):
+    main.write("t/other", b"other")
+    token = json.loads(lake.run("token", "writer", "--repo", repository.name, "--path", "t/d1/", "-o", "json"))["token"]
+    fs, directory = fsspec.filesystem("braid", client=braid.Client(token=token)), f"{root}/t/d1"
+    (tmp_path / "up").mkdir()
+    (tmp_path / "up/x").write_bytes(b"x")
+    assert not fs.isdir(directory)
+    fs.put(str(tmp_path / "up"), directory, recursive=True)
+    assert fs.isdir(directory) and fs.glob(f"{directory}/*") == [f"{directory}/x"]
+    fs.get(directory, str(tmp_path / "down"), recursive=True)
+    assert (tmp_path / "down/x").read_bytes() == b"x"
+    with pytest.raises(PermissionError):
+        fs.exists(f"{root}/t/other")
+    fs.rm(directory, recursive=True)
+    assert paths(main) == ["t/other"]

@@ -60,3 +60,12 @@ def test_hugging_face_datasets(root, address, tmp_path):
     rows = datasets.load_dataset("parquet", data_files=address, split="train", streaming=True, cache_dir=str(tmp_path))
     datasets.Dataset.from_list(list(rows)).save_to_disk(f"braid://{root}/saved")
     assert datasets.load_from_disk(f"braid://{root}/saved", keep_in_memory=True).to_dict() == ROWS
+
+
+def test_duckdb_writes_partitions_in_a_transaction(fs, root, address):
+    with duckdb.connect(config={"autoinstall_known_extensions": False}) as database:
+        database.register_filesystem(fs)
+        with fs.transaction:
+            database.execute(f"copy (from '{address}') to 'braid://{root}/parts' (format parquet, partition_by kind)")
+            assert fs.ls(f"{root}/parts") == []
+        assert database.sql(f"select sum(count) from 'braid://{root}/parts/*/*.parquet'").fetchall() == [(6,)]

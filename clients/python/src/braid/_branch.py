@@ -158,6 +158,8 @@ class Branch(Ref):
 
     def copy(self, source: str, destination: str, *, ref: RefLike | None = None) -> None:
         """Copies an object of this branch, or of another ref of the repository. Both paths share the data."""
+        if destination.endswith("/") and not source.endswith("/"):
+            raise InvalidArgumentError(f"'{destination}' names a directory: add the name of the object")
         origin = self._place if ref is None else replace(self._place, reference=name_of(ref, self._place.repository))
         with self._changing() as transaction:
             transaction.copy(origin, source, self._place, destination)

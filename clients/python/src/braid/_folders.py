@@ -54,7 +54,7 @@ def download(place: Place, path: str, local: Path, parallel: int, tell: OnProgre
     if not single:
         return _download_directory(place, _listing.directory(path), local, parallel, tell)
     meter = _Meter(1, single.entry.size, tell)
-    save(single, _inside(local, path.rpartition("/")[2], path) if local.is_dir() else local, meter.add)
+    save(single, file_in(local, path.rpartition("/")[2], path) if local.is_dir() else local, meter.add)
     meter.add(files=1)
     return meter.progress
 
@@ -93,10 +93,10 @@ def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, 
         path = found.object.path
         name = path[len(prefix) :]
         if path.endswith("/") and not found.object.size:
-            (_inside(folder, name[:-1], path) if name else folder).mkdir(parents=True, exist_ok=True)
+            (file_in(folder, name[:-1], path) if name else folder).mkdir(parents=True, exist_ok=True)
         else:
             source = Download(place, found.object, found.url, found.expires_at.seconds)
-            save(source, _inside(folder, name, path), meter.add)
+            save(source, file_in(folder, name, path), meter.add)
         meter.add(files=1)
 
     for _ in in_order(fetch, stream_urls(place, prefix, INLINE + place.connection.cache_headers()), parallel):
@@ -104,7 +104,7 @@ def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, 
     return meter.progress
 
 
-def _inside(folder: Path, name: str, path: str) -> Path:
+def file_in(folder: Path, name: str, path: str) -> Path:
     """Returns the file for a relative path. No path leads out of the folder, or to the file of another path."""
     parts = name.split("/")
     if any(part in ("", ".", "..") or "\0" in part or Path(part).name != part for part in parts):

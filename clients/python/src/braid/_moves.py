@@ -48,7 +48,7 @@ def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
         if destination.kind(transaction) not in (None, kind):
             raise AlreadyExistsError(f"'{destination.name}' exists, and is no {kind}", subject=destination.path)
         if kind == "file":
-            found[source] = destination
+            found[source] = Location(destination.place, destination.file_path())
             continue
         for path in transaction.paths(source.place, source.prefix):
             found[Location(source.place, path)] = destination.child(path[len(source.prefix) :])

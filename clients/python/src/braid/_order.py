@@ -9,7 +9,7 @@ import os
 import random
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import chain, islice
 from typing import Literal, NamedTuple
@@ -75,10 +75,16 @@ class Order:
             total += -total % self.world_size
         return _share(range(total), self.rank, self.world_size)
 
+    def has_room(self, workers: int, passes: Sequence[Pass]) -> bool:
+        """Returns whether an epoch has all batches of the passes. No rank has more than the first."""
+        longest = replace(self, rank=0).of_rank()
+        sizes = [len(_share(longest, number, workers)) for number in range(workers)]
+        return not _progress(sizes, passes)[2]
+
     def windows(self, epoch: int, worker: int, workers: int, passes: Sequence[Pass]) -> Iterator[list[Slot]]:
         """Yields the slots that are left for a worker after the passes, a window at a time."""
         shares = [_share(self.of_rank(), number, workers) for number in range(workers)]
-        done, first = _progress([len(share) for share in shares], passes)
+        done, first, _ = _progress([len(share) for share in shares], passes)
         # A loader begins with worker 0, which therefore takes the share whose turn it is.
         number = (first + worker) % workers
         share, skipped = shares[number], done[number]
@@ -128,12 +134,12 @@ def _share(whole: range, number: int, count: int) -> range:
     return whole[start : start + size + (number < longer)]
 
 
-def _progress(sizes: Sequence[int], passes: Sequence[Pass]) -> tuple[list[int], int]:
-    """Returns the delivered samples of each share, and the share whose turn it is.
+def _progress(sizes: Sequence[int], passes: Sequence[Pass]) -> tuple[list[int], int, int]:
+    """Returns the delivered samples of each share, the share whose turn it is, and the batches too many.
 
     A loader takes a batch from each worker in turn, and passes over those that have ended.
     """
-    done, turn = [0] * len(sizes), 0
+    done, turn, excess = [0] * len(sizes), 0, 0
     for batches, batch_size, drop_last in passes:
         least = batch_size if drop_last else 1
         while batches and any(size - count >= least for size, count in zip(sizes, done, strict=True)):
@@ -141,4 +147,5 @@ def _progress(sizes: Sequence[int], passes: Sequence[Pass]) -> tuple[list[int], 
                 done[turn] = min(done[turn] + batch_size, sizes[turn])
                 batches -= 1
             turn = (turn + 1) % len(sizes)
-    return done, turn
+        excess += batches
+    return done, turn, excess

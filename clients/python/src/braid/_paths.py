@@ -7,7 +7,7 @@ from braid import _listing
 from braid._connection import Place
 from braid._records import time_of
 from braid._transaction import Transaction
-from braid.errors import NotFoundError
+from braid.errors import InvalidArgumentError, NotFoundError, PermissionDeniedError
 from braid.v1 import object_pb2
 
 Info = dict[str, Any]
@@ -18,6 +18,8 @@ class Location(NamedTuple):
 
     place: Place
     path: str
+    # It was written with a slash at its end, and so never means a file.
+    has_slash: bool = False
 
     @property
     def name(self) -> str:
@@ -34,11 +36,14 @@ class Location(NamedTuple):
     def info(self) -> Info:
         """Describes the file, or else the directory. A directory exists if any path begins with it."""
         try:
-            if self.path:
-                return file_info(self.place, _listing.stat(self.place, self.path))
-        except NotFoundError as error:
-            if error.code != "object_not_found":
-                raise
+            if self.path and not self.has_slash and (entry := self._entry(self.path)):
+                return file_info(self.place, entry)
+        except PermissionDeniedError as denied:
+            # Rights that begin at a directory do not cover a file of its name. Then the name means the directory.
+            try:
+                self._entry(self.prefix)
+            except PermissionDeniedError:
+                raise denied from None
         if _listing.first_path(self.place, self.prefix) is None and self.path:
             raise self.not_found()
         return directory_info(self.name)
@@ -46,7 +51,7 @@ class Location(NamedTuple):
     def kind(self, transaction: Transaction | None) -> str | None:
         """Returns `file`, `directory` or nothing, as it would be after the transaction."""
         changed = transaction.changed(self.place) if transaction else {}
-        if changed.get(self.path):
+        if changed.get(self.path) and not self.has_slash:
             return "file"
         if any(exists and path.startswith(self.prefix) for path, exists in changed.items()):
             return "directory"
@@ -74,8 +79,30 @@ class Location(NamedTuple):
                 found[name] = directory_info(name)
         return found
 
+    def refuse_hidden(self, empty_names: bool) -> None:
+        """Refuses a directory with data that a copy would leave out."""
+        for item in self._below():
+            path = item.object.path
+            if item.object.size if path.endswith("/") else empty_names and "//" in path[len(self.path) :]:
+                raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
+
+    def file_path(self) -> str:
+        """Returns the path for a file that is written."""
+        if self.has_slash:
+            raise IsADirectoryError(f"'{self.name}/' names a directory: add the name of the file")
+        return self.path
+
     def not_found(self) -> NotFoundError:
-        return NotFoundError(f"there is no file or directory '{self.place.address(self.path)}'", subject=self.path)
+        what = "directory" if self.has_slash else "file or directory"
+        return NotFoundError(f"there is no {what} '{self.place.address(self.path)}'", subject=self.path)
+
+    def _entry(self, path: str) -> object_pb2.Object | None:
+        try:
+            return _listing.stat(self.place, path)
+        except NotFoundError as error:
+            if error.code != "object_not_found":
+                raise
+            return None
 
     def _below(self) -> Iterator[object_pb2.ListItem]:
         return _listing.items(self.place, self.prefix)

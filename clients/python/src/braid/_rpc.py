@@ -39,9 +39,10 @@ _OPTIONS = [
     ("grpc.enable_retries", 0),
     ("grpc.initial_reconnect_backoff_ms", 100),
     ("grpc.max_reconnect_backoff_ms", 1000),
-    # Pings end a stream whose server is gone.
+    # Pings end a call or a stream whose server is gone or frozen. Newer versions of gRPC use the second timeout.
     ("grpc.keepalive_time_ms", 10_000),
-    ("grpc.keepalive_timeout_ms", 20_000),
+    ("grpc.keepalive_timeout_ms", 10_000),
+    ("grpc.http2.ping_timeout_ms", 10_000),
     ("grpc.http2.max_pings_without_data", 0),
     # After a fork, no connection of the parent is found again, and no thread of a stream is inside gRPC.
     ("grpc.use_local_subchannel_pool", 1),

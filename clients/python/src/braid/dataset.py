@@ -114,6 +114,11 @@ class Dataset:
                     f"the checkpoint has {name} {checkpoint[name]!r}, but the data set has {value!r}: "
                     "make the data set as it was, from the checkpoint's commit"
                 )
+        if not self._order.has_room(checkpoint["workers"], [Pass(*each) for each in checkpoint["passes"]]):
+            raise InvalidArgumentError(
+                f"the checkpoint is past the end of an epoch of {checkpoint['samples']} samples: "
+                "give checkpoint() the batches of the current iteration only"
+            )
         self._resumed = dict(checkpoint)
         self._resumptions += 1
         self._shared[:] = [checkpoint["epoch"], self._resumptions]

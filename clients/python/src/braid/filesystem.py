@@ -7,7 +7,7 @@ import io
 import os
 import re
 import shutil
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from glob import has_magic
 from pathlib import Path
@@ -17,7 +17,9 @@ import fsspec
 from fsspec.callbacks import DEFAULT_CALLBACK
 from fsspec.compression import compr
 from fsspec.core import get_compression
+from fsspec.implementations.local import make_path_posix, trailing_sep
 from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
+from fsspec.utils import other_paths
 
 from braid import _files, _folders, _listing, _moves
 from braid._branch import Branch
@@ -27,7 +29,13 @@ from braid._download import Download, changed
 from braid._paths import Info, Location, directory_info, file_info
 from braid._transaction import Transaction
 from braid._upload import Body, Target
-from braid.errors import InvalidArgumentError, NotFoundError, PreconditionFailedError, UnsupportedError
+from braid.errors import (
+    InvalidArgumentError,
+    NotFoundError,
+    PermissionDeniedError,
+    PreconditionFailedError,
+    UnsupportedError,
+)
 
 # What fsspec and its users pass to every file system. There is no cache of listings that they could tune.
 _COMMON_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous", "loop"}
@@ -99,7 +107,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def info(self, path: str, **_: Any) -> Info:
         name = self._strip_protocol(path)
         if "/" in name:
-            return self._locate(name).info()
+            return self._locate(path).info()
         if name:
             self.client.repository(name).default_branch()
         return directory_info(name)
@@ -115,7 +123,9 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def modified(self, path: str) -> datetime:
         at = self._locate(path)
-        modified: datetime = file_info(at.place, _listing.stat(at.place, at.path))["mtime"]
+        modified: datetime = file_info(at.place, _listing.stat(at.place, at.prefix if at.has_slash else at.path))[
+            "mtime"
+        ]
         return modified
 
     def ls(self, path: str, detail: bool = True, **_: Any) -> list[Any]:
@@ -126,21 +136,25 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             repository = self.client.repository(name)
             found = [directory_info(f"{name}/{ref.name}") for ref in (*repository.branches(), *repository.tags())]
         else:
-            found = self._entries(self._locate(name))
+            found = self._entries(self._locate(path))
         return found if detail else [info["name"] for info in found]
 
     def walk(
         self, path: str, maxdepth: int | None = None, topdown: bool = True, on_error: Any = None, **options: Any
     ) -> Iterator[Any]:
-        yield from super().walk(path, maxdepth, topdown, on_error or _raise_unless_missing, **options)
+        if not _has_slash(path) or self.isdir(path):
+            yield from super().walk(path, maxdepth, topdown, on_error or _raise_unless_missing, **options)
 
     def find(
         self, path: str, maxdepth: int | None = None, withdirs: bool = False, detail: bool = False, **options: Any
     ) -> Any:
         name = self._strip_protocol(path)
         if maxdepth is not None or "/" not in name:
-            return super().find(name, maxdepth, withdirs, detail, **options)
-        at = self._locate(name)
+            found = super().find(name, maxdepth, withdirs, True, **options)
+            if _has_slash(path) and found.get(name, {}).get("type") != "directory":
+                found.pop(name, None)
+            return found if detail else list(found)
+        at = self._locate(path)
         try:
             found = at.tree(withdirs)
             if not found and ((info := at.info())["type"] == "file" or withdirs):
@@ -149,16 +163,61 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             found = {}
         return dict(sorted(found.items())) if detail else sorted(found)
 
+    def glob(self, path: str, maxdepth: int | None = None, **options: Any) -> Any:
+        if has_magic(path) or not _has_slash(path):
+            return super().glob(path, maxdepth, **options)
+        name = self._strip_protocol(path)
+        found = {name: directory_info(name)} if self.isdir(path) else {}
+        return found if options.get("detail") else list(found)
+
+    def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> list[str]:
+        """Returns the names that paths stand for. A directory has a slash if a file has its name too."""
+        if maxdepth is not None and maxdepth < 1:
+            raise InvalidArgumentError("maxdepth must be at least 1")
+        found: set[str] = set()
+        for each in _as_list(path):
+            if self._is_pattern(each):
+                matches, depth = self._glob(each, maxdepth), maxdepth and maxdepth - 1
+                found.update(self._plain(name) for name in matches)
+                below = [name for name, kind in matches.items() if kind == "directory" and recursive and depth != 0]
+            else:
+                if (recursive or _has_slash(each)) and not self.exists(each):
+                    raise NotFoundError(f"there is nothing at '{each}'", subject=each)
+                found.add(self._plain(each))
+                below, depth = [each] if recursive else [], maxdepth
+            for name in below:
+                found.update(set(self.find(name, depth, withdirs=True)) - {self._strip_protocol(name)})
+        if not found:
+            raise NotFoundError(f"no file matches '{path}'", subject=str(path))
+        return sorted(found)
+
     def sign(self, path: str, expiration: int | None = None, **_: Any) -> str:
         if expiration is not None:
             raise UnsupportedError("the server decides when a URL expires: give no expiration")
         at = self._locate(path)
-        return Branch(at.place).url(at.path).url
+        return Branch(at.place).url(at.file_path()).url
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
         download = self._download(self._locate(path))
         start, end, _step = slice(start, end).indices(download.entry.size)
         return download.read(start, end)
+
+    def get(
+        self,
+        rpath: Any,
+        lpath: Any,
+        recursive: bool = False,
+        callback: Any = DEFAULT_CALLBACK,
+        maxdepth: int | None = None,
+        **options: Any,
+    ) -> None:
+        lpath = lpath if isinstance(lpath, list) else make_path_posix(os.fspath(lpath))
+        names, files = self._copies(rpath, lpath, recursive, maxdepth, _is_folder)
+        if isinstance(lpath, str):
+            for name, file in zip(names, files, strict=True):
+                if inside := file[len(lpath.rstrip("/")) + 1 :].removesuffix("/"):
+                    _folders.file_in(Path(lpath), inside, name)
+        super().get(names, files, callback=callback, **options)
 
     def get_file(
         self, rpath: str, lpath: Any = None, callback: Any = DEFAULT_CALLBACK, outfile: Any = None, **options: Any
@@ -173,6 +232,10 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             return
         callback.set_size(download.entry.size)
         _folders.save(download, Path(lpath), callback.relative_update)
+
+    def pipe(self, path: Any, value: Any = None, **options: Any) -> None:
+        for name, content in (path if isinstance(path, Mapping) else {path: value}).items():
+            self.pipe_file(name, content, **options)
 
     def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
         at = self._locate(path)
@@ -200,7 +263,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             if _listing.first_path(source.place, source.prefix, after=source.prefix) is None:
                 self.makedirs(path2, exist_ok=True)
         elif source.place.repository == destination.place.repository:
-            self._branch(destination).copy(source.path, destination.path, ref=source.place.reference)
+            self._branch(destination).copy(source.path, destination.file_path(), ref=source.place.reference)
         else:
             download = self._download(source)
             kept: dict[str, Any] = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}
@@ -210,8 +273,9 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def copy(
         self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any
     ) -> None:
+        old, new = self._copies(path1, path2, recursive, maxdepth, lambda path: _has_slash(path) or self.isdir(path))
         # By default, a recursive copy to a branch that does not exist would succeed.
-        super().copy(path1, path2, recursive, maxdepth, options.pop("on_error", None) or "raise", **options)
+        super().copy(old, new, recursive, maxdepth, options.pop("on_error", None) or "raise", **options)
 
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> None:
         """Moves atomically. A directory that is named moves whole; one that a pattern matches only if `recursive`."""
@@ -227,8 +291,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         if maxdepth is not None:
             names = [name for name in self.expand_path(path, recursive, maxdepth) if not self.isdir(name)]
         else:
-            named = [path] if isinstance(path, str | os.PathLike) else path
-            names = [name for each in named for name in self._matches(os.fspath(each), recursive)]
+            names = [name for each in _as_list(path) for name in self._matches(each, recursive)]
         self._remove([self._locate(name) for name in names], recursive)
 
     def mkdir(self, path: str, create_parents: bool = True, **_: Any) -> None:
@@ -242,6 +305,8 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
         at = self._locate(path)
         kind = at.kind(self._changes)
+        if kind is None and at.has_slash:
+            kind = at._replace(has_slash=False).kind(self._changes)
         if kind is None:
             _files.store(at.place, Target(at.prefix), Body(io.BytesIO()), self._changes)
         elif kind == "file" or not exist_ok:
@@ -271,6 +336,8 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             file = self.open(path, mode.replace("t", "") + "b", block_size, cache_options, compression, **options)
             return _files.as_text(file, *text)
         if mode == "rb":
+            if _has_slash(path):
+                raise IsADirectoryError(f"'{path}' names a directory")
             return super().open(path, mode, block_size, cache_options, compression, **options)
         return self._writer(self._locate(path), mode, get_compression(path, compression), **options)
 
@@ -325,7 +392,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         reference, _, inside = rest.partition("/")
         if not repository or not reference:
             raise InvalidArgumentError(f"'{path}' names no ref: write braid://REPOSITORY/REF/PATH", subject=str(path))
-        return Location(Place(self.client._connection, repository, reference), inside)
+        return Location(Place(self.client._connection, repository, reference), inside, _has_slash(path))
 
     def _branch(self, at: Location) -> Branch:
         branch = Branch(at.place)
@@ -341,8 +408,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         except NotFoundError:
             return None
 
-    @staticmethod
-    def _entries(at: Location) -> list[Info]:
+    def _entries(self, at: Location) -> list[Info]:
         root = Location(at.place, "").name
         found = [
             directory_info(f"{root}/{item.common_prefix[:-1]}")
@@ -352,24 +418,88 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             # Neither the directory's marker nor an empty name can be told from the directory itself.
             if (item.common_prefix or item.object.path) not in (at.prefix, at.prefix + "/")
         ]
-        return found or [info for info in [at.info()] if info["type"] == "file"]
+        if found or (self._changes and at.kind(self._changes) == "directory"):
+            return found
+        return [info for info in [at.info()] if info["type"] == "file"]
 
     @staticmethod
     def _download(at: Location) -> Download:
+        if at.has_slash and at.kind(None) is None:
+            raise at.not_found()
         try:
-            if at.path:
+            if at.path and not at.has_slash:
                 return Download.of(at.place, at.path)
-        except NotFoundError:
+        except (NotFoundError, PermissionDeniedError):
             if at.kind(None) != "directory":
                 raise
         raise IsADirectoryError(f"'{at.name}' is a directory")
 
+    def _is_pattern(self, path: str) -> bool:
+        """The name of something that exists is no pattern. It is refused if as one it would match something else."""
+        name = self._strip_protocol(path)
+        if not has_magic(name):
+            return False
+        if any(map(has_magic, name.split("/")[:2])) or not self.exists(path):
+            return True
+        if others := set(self.glob(path)) - {name}:
+            raise InvalidArgumentError(
+                f"'{path}' is a name, and also a pattern that matches '{min(others)}': "
+                "use glob.escape(), or cat_file, cp_file, get_file or rm_file",
+                subject=path,
+            )
+        return False
+
+    def _glob(self, pattern: str, maxdepth: int | None = None) -> dict[str, str]:
+        """Returns the type of each match. Matches keep the slash at the end of the pattern."""
+        slash = "/" if _has_slash(pattern) else ""
+        found = {name + slash: info.get("type") for name, info in self.glob(pattern, maxdepth, detail=True).items()}
+        return {name: kind for name, kind in found.items() if kind == "directory" or not slash}
+
+    def _plain(self, path: str) -> str:
+        """Returns the shortest name that means the same."""
+        name: str = self._strip_protocol(path)
+        return f"{name}/" if _has_slash(path) and self.isfile(name) else name
+
+    def _copies(
+        self, source: Any, destination: Any, recursive: bool, maxdepth: int | None, is_directory: Callable[[str], bool]
+    ) -> tuple[list[str], list[str]]:
+        """Returns the sources and destinations of a copy. They are those of fsspec, but by the rule for patterns."""
+        if isinstance(source, list) and isinstance(destination, list):
+            return source, destination
+        names = self.expand_path(source, recursive, maxdepth)
+        if recursive or any("**" in each for each in _as_list(source)):
+            self._refuse_hidden(source, maxdepth)
+        if not isinstance(destination, list):
+            destination = os.fspath(destination)
+        if not isinstance(source, str | os.PathLike):
+            return names, other_paths(names, destination, flatten=True)
+        source = os.fspath(source)
+        if not recursive or maxdepth is not None:
+            names = [name for name in names if not (_has_slash(name) or self.isdir(name))]
+        if not names:
+            return [], []
+        if self._is_pattern(source):
+            goes_inside = len(names) == 1
+        else:
+            goes_inside = isinstance(destination, str) and not _has_slash(source) and is_directory(destination)
+        return names, other_paths(names, destination, exists=goes_inside)
+
+    def _refuse_hidden(self, source: Any, maxdepth: int | None) -> None:
+        for each in _as_list(source):
+            matches = self._glob(each, maxdepth) if self._is_pattern(each) else {each: self._type(each)}
+            checked: tuple[str, ...] = ()
+            for path, kind in matches.items():
+                name = self._strip_protocol(path)
+                if kind == "directory" and "/" in name and not name.startswith(checked):
+                    # A listing by levels has no empty names.
+                    self._locate(name).refuse_hidden(empty_names=maxdepth is not None)
+                    checked += (f"{name}/",)
+
     def _matches(self, path: str, recursive: bool) -> list[str]:
-        """Returns what a pattern matches. The name of something that exists is no pattern."""
-        if not has_magic(path) or self.exists(path):
+        """Returns what a pattern matches, or else the name."""
+        if not self._is_pattern(path):
             return [path]
-        found = self.glob(path, detail=True)
-        if names := [name for name, info in found.items() if recursive or info["type"] == "file"]:
+        if names := [name for name, kind in self._glob(path).items() if recursive or kind == "file"]:
             return names
         raise NotFoundError(f"no file matches '{path}'", subject=path)
 
@@ -383,7 +513,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         source = os.fspath(source)
         if (names := self._matches(source, recursive)) != [source]:
             root = re.split(r"[*?\[]", self._strip_protocol(source))[0].rpartition("/")[0]
-            return [(self._locate(name), to.child(name[len(root) + 1 :])) for name in names if name != root]
+            return [(at, to.child(at.name[len(root) + 1 :])) for at in map(self._locate, names) if at.name != root]
         at = self._locate(source)
         is_directory = os.fspath(destination).endswith("/") or to.kind(self._changes) == "directory"
         goes_inside = is_directory and not source.endswith("/") and at.name != to.name
@@ -417,7 +547,19 @@ def _target(
     if mode not in ("overwrite", "create"):
         raise InvalidArgumentError(f"mode '{mode}' is neither 'overwrite' nor 'create'")
     content_type = _files.content_type_of(at.path) if content_type is None else content_type
-    return Target(at.path, content_type, dict(metadata or {}), 0 if mode == "create" else None)
+    return Target(at.file_path(), content_type, dict(metadata or {}), 0 if mode == "create" else None)
+
+
+def _has_slash(path: Any) -> bool:
+    return str(path).endswith("/")
+
+
+def _as_list(path: Any) -> list[str]:
+    return [os.fspath(each) for each in ([path] if isinstance(path, str | os.PathLike) else path)]
+
+
+def _is_folder(local: str) -> bool:
+    return bool(trailing_sep(local)) or os.path.isdir(local)
 
 
 def _raise_unless_missing(error: OSError) -> None:
