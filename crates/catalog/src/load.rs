@@ -1,17 +1,29 @@
 //! Reading the records of repositories and branches.
 
+use std::collections::BTreeMap;
+
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 
 use crate::record::feed::{FeedHead, FeedKey};
 use crate::record::pending_copy::{self, PendingCopy, QueueFloor};
+use crate::record::setting::{self, Setting};
 use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::view::{Reads, scan_all};
 
 /// Loads a repository by name.
 pub(crate) async fn load_repository(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
     decode_repository(name, reads.get(&record::repository::key(name)).await?)
+}
+
+/// Loads a repository's metadata.
+pub(crate) async fn load_metadata(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+) -> Result<BTreeMap<String, String>> {
+    let found = reads.get(&setting::key(&repository.id, Setting::Metadata)).await?;
+    found.map_or_else(|| Ok(BTreeMap::new()), |bytes| setting::decode_metadata(&bytes))
 }
 
 /// Loads a repository by name, even if its data is being deleted.

@@ -11,7 +11,7 @@ use braid_types::{Code, Entry, Error, PathPattern, Result};
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::context::Context;
-use crate::operation::refs::settings::load_metadata;
+use crate::load::load_metadata;
 use crate::path_set::PathSet;
 use crate::record::RepositoryRecord;
 use crate::storage::Folder;

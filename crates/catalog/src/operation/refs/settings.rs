@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
-use crate::load::{load_repository, load_writable};
+use crate::load::{load_metadata, load_repository, load_writable};
 use crate::operation::heads::combining::asks_to_combine;
 use crate::protection::Protection;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -17,7 +17,6 @@ use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::request::Request;
 use crate::request_context::RequestContext;
-use crate::view::Reads;
 
 impl Context {
     /// Sets whether a repository is read-only. An in-flight change may still commit.
@@ -205,14 +204,6 @@ impl Context {
         request.record(self, &mut *txn, Answer::Done);
         finish(txn, repository.name.as_str()).await
     }
-}
-
-pub(crate) async fn load_metadata(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-) -> Result<BTreeMap<String, String>> {
-    let found = reads.get(&setting::key(&repository.id, Setting::Metadata)).await?;
-    found.map_or_else(|| Ok(BTreeMap::new()), |bytes| setting::decode_metadata(&bytes))
 }
 
 fn check_metadata(name: &RepositoryName, metadata: &BTreeMap<String, String>) -> Result<()> {
