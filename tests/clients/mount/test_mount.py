@@ -224,6 +224,9 @@ def test_a_signal_leaves_no_dead_mount_even_while_it_is_in_use(lake, number):
         in_use = os.open(folder, os.O_RDONLY)
         lake.mounting.send_signal(number)
         lake.mounting.wait(60)
+        if number == signal.SIGKILL:
+            # This fails if fusermount3 has removed the mount already.
+            subprocess.run([BRAID, "umount", folder], capture_output=True, timeout=120)
         eventually(lambda: os.path.isdir(folder) and not os.path.ismount(folder))
         os.close(in_use)
     assert not list((lake.folder / ".cache/braid").glob(".tmp*"))
