@@ -11,7 +11,7 @@ use crate::iceberg::manifest_list::{Listed, read_list, write_list};
 use crate::iceberg::{Commit, Metadata, NewTable, Snapshot};
 use crate::{Kind, Stamp, delta};
 
-/// The number of rows in each file that [`write`] adds.
+/// The number of rows in each file that [`write()`] adds.
 pub const FILE_ROWS: i64 = 10;
 
 /// Returns the request that creates a table with the column `n`.
