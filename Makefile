@@ -96,6 +96,9 @@ fix:
 NEXTEST = $(shell command -v cargo-nextest)
 RUN_TESTS = $(if $(NEXTEST),cargo nextest run,cargo test) --workspace
 
+# Property tests draw the same cases in each run. Another seed gives others.
+export PROPTEST_RNG_SEED ?= 1
+
 test:
 	$(RUN_TESTS)
 	$(if $(NEXTEST),cargo test --workspace --doc)

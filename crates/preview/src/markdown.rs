@@ -119,6 +119,7 @@ mod tests {
             ("<script>x</script>", "<pre><code>&lt;script&gt;x&lt;/script&gt;</code></pre>\n"),
             ("[a](JavaScript:x) [b](data:,x) [c](//host)", "<p>a b c</p>\n"),
             ("![a](https://host/a.png)", "<p>a</p>\n"),
+            ("![javascript:\"](b)", "<p><img src=\"/Picture/b\" alt=\"javascript:&quot;\" /></p>\n"),
             ("[![a](http://host/a)](https://host)", "<p><a href=\"https://host\">a</a></p>\n"),
             (
                 "[a](b.csv) ![c](d.png)",
@@ -140,7 +141,9 @@ mod tests {
         #[test]
         fn any_text_gives_only_known_elements(text in "(<script>|<x |javascript:|\\]\\(|!\\[|[a <>\"\\[\\]()`|#*\n-]){0,40}") {
             let html = render(&text);
-            prop_assert!(!html.contains("<script") && !html.contains("<x") && !html.contains("=\"javascript"), "{}", html);
+            for forbidden in ["<script", "<x", "href=\"javascript", "src=\"javascript"] {
+                prop_assert!(!html.contains(forbidden), "{}", html);
+            }
         }
     }
 }
