@@ -87,6 +87,21 @@ def test_a_job_trades_its_token(server, issuer):
         assert refused.status_code == 401 and cause in refused.text
 
 
+def test_a_client_of_the_iceberg_catalog_trades_its_token(server, issuer):
+    def exchange(token):
+        form = {"grant_type": "urn:ietf:params:oauth:grant-type:token-exchange", "subject_token": token}
+        return requests.post(f"{server.url}/iceberg/v1/oauth/tokens", form)
+
+    with requests.Session() as client:
+        client.headers["Authorization"] = f"Bearer {exchange(issuer.token()).json()['access_token']}"
+        config = client.get(f"{server.url}/iceberg/v1/config", params={"warehouse": "lake/main"}).json()
+        namespaces = f"{server.url}/iceberg/v1/{config['overrides']['prefix']}/namespaces"
+        assert client.get(namespaces).json()["namespaces"] == []
+        assert client.post(namespaces, json={"namespace": ["sales"]}).status_code == 403
+    refused = exchange(issuer.token("urn:other"))
+    assert refused.status_code == 401 and "audience" in refused.text
+
+
 def test_a_person_signs_in_by_the_device_flow(server):
     person = User(server)
     login = person.start("login")
