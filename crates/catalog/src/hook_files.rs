@@ -106,7 +106,7 @@ pub(crate) async fn has_hook_files(ranges: Arc<dyn RangeStore>, tree: TreeId) ->
         return Ok(range.min_key.starts_with(directory));
     }
     let mut cursor = TreeCursor::new(ranges, tree);
-    cursor.expect(Wanted { end: prefix_end(directory), first: 1, most: Some(1) });
+    cursor.expect(Wanted::one_before(prefix_end(directory)));
     cursor.seek(directory).await?;
     Ok(cursor.next().await?.is_some_and(|record| record.key.starts_with(directory)))
 }

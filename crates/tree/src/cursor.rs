@@ -10,10 +10,11 @@ use braid_sstable::{DataBlock, Table, TableIndex};
 use bytes::Bytes;
 use futures::future::{self, BoxFuture, FutureExt, MaybeDone};
 
+use crate::jumps::{self, Landing};
 use crate::open_range::{OpenRange, Stepped};
 use crate::range_file::{index_described, open_described, read_blocks};
 use crate::read_ahead::{ReadAhead, records_a_block};
-use crate::{Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, open_tree};
+use crate::{ListQuery, Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, open_tree};
 
 /// Iterates over records in key order.
 #[async_trait]
@@ -45,11 +46,21 @@ pub struct Wanted {
     pub first: u64,
     /// Maximum number of records consumed.
     pub most: Option<u64>,
+    /// The listing that reads them. It seeks past each common prefix.
+    pub listing: Option<ListQuery>,
+}
+
+impl Wanted {
+    /// Returns the hint for one record before `end`.
+    pub fn one_before(end: Option<Bytes>) -> Self {
+        Self { end, first: 1, most: Some(1), listing: None }
+    }
 }
 
 /// A cursor over the records of a tree. It reads the blocks whose records it returns, and reads further ahead
 /// the longer it runs without a seek: one block, then 64 KiB, then four times as much each time, then whole
-/// ranges, fetching the next while the current one is consumed. It holds at most two ranges in memory.
+/// ranges, fetching the next while the current one is consumed. It holds at most two ranges in memory, and
+/// for a listing of large directories one block of each of the next few.
 pub struct TreeCursor {
     store: Arc<dyn RangeStore>,
     tree: TreeId,
@@ -62,6 +73,9 @@ pub struct TreeCursor {
     until: Option<Bytes>,
     open: Option<OpenRange>,
     ahead: ReadAhead,
+    listing: Option<ListQuery>,
+    /// Ranges that were opened for the listing's next seeks.
+    landings: Vec<Landing>,
     /// The read in flight.
     fetch: Option<Fetch>,
     /// The corruption error that the cursor hit.
@@ -83,6 +97,8 @@ enum Fetched {
     Index(Arc<TableIndex>),
     Whole(Table),
     Blocks(Range<usize>, Vec<DataBlock>),
+    /// The current range, and those of the next seeks.
+    Landings(Landing, Vec<Landing>),
 }
 
 /// A read in flight.
@@ -103,6 +119,8 @@ impl TreeCursor {
             until: None,
             open: None,
             ahead: ReadAhead::default(),
+            listing: None,
+            landings: Vec::new(),
             fetch: None,
             failed: None,
         }
@@ -184,6 +202,15 @@ impl TreeCursor {
     /// Reads what the next step needs, and starts reading ahead for later steps.
     async fn fetch(&mut self) -> Result<(), TreeError> {
         let want = self.wanted_now();
+        if want == Want::Index(self.place)
+            && self.landings.first().is_some_and(|next| next.place == self.place)
+        {
+            self.fetch = None;
+            let (now, ahead) = (self.landings.remove(0), std::mem::take(&mut self.landings));
+            return self
+                .receive(Fetched::Landings(now, ahead))
+                .map_err(|error| self.failed.insert(error).clone());
+        }
         let is_under_way = self.fetch.as_ref().is_some_and(|fetch| fetch.want.begins_as(&want));
         if !is_under_way {
             self.fetch = Some(self.start(want));
@@ -208,6 +235,14 @@ impl TreeCursor {
                 }
             }
             Fetched::Index(index) => self.enter(|range| OpenRange::indexed(range, index))?,
+            Fetched::Landings(Landing { index, first_block, blocks, .. }, ahead) => {
+                self.landings = ahead;
+                self.enter(|range| {
+                    let mut open = OpenRange::indexed(range, index);
+                    open.load(first_block, blocks);
+                    open
+                })?;
+            }
             Fetched::Whole(table) => {
                 self.enter(|range| OpenRange::whole(range, table))?;
                 self.ahead.grow();
@@ -276,7 +311,14 @@ impl TreeCursor {
         self.until.as_ref().is_none_or(|until| range.min_key < *until).then_some(range)
     }
 
-    fn metarange(&self) -> &Metarange {
+    /// Returns where a listing will seek after the current range.
+    fn jumps_after(&self, place: usize) -> Vec<jumps::Target> {
+        let Some(query) = self.listing.as_ref().filter(|_| place == self.place) else { return Vec::new() };
+        let targets = jumps::targets(self.metarange(), place, query);
+        targets.take_while(|(next, _)| self.range_before_end(*next).is_some()).collect()
+    }
+
+    fn metarange(&self) -> &Arc<Metarange> {
         self.metarange.as_ref().expect("the metarange is read first")
     }
 
@@ -287,8 +329,18 @@ impl TreeCursor {
         let read = match want.clone() {
             Want::Metarange => async move { open_tree(&*store, tree).await.map(Fetched::Metarange) }.boxed(),
             Want::Index(place) => {
-                let range = described(place);
-                async move { index_described(&*store, &range).await.map(Fetched::Index) }.boxed()
+                let (range, ahead) = (described(place), self.jumps_after(place));
+                if ahead.is_empty() {
+                    async move { index_described(&*store, &range).await.map(Fetched::Index) }.boxed()
+                } else {
+                    let metarange = Arc::clone(self.metarange());
+                    let now = (place, self.from.clone().unwrap_or(range.min_key));
+                    let open = async move {
+                        let (now, ahead) = jumps::open(&*store, &metarange, now, ahead).await?;
+                        Ok(Fetched::Landings(now, ahead))
+                    };
+                    open.boxed()
+                }
             }
             Want::Whole(place) => {
                 let range = described(place);
@@ -372,6 +424,6 @@ impl Cursor for TreeCursor {
 
     fn expect(&mut self, wanted: Wanted) {
         self.ahead.expect(&wanted);
-        self.until = wanted.end;
+        (self.until, self.listing) = (wanted.end, wanted.listing);
     }
 }

@@ -15,6 +15,7 @@ mod fold;
 mod format;
 mod insert;
 mod intervals;
+mod jumps;
 mod keys;
 mod labelled;
 mod limits;

@@ -58,8 +58,9 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
         return Ok(page);
     };
     let most = (query.limit as u64).saturating_add(1);
-    let first = if query.delimiter().is_none() { most } else { 1 };
-    cursor.expect(Wanted { end: prefix_end(&query.prefix), first, most: Some(most) });
+    let listing = query.delimiter().map(|_| query.clone());
+    let first = if listing.is_none() { most } else { 1 };
+    cursor.expect(Wanted { end: prefix_end(&query.prefix), first, most: Some(most), listing });
     cursor.seek(&start).await?;
     loop {
         cursor.take_ready(&mut |key, value| {

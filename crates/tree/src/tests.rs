@@ -10,6 +10,7 @@ mod fold;
 mod history;
 mod insert;
 mod intervals;
+mod jumps;
 mod labelled;
 mod list;
 mod merge;

@@ -221,7 +221,7 @@ async fn a_cursor_reads_a_large_range_in_few_requests_and_a_page_in_two() {
     let memory = Arc::new(RangeMemory::new(CacheOptions { block_bytes: 0, ..Default::default() }));
     let cache = room.cache_over(&memory);
     let mut cursor = TreeCursor::new(Arc::new(cache), room.tree);
-    cursor.expect(Wanted { first: 1000, most: Some(1000), end: None });
+    cursor.expect(Wanted { first: 1000, most: Some(1000), ..Wanted::default() });
     cursor.seek(&key_of(10_000)).await.unwrap();
     let before = room.requests.counts();
     for number in 10_000..11_000 {

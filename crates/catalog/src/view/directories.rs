@@ -62,7 +62,7 @@ pub(crate) fn add_directories(directories: &mut HashSet<String>, path: &str) {
 
 /// Returns the first record with a prefix.
 pub(crate) async fn first_under(cursor: &mut dyn Cursor, prefix: &str) -> Result<Option<Record>> {
-    cursor.expect(Wanted { end: prefix_end(prefix.as_bytes()), first: 1, most: Some(1) });
+    cursor.expect(Wanted::one_before(prefix_end(prefix.as_bytes())));
     cursor.seek(prefix.as_bytes()).await?;
     Ok(cursor.next().await?.filter(|record| record.key.starts_with(prefix.as_bytes())))
 }

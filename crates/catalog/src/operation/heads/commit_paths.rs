@@ -140,7 +140,7 @@ impl CommitPaths {
 
 async fn has_any(cursor: &mut dyn Cursor, paths: &PathSet) -> Result<bool> {
     for interval in paths.intervals() {
-        cursor.expect(Wanted { end: interval.until.clone(), first: 1, most: Some(1) });
+        cursor.expect(Wanted::one_before(interval.until.clone()));
         cursor.seek(interval.from.as_deref().unwrap_or_default()).await?;
         if cursor.next().await?.is_some_and(|record| ends_after(interval, &record.key)) {
             return Ok(true);
