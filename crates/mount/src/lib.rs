@@ -12,4 +12,4 @@ mod unmount;
 
 pub use mount::{Mount, Options};
 pub use source::Source;
-pub use unmount::unmount;
+pub use unmount::{unmount, unmount_if_dead};

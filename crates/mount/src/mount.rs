@@ -16,6 +16,7 @@ use crate::file_system::{FileSystem, State};
 use crate::inodes::{Inode, Inodes};
 use crate::listing::{Item, Listings, Position};
 use crate::source::Source;
+use crate::unmount::is_dead;
 
 /// What the table of mounts has after `fuse.`.
 pub(crate) const SUBTYPE: &str = "braid";
@@ -122,14 +123,13 @@ fn prepare(folder: &Path) -> io::Result<()> {
         Ok(true) => Ok(()),
         Ok(false) => Err(io::Error::other("it is not empty, and a mount would hide what it holds")),
         Err(error) if error.kind() == io::ErrorKind::NotFound => std::fs::create_dir_all(folder),
-        Err(error) if error.kind() == io::ErrorKind::NotConnected => {
+        Err(error) if is_dead(&error) => {
             Err(io::Error::other("an earlier mount was killed there: `braid umount` removes it"))
         }
         Err(error) => Err(error),
     }
 }
 
-/// With a helper that is installed and new enough, the mount goes even if this process is killed.
 fn open(
     state: &Arc<State>,
     folder: &Path,
@@ -138,14 +138,13 @@ fn open(
 ) -> io::Result<Session<FileSystem>> {
     let mut config = Config::default();
     config.acl = if options.allows_others { SessionACL::All } else { SessionACL::Owner };
-    config.mount_options = vec![MountOption::RO, MountOption::DefaultPermissions, MountOption::FSName(name)];
-    config.mount_options.extend([MountOption::Subtype(SUBTYPE.to_owned()), MountOption::AutoUnmount]);
-    let mount = |config: &Config| Session::new(FileSystem::new(Arc::clone(state)), folder, config);
-    let mounted = mount(&config).or_else(|_| {
-        config.mount_options.pop();
-        mount(&config)
-    });
-    mounted.map_err(|error| {
+    config.mount_options = vec![
+        MountOption::RO,
+        MountOption::DefaultPermissions,
+        MountOption::FSName(name),
+        MountOption::Subtype(SUBTYPE.to_owned()),
+    ];
+    Session::new(FileSystem::new(Arc::clone(state)), folder, &config).map_err(|error| {
         io::Error::other(format!("{error}. A mount needs /dev/fuse, and either root or the package fuse3"))
     })
 }

@@ -26,6 +26,19 @@ pub fn unmount(folder: &Path) -> io::Result<()> {
     }
 }
 
+/// Removes a mount of Braid whose process has ended. One that answers stays: it may be a later mount at the same folder.
+pub fn unmount_if_dead(folder: &Path) -> io::Result<()> {
+    match folder.read_dir() {
+        Err(error) if is_dead(&error) => unmount(folder),
+        _ => Ok(()),
+    }
+}
+
+/// A request is aborted if it was made while the process was still ending.
+pub(crate) fn is_dead(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::NotConnected | io::ErrorKind::ConnectionAborted)
+}
+
 /// The folder of a dead mount cannot be looked at, but the one above it can.
 fn resolved(folder: &Path) -> io::Result<PathBuf> {
     let folder = std::path::absolute(folder)?;

@@ -6,6 +6,7 @@ import mmap
 import os
 import random
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -224,12 +225,23 @@ def test_a_signal_leaves_no_dead_mount_even_while_it_is_in_use(lake, number):
         in_use = os.open(folder, os.O_RDONLY)
         lake.mounting.send_signal(number)
         lake.mounting.wait(60)
-        if number == signal.SIGKILL:
-            # This fails if fusermount3 has removed the mount already.
-            subprocess.run([BRAID, "umount", folder], capture_output=True, timeout=120)
         eventually(lambda: os.path.isdir(folder) and not os.path.ismount(folder))
         os.close(in_use)
     assert not list((lake.folder / ".cache/braid").glob(".tmp*"))
+
+
+def test_a_killed_mount_leaves_a_later_one_at_its_folder(lake):
+    with lake.mount("lake/main/") as folder:
+        first, in_use = lake.mounting, os.open(folder, os.O_RDONLY)
+        watchdog = os.pidfd_open(int(shell(f"cat /proc/{first.pid}/task/*/children", "/")))
+        lake.run("umount", folder)
+        with lake.mount("lake/main/"):
+            first.kill()
+            assert select.select([watchdog], [], [], 60)[0]
+            assert (folder / "a.txt").is_file()
+        first.wait(60)
+        os.close(in_use)
+        os.close(watchdog)
 
 
 def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):

@@ -1,7 +1,9 @@
 //! `mount` and `umount`: a commit as a read-only folder.
 
-use std::fmt;
-use std::path::PathBuf;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::{fmt, io};
 
 use braid_mount::{Options, Source};
 use braid_types::{View, parse_size};
@@ -70,6 +72,10 @@ pub struct Umount {
     /// The folder of the mount
     #[arg(value_name = "DIR")]
     folder: PathBuf,
+
+    /// Wait for the end of the standard input, then remove the mount only if its process has ended
+    #[arg(long, hide = true)]
+    when_dead: bool,
 }
 
 #[derive(Serialize)]
@@ -86,6 +92,15 @@ impl fmt::Display for Mounted {
 
 fn size(text: &str) -> Result<u64, &'static str> {
     parse_size(text).ok_or("it must be a size such as 500MiB or 10GiB")
+}
+
+/// Starts the process that removes the mount if this one is killed: its input ends with this process.
+///
+/// FUSE's own `auto_unmount` misses a process that is still ending, and in libfuse 3.14 all mounts of users other than root.
+fn start_watchdog(folder: &Path) -> io::Result<Child> {
+    let mut watchdog = Command::new(std::env::current_exe()?);
+    watchdog.args(["umount", "--when-dead", "--"]).arg(folder).process_group(0);
+    watchdog.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()
 }
 
 impl Mount {
@@ -110,6 +125,7 @@ impl Mount {
             allows_others: self.allow_other,
         };
         let source = Source { client, repository, reference, directory: directory(&path)? };
+        let _watchdog = start_watchdog(&self.folder).map_err(Failure::local("start the mount's watchdog"))?;
         let mut mount = braid_mount::Mount::new(source, &self.folder, &options).await?;
         session.console.note(READ_ONLY);
         let (folder, mut shown) = (self.folder.display(), Some(mount.commit()));
@@ -128,8 +144,13 @@ impl Mount {
 
 impl Umount {
     pub(crate) fn run(&self) -> Result<Exit, Failure> {
-        braid_mount::unmount(&self.folder)
-            .map_err(Failure::local(format!("unmount '{}'", self.folder.display())))?;
+        let unmounted = if self.when_dead {
+            io::copy(&mut io::stdin(), &mut io::sink())
+                .and_then(|_| braid_mount::unmount_if_dead(&self.folder))
+        } else {
+            braid_mount::unmount(&self.folder)
+        };
+        unmounted.map_err(Failure::local(format!("unmount '{}'", self.folder.display())))?;
         Ok(Exit::Done)
     }
 }
