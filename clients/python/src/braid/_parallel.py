@@ -15,8 +15,9 @@ from braid.errors import InvalidArgumentError, UnsupportedError
 T = TypeVar("T")
 R = TypeVar("R")
 
-# Results that may wait for each thread, so that one slow item does not stop the others.
+# Items that are taken ahead for each thread, and how many while a slow one is the next: it must not stop the others.
 _AHEAD = 4
+_MOST_AHEAD = 16
 _AHEAD_BYTES = 256 << 20
 
 
@@ -49,6 +50,9 @@ class _Pool(Generic[T, R]):
             thread = threading.Thread(target=self._serve, name="braid", daemon=True)
             thread.start()
             self._threads.append(thread)
+
+    def has_result(self) -> bool:
+        return bool(self.tasks) and not self.tasks[0].unfinished.locked()
 
     def take(self) -> R:
         if os.getpid() != self._process:
@@ -91,7 +95,9 @@ def in_order(
     try:
         for item in items:
             needed = size(item)
-            while pool.tasks and (len(pool.tasks) >= threads * _AHEAD or pool.held_bytes + needed > _AHEAD_BYTES):
+            if len(pool.tasks) >= threads * (_AHEAD if pool.has_result() else _MOST_AHEAD):
+                yield pool.take()
+            while pool.tasks and pool.held_bytes + needed > _AHEAD_BYTES:
                 yield pool.take()
             pool.add(item, needed)
         while pool.tasks:
