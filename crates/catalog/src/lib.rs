@@ -116,7 +116,6 @@ pub use resolve::Resolved;
 pub use restriction::{ChangeGuard, PathLimits};
 pub use storage::{Folder, Storage};
 pub use table_store::{
-    COMBINED_KEY, Combination, MergedTree, TABLE_ENTRIES, TABLES_KEY, TableFile, TableFileKind, TableGarbage,
-    TableMerge, TableStore,
+    Combination, MergedTree, TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableMerge, TableStore,
 };
 pub use view::Object;

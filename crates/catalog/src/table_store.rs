@@ -9,12 +9,6 @@ use braid_types::{Entry, Result};
 
 use crate::record::RepositoryRecord;
 
-/// The key in the metadata of a merge, or else of its repository, that says whether appends are combined: `combine` or `refuse`.
-pub const TABLES_KEY: &str = ".braid.merge.tables";
-
-/// The key in a commit's metadata for the tables that were combined: a JSON list of their paths.
-pub const COMBINED_KEY: &str = ".braid.merge.combined";
-
 /// The directory of the entries of the Iceberg catalog.
 pub const TABLE_ENTRIES: &str = "_tables/";
 

@@ -7,6 +7,12 @@ use crate::{Code, CommitId, Error, IdentityHasher, MetarangeId, Time, limits};
 /// Version number that Braid writes into commits: lakeFS's current one.
 pub const COMMIT_VERSION: i32 = 1;
 
+/// The key in the metadata of a merge, or else of its repository, that says whether appends are combined: `combine` or `refuse`.
+pub const TABLES_KEY: &str = ".braid.merge.tables";
+
+/// The key in a commit's metadata for the tables that were combined: a JSON list of their paths.
+pub const COMBINED_KEY: &str = ".braid.merge.combined";
+
 /// One point of a repository's history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Commit {

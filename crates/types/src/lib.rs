@@ -38,7 +38,7 @@ pub mod xid;
 
 pub use attribute::{Attribute, AttributeEdit, AttributeType, S3_METADATA_PREFIX, merge_attributes};
 pub use clock::{Clock, ManualClock, SystemClock};
-pub use commit::{COMMIT_VERSION, Commit};
+pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, TABLES_KEY};
 pub use diff::{DiffMode, PrefixChanges};
 pub use duration::{parse_duration, parse_duration_in};
 pub use entry::{AddressType, Entry, check_metadata};

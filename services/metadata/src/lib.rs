@@ -54,7 +54,7 @@ pub use admission::LoadSettings;
 pub use audit::AuditSettings;
 pub use backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
-pub use braid_catalog::{Comment, Settings as CatalogSettings, TABLES_KEY, spread_layout};
+pub use braid_catalog::{Comment, Settings as CatalogSettings, spread_layout};
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
 pub use checks::RestApi;

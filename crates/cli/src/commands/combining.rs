@@ -4,15 +4,11 @@ use std::collections::BTreeMap;
 
 use braid_client::CommitInfo;
 use braid_tables::TableName;
+use braid_types::{COMBINED_KEY, TABLES_KEY};
 use clap::ValueEnum;
 
 use crate::session::Session;
 use crate::text::Plain;
-
-/// The key in the metadata of a merge or a repository that asks for it.
-pub(super) const TABLES_KEY: &str = ".braid.merge.tables";
-/// The key in the metadata of a commit that lists the tables.
-const COMBINED_KEY: &str = ".braid.merge.combined";
 
 /// Values of `--tables`.
 #[derive(Debug, Clone, Copy, ValueEnum)]

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use braid_client::{GetOptions, UpdateOptions, UpdateRepositoryMetadata};
-use braid_types::{RepositoryOptions, parse_size};
+use braid_types::{RepositoryOptions, TABLES_KEY, parse_size};
 use clap::Args;
 use serde::Serialize;
 
-use super::combining::{TABLES_KEY, Tables, with_tables};
+use super::combining::{Tables, with_tables};
 use crate::address::RepositoryAddress;
 use crate::arguments::days;
 use crate::exit::Exit;

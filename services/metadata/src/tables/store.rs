@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use braid_catalog::{
-    COMBINED_KEY, Combination, Folder, MergedTree, TableFile, TableFileKind, TableGarbage, TableMerge,
-    TableStore,
+    Combination, Folder, MergedTree, TableFile, TableFileKind, TableGarbage, TableMerge, TableStore,
 };
 use braid_objects::{ObjectError, PutOptions};
 use braid_tables::iceberg::{self, Combined, Metadata};
 use braid_tables::{Kind, delta};
-use braid_types::{Code, Entry, Error, Result};
+use braid_types::{COMBINED_KEY, Code, Entry, Error, Result};
 use bytes::Bytes;
 use futures::future::{try_join, try_join_all};
 use futures::try_join;

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use askama::Template;
-use braid_metadata::{Service, TABLES_KEY};
+use braid_metadata::Service;
 use braid_preview::one_line;
-use braid_types::{BranchName, Code, CommitId, DiffMode, Error, PathPattern, PullId, RefExpression, Result};
+use braid_types::{
+    BranchName, Code, CommitId, DiffMode, Error, PathPattern, PullId, RefExpression, Result, TABLES_KEY,
+};
 use braid_wire::{
     ConflictChoice, ListMergeConflicts, Merge, MergeConflict, MergePullRequest, MergePullRequestWithChoices,
     MergeSide, MergeStrategy, MergeWithChoices, Object, ResolveRef,

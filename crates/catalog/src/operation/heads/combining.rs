@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use braid_tree::{Change, Side};
-use braid_types::{Code, Entry, Error, PathPattern, Result};
+use braid_types::{COMBINED_KEY, Code, Entry, Error, PathPattern, Result, TABLES_KEY};
 
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
@@ -16,9 +16,7 @@ use crate::path_set::PathSet;
 use crate::record::RepositoryRecord;
 use crate::storage::Folder;
 use crate::table::{Table, literal_pattern};
-use crate::table_store::{
-    COMBINED_KEY, Combination, MergedTree, TABLE_ENTRIES, TABLES_KEY, TableMerge, TableStore,
-};
+use crate::table_store::{Combination, MergedTree, TABLE_ENTRIES, TableMerge, TableStore};
 use crate::view::Reads;
 
 /// Maximum size of the paths that a commit names as combined.
@@ -43,6 +41,8 @@ pub(crate) struct Combining<'a> {
 /// The tables of a merge that were combined, and those that could not be.
 #[derive(Debug, Default)]
 pub(crate) struct Combined {
+    /// Whether the request or the repository asks for it, once that is known.
+    is_asked: Option<bool>,
     /// The paths of entries, and the directories of Delta tables.
     tables: Vec<String>,
     /// The entries and logs that are taken from the destination.
@@ -67,11 +67,12 @@ pub(crate) fn asks_to_combine(metadata: &BTreeMap<String, String>) -> Result<Opt
 
 impl Combining<'_> {
     /// Returns the store if tables are to be combined.
-    async fn store(&self) -> Result<Option<&dyn TableStore>> {
-        let is_asked = match self.asked {
+    async fn store(&self, merge: &mut Combined) -> Result<Option<&dyn TableStore>> {
+        let is_asked = match merge.is_asked.or(self.asked) {
             Some(asked) => asked,
             None => asks_to_combine(&load_metadata(self.reads, self.repository).await?)?.unwrap_or(false),
         };
+        merge.is_asked = Some(is_asked);
         Ok(self.context.tables.as_deref().filter(|_| is_asked))
     }
 
@@ -94,7 +95,7 @@ impl Combining<'_> {
                 disputed.push((path, [base, destination, source]));
             }
         }
-        let store = if disputed.is_empty() { None } else { self.store().await? };
+        let store = if disputed.is_empty() { None } else { self.store(into).await? };
         for (path, entries) in disputed {
             let outcome = match store {
                 Some(store) => store.combine_entries(merge, entries).await?,
@@ -112,7 +113,7 @@ impl Combining<'_> {
         table: &Table,
         into: &mut Combined,
     ) -> Result<bool> {
-        let outcome = match self.store().await? {
+        let outcome = match self.store(into).await? {
             Some(store) => store.combine_logs(merge, &table.directory).await?,
             None => Combination::Refused(NOT_ASKED.to_owned()),
         };
