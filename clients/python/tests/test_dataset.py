@@ -5,6 +5,7 @@ import pickle
 from itertools import islice
 
 import pytest
+from cluster import Key
 from lakes import counting, fill
 
 import braid
@@ -90,6 +91,25 @@ def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, 
     assert paths(by_id) == paths(by_tag) == PATHS[:3]
     with pytest.raises(braid.ConflictError, match="has moved"):
         list(by_branch)
+
+
+def test_an_epoch_fails_if_rights_to_some_samples_were_taken_away(lake, repository, main):
+    def sees(path):
+        return path in [found.path for found in ref.objects("d/")]
+
+    fill(main, ["d/a/1", "d/b/1"])
+    user = f"job-{repository.name}"
+    grant = ["reader", "--user", user, "--repo", repository.name, "--path"]
+    lake.run("user", "create", user, "--role", "none")
+    lake.run("grant", *grant, "d/a/")
+    lake.run("grant", *grant, "d/b/")
+    key = Key.printed_in(lake.run("user", "key", "create", user))
+    ref = braid.Client(access_key_id=key.id, secret_access_key=key.secret).repository(repository.name).ref("main")
+    dataset = braid.Dataset(ref, "d/")
+    lake.run("revoke", *grant, "d/a/")
+    lake.node.wait_until("has taken the right away", lambda: not sees("d/a/1"))
+    with pytest.raises(braid.PermissionDeniedError, match="but 2 were listed"):
+        list(dataset)
 
 
 def test_wrong_choices_are_refused(main):

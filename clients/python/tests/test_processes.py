@@ -56,6 +56,19 @@ def test_a_stream_stays_with_the_parent(main):
     assert len(list(objects)) == 2999
 
 
+def test_an_epoch_stays_with_the_parent(main):
+    fill(main, [f"{number:02}" for number in range(40)])
+    samples = iter(braid.Dataset(main, parallel=1))
+    next(samples)
+
+    def go_on():
+        with pytest.raises(braid.UnsupportedError, match="begun before a fork"):
+            next(samples)
+
+    in_child(go_on)
+    assert len(list(samples)) == 39
+
+
 def test_a_transaction_stays_with_its_process(main):
     def write():
         with pytest.raises(braid.InvalidArgumentError, match="belongs to one process"):

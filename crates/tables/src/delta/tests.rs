@@ -8,6 +8,8 @@ use futures::FutureExt;
 use super::*;
 
 const LOG: &str = "t/_delta_log/";
+/// The content of a file whose entry has 1 GiB.
+const HUGE: &str = "huge";
 
 /// The content of each path.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -21,7 +23,7 @@ impl Trees for Merge<'_> {
         Ok(self.0[side as usize].0.get(path).map(|content| Entry {
             address: String::new(),
             address_type: AddressType::Relative,
-            size: content.len() as u64,
+            size: if content == HUGE { 1 << 30 } else { content.len() as u64 },
             checksum: content.clone(),
             content_type: String::new(),
             metadata: BTreeMap::new(),
@@ -71,15 +73,16 @@ impl Tree {
     }
 
     fn commit(&self, actions: &[Value]) -> Self {
-        let name = file_name(self.versions().last().map_or(0, |(version, _)| version + 1));
-        self.with(
-            &format!("{LOG}{name}"),
-            Some(&actions.iter().map(|action| format!("{action}\n")).collect::<String>()),
-        )
+        let version = self.versions().last().map_or(0, |(version, _)| version + 1);
+        self.with_version(version, &actions.iter().map(|action| format!("{action}\n")).collect::<String>())
     }
 
     fn append(&self, name: &str) -> Self {
         self.commit(&[add(name)]).with(&format!("t/{name}"), Some("rows"))
+    }
+
+    fn with_version(&self, version: u64, content: &str) -> Self {
+        self.with(&format!("{LOG}{}", file_name(version)), Some(content))
     }
 
     fn without_version(&self, version: u64) -> Self {
@@ -143,7 +146,10 @@ fn what_is_not_safe_is_a_conflict_with_its_reason() {
         (&appended, &Tree::default(), "dropped"),
         (&appended, &base.append("c").append("d").without_version(2), "replaced"),
         (&appended, &base.append("c").without_version(0).without_version(1), "replaced"),
+        (&appended, &base.append("c").with_version(0, "{}"), "replaced"),
         (&appended.without_version(0), &base.append("c"), "features are not known"),
+        (&appended, &base.with_version(2, HUGE), "bytes of new versions"),
+        (&appended, &base.commit(&vec![json!({"txn": {"appId": "job"}}); 101]), "too many transactions"),
     ] {
         let error = merge(&base, ours, theirs, 0).unwrap_err();
         assert!(
@@ -151,13 +157,38 @@ fn what_is_not_safe_is_a_conflict_with_its_reason() {
             "{error} lacks {reason}"
         );
     }
-    let tracked = Tree::with_features(&["rowTracking"]);
-    assert!(
-        merge(&tracked, &tracked.append("a"), &tracked.append("b"), 0)
-            .unwrap_err()
-            .message()
-            .contains("rowTracking")
-    );
+}
+
+#[test]
+fn an_unknown_protocol_or_feature_is_a_conflict() {
+    let protocol = |reader, writer| {
+        Tree::default()
+            .commit(&[json!({"protocol": {"minReaderVersion": reader, "minWriterVersion": writer}})])
+    };
+    for (base, reason) in [
+        (Tree::with_features(&["rowTracking"]), "rowTracking"),
+        (protocol(4, 7), "its protocol has a version"),
+        (protocol(3, 8), "its protocol has a version"),
+    ] {
+        let error = merge(&base, &base.append("a"), &base.append("b"), 0).unwrap_err();
+        assert!(error.message().contains(reason), "{error} lacks {reason}");
+    }
+}
+
+#[test]
+fn a_log_with_a_gap_is_a_conflict() {
+    let base = Tree::with_features(&[]).append("a");
+    let error = merge(&base, &base.append("b"), &base.append("c").without_version(1), 0).unwrap_err();
+    assert!(error.message().contains("replaced its log"), "{error}");
+}
+
+#[test]
+fn a_log_with_too_many_changes_is_a_conflict() {
+    let base = Tree::with_features(&[]);
+    let mut theirs = base.append("b");
+    theirs.0.extend((0..100_000).map(|number| (format!("{LOG}{number}"), String::new())));
+    let error = merge(&base, &base.append("a"), &theirs, 0).unwrap_err();
+    assert!(error.message().contains("more than 100000 files"), "{error}");
 }
 
 #[test]

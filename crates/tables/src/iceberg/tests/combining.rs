@@ -5,8 +5,9 @@ use braid_types::Code;
 use serde_json::json;
 
 use super::Lake;
-use crate::avro::Container;
+use crate::avro::{Container, Header, Value};
 use crate::iceberg::Metadata;
+use crate::iceberg::manifest::Manifest;
 use crate::iceberg::manifest_list::{Listed, read_list, write_list};
 use crate::testing::FILE_ROWS;
 
@@ -55,6 +56,42 @@ fn a_revert_keeps_the_row_ids_of_the_other_files_of_a_manifest() {
     let manifest = Container::read(&lake.file(&listed(&lake, &reverted)[0].path)).unwrap();
     let entry = manifest.records().next().unwrap().unwrap();
     assert_eq!(manifest.header.schema.get(&entry, &[2, 142]).long(), Some(FILE_ROWS));
+}
+
+/// Returns a file with one record.
+fn avro(lake: &Lake, fields: &[serde_json::Value], record: Vec<Value<'_>>) -> Vec<u8> {
+    let header = Header::new(&json!({"type": "record", "name": "entry", "fields": fields}), &[]).unwrap();
+    header.write([Ok(Value::Record(record))].into_iter(), lake.stamp().id).unwrap()
+}
+
+fn field(id: i64, kind: impl Into<serde_json::Value>) -> serde_json::Value {
+    json!({"name": format!("f{id}"), "field-id": id, "type": kind.into()})
+}
+
+#[test]
+fn a_manifest_that_cannot_hold_row_ids_is_not_copied_once_it_has_inherited_some() {
+    let (lake, _) = Lake::new(3);
+    let columns = [field(100, "string"), field(103, "long"), field(104, "long")];
+    let fields = [
+        field(0, "int"),
+        field(1, "long"),
+        field(2, json!({"type": "record", "name": "r2", "fields": columns})),
+    ];
+    let file = Value::Record(vec![Value::Bytes(b"a"), Value::Long(FILE_ROWS), Value::Long(100)]);
+    let manifest = Manifest::read(&avro(&lake, &fields, vec![Value::Long(0), Value::Long(1), file])).unwrap();
+    let mut listed = Listed { first_row_id: Some(0), ..Listed::default() };
+    let error = manifest.without(&[].into(), &mut listed, &lake.stamp()).unwrap_err();
+    assert!(error.message().contains("would get other ids"), "{error}");
+}
+
+#[test]
+fn an_encrypted_manifest_is_a_conflict() {
+    let list = avro(
+        &Lake::new(2).0,
+        &[field(500, "string"), field(519, "bytes")],
+        vec![Value::Bytes(b"m"), Value::Bytes(b"key")],
+    );
+    assert_eq!(read_list(&list).unwrap_err().code(), Code::MergeConflict);
 }
 
 #[test]
