@@ -123,7 +123,7 @@ func draw(rng *rand.Rand) (from, to, amount int) {
 func attempt(client *theirs, how way, name string, rng *rand.Rand) bool {
 	from, to, amount := draw(rng)
 	err := transfer(client, how, name, from, to, amount)
-	if err != nil && !isConflict(err) {
+	if err != nil && !isConflict(err) && !hasLostItsLock(err) {
 		client.t.Errorf("%s: nothing failed, but %v", name, err)
 	}
 	return err == nil
@@ -140,6 +140,12 @@ func transfer(client *theirs, how way, name string, from, to, amount int) error 
 func isConflict(err error) bool {
 	var deadlock *tikverr.ErrDeadlock
 	return tikverr.IsErrWriteConflict(err) || errors.As(err, &deadlock) || errors.Is(err, tikverr.ErrLockWaitTimeout)
+}
+
+// The cluster's clock runs ten times as fast, so a client that stalls for 300 ms counts as dead, and others roll it back.
+func hasLostItsLock(err error) bool {
+	var retryable *tikverr.ErrRetryable
+	return errors.As(err, &retryable) || strings.Contains(err.Error(), "the pessimistic lock of transaction")
 }
 
 func move(txn *transaction.KVTxn, name string, from, to, amount int) error {
