@@ -52,7 +52,9 @@ class Lake:
         self.up("SECRET_ACCESS_KEY")
 
     def start(self, words, last):
-        process = subprocess.Popen([BRAID, *words], env=self.variables, stdout=subprocess.PIPE, text=True)
+        # Under nohup, or in the background of a script, some signals are ignored, and children inherit that.
+        command = ["env", "--default-signal", BRAID, *words]
+        process = subprocess.Popen(command, env=self.variables, stdout=subprocess.PIPE, text=True)
         for line in process.stdout:
             self.variables.update(re.findall(r"export (\w+)=(\S+)", line))
             if last in line:
