@@ -101,9 +101,8 @@ class Lake:
             self.control("PUT", "settings", {"faults": dict.fromkeys(FAULTS, 0)})
 
     def gets(self):
-        """Returns the number of reads since the last call."""
+        """Returns the number of reads so far. A reset of the counters would lose the reads that run beside it."""
         counts = self.control("GET", "counters")["operations"]
-        self.control("DELETE", "counters")
         return sum(count["requests"] for count in counts if count["operation"] == "GetObject")
 
     @contextmanager
@@ -168,21 +167,20 @@ def test_only_what_is_read_is_fetched_and_only_once(lake):
     with lake.mount("lake/main/") as folder:
         assert (folder / "many/1099").is_file() and not (folder / "many/2000").exists()
         assert len(os.listdir(folder / "many")) == 1100
-        lake.gets()
+        before = lake.gets()
         for number in (500, 100, 900):
             with (folder / f"many/{number:04}").open("rb") as file:
                 file.read()
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
                 file.seek(0)
                 file.read()
-        assert lake.gets() == 3
+        assert lake.gets() - before == 3
         with (folder / "a/b/large").open("rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as mapped:
             assert mapped[-5:] == (lake.folder / "got/a/b/large").read_bytes()[-5:]
-        assert lake.gets() == 2
+        assert lake.gets() - before == 3 + 2
         for number in range(200, 210):
             (folder / f"many/{number:04}").read_bytes()
-        counts = []
-        eventually(lambda: counts.append(lake.gets()) or sum(counts) > 30)
+        eventually(lambda: lake.gets() - before > 3 + 2 + 30)
 
 
 def test_a_mount_stays_at_its_commit_unless_it_follows_and_open_files_keep_their_version(lake):
