@@ -13,8 +13,8 @@ use tokio::time::Instant;
 /// Time for which a request is repeated before a program gets an error.
 const PATIENCE: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(250);
-/// Number of times that data is fetched again if it differs from its checksum.
-const CORRUPT_REPEATS: u32 = 4;
+/// Number of times that data is fetched again if it arrives damaged.
+const CORRUPT_REPEATS: u32 = 8;
 
 /// A directory of a repository.
 #[derive(Clone)]

@@ -23,7 +23,7 @@ impl Client {
     /// A range has no checksum. TLS protects it on its way; without TLS it is fetched twice and compared.
     ///
     /// # Errors
-    /// `invalid_argument` if the range is not within the object, and those of [`Client::get`].
+    /// `invalid_argument` if the range is not within the object, `corrupt` if the two differ, and those of [`Client::get`].
     pub async fn get_range(
         &self,
         repository: &RepositoryName,
@@ -82,8 +82,8 @@ impl Client {
             return Ok(first);
         }
         let path = download.object.path.as_str();
-        Err(Refusal::Busy(Error::new(
-            Code::Unavailable,
+        Err(Refusal::Final(Error::new(
+            Code::Corrupt,
             path,
             format!("the data of '{path}' was changed on its way"),
         )))
