@@ -26,6 +26,7 @@ mod gc;
 mod grpc;
 mod imports;
 mod inline_copies;
+mod intact;
 mod intent;
 mod list_options;
 mod markers;

@@ -1,4 +1,4 @@
-"""No row is lost or doubled by a crash, a restore or a second gateway."""
+"""No row is lost or doubled by a crash, a restore, a damaged response or a second gateway."""
 
 import itertools
 import os
@@ -8,8 +8,9 @@ from threading import Event
 
 import pytest
 from cluster import wait_until
-from engines import append, create, load, read, rows
-from lakes import Lake, prepare, start
+from deltalake import DeltaTable, write_deltalake
+from engines import append, create, delta_options, load, read, rows
+from lakes import Lake, Refused, prepare, start
 
 PATIENT = {"commit.retry.num-retries": "100", "commit.retry.min-wait-ms": "10", "commit.retry.max-wait-ms": "200"}
 
@@ -94,6 +95,33 @@ def test_a_backup_keeps_the_files_of_a_table_that_is_dropped_later(cluster):
     lake.merge("dev")
     lake.collect()
     assert read(lake) == [1, 2, 3]
+
+
+@pytest.mark.parametrize("kind", ["iceberg", "delta"])
+def test_a_file_that_arrives_damaged_is_not_merged_and_not_kept(cluster, kind):
+    cluster.s3()
+    lake = start(cluster)
+    uri, options = f"s3://{lake.name}/{{}}/events".format, {"storage_options": delta_options(lake)}
+
+    def write(branch, n):
+        if kind == "iceberg":
+            load(lake, branch).append(rows(n))
+        else:
+            write_deltalake(uri(branch), rows(n), mode="append", **options)
+        lake.commit(branch)
+
+    create(lake)
+    write("main", 1)
+    lake.branch("dev")
+    write("main", 2)
+    write("dev", 3)
+    cluster.set_s3(faults={"flipped-bit": 1})
+    with pytest.raises(Refused, match="sends other bytes"):
+        lake.merge("dev")
+    cluster.set_s3(faults={"flipped-bit": 0})
+    lake.merge("dev")
+    found = read(lake) if kind == "iceberg" else DeltaTable(uri("main"), **options).to_pyarrow_table()["n"].to_pylist()
+    assert sorted(found) == [1, 2, 3]
 
 
 @pytest.mark.skipif(not os.environ.get("TIKV_TEST_SERVER"), reason="TIKV_TEST_SERVER is not set")

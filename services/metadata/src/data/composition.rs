@@ -1,15 +1,16 @@
 //! A new object from the data of others, by a multipart upload. Large pieces are copied within the object store.
 
 use std::io;
+use std::ops::Range;
 use std::time::Duration;
 
 use braid_objects::{ObjectError, PartPlace, Source};
 use braid_types::{Code, Error};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
-use md5::{Digest, Md5};
 
 use super::{BucketLocation, DataError, ObjectData};
+use crate::intact::is_intact;
 
 /// The smallest part of S3, other than the last.
 pub(super) const LEAST_PART: u64 = 5 << 20;
@@ -46,18 +47,17 @@ pub(super) fn chained(pieces: Vec<Piece>, tail: Source) -> Source {
     Source::new(stream::iter(pieces).then(read).chain(tail.into_checked()), length)
 }
 
-/// Reads the first bytes of an object. They get a new checksum, which would hide any damage on the way. So they must have the
-/// object's MD5, or be read twice alike.
+/// Reads the first bytes of an object. They get a new checksum, which would hide any damage on the way.
 async fn verified(data: &ObjectData, length: u64) -> Result<Bytes, DataError> {
-    let mut last = None;
+    let read = |range: Range<u64>| {
+        retrying(move || {
+            let range = range.clone();
+            async move { Ok(Bytes::from(data.read(Some(range)).await?.try_collect::<Vec<_>>().await?.concat())) }
+        })
+    };
     for _ in 0..ATTEMPTS {
-        let read = || async {
-            Ok(Bytes::from(data.read(Some(0..length)).await?.try_collect::<Vec<_>>().await?.concat()))
-        };
-        let bytes = retrying(read).await?;
-        if hex::encode(Md5::digest(&bytes)) == data.object.entry.checksum
-            || last.replace(bytes.clone()).is_some_and(|last| last == bytes)
-        {
+        let bytes = read(0..length).await?;
+        if is_intact(&bytes, &data.object.entry.checksum, read).await? {
             return Ok(bytes);
         }
     }

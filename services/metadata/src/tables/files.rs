@@ -1,6 +1,7 @@
 //! Reading and writing the files of tables.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use braid_objects::{ByteRange, ObjectError, PutOptions};
@@ -8,17 +9,21 @@ use braid_tables::iceberg::Metadata;
 use braid_tables::{FILE_BYTES, Kind, Stamp};
 use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline};
 use bytes::Bytes;
+use futures::future::try_join;
 use md5::{Digest, Md5};
 use moka::sync::Cache;
 
 use super::folder::TableFolder;
 use crate::address::Addresses;
+use crate::intact::is_intact;
 use crate::namespaces::{Location, Namespaces, upload_address_type};
 use crate::store_error::store_error;
 use crate::uploads::whole_address;
 
 /// Memory for metadata files, manifests and versions of logs.
 const CACHED_BYTES: u64 = 64 << 20;
+/// Number of times that a file is read while it arrives damaged.
+const ATTEMPTS: u32 = 6;
 
 /// The files of all tables.
 pub(crate) struct TableFiles {
@@ -41,6 +46,11 @@ fn checksum(file: &[u8]) -> String {
     hex::encode(Md5::digest(file))
 }
 
+/// Returns the URI and the checksum of an entry's file.
+fn file_of<'a>(namespace: &str, entry: &'a Entry) -> (String, Option<&'a str>) {
+    (whole_address(namespace, &entry.address), Some(&entry.checksum))
+}
+
 impl TableFiles {
     pub(crate) fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         let weight = |uri: &String, file: &Bytes| (uri.len() + file.len() + 128) as u32;
@@ -57,32 +67,57 @@ impl TableFiles {
         self.namespaces.locate_upload(&*self.namespaces.open(namespace)?, address)
     }
 
-    /// Reads a file from the store.
-    pub(crate) async fn fetch(&self, namespace: &str, address: &str) -> Result<Bytes> {
-        let Location { store, key } = self.locate(namespace, address)?;
-        match store.get(&key, Some(ByteRange::Span(0, FILE_BYTES + 1))).await {
-            Ok(file) if file.len() as u64 <= FILE_BYTES => Ok(file),
-            Ok(_) => Err(Error::new(
-                Code::LimitExceeded,
-                address,
-                format!("'{address}' has more than {FILE_BYTES} bytes"),
-            )),
-            Err(ObjectError::InvalidRange { .. }) => Ok(Bytes::new()),
-            Err(error) => Err(store_error(&error, address)),
+    /// Reads a file from the store. Damage on the way would be merged into a table, or make a collection miss a file.
+    ///
+    /// Without a checksum, the store is asked for the file's entity tag.
+    pub(crate) async fn fetch(
+        &self,
+        namespace: &str,
+        address: &str,
+        checksum: Option<&str>,
+    ) -> Result<Bytes> {
+        let Location { store, key } = &self.locate(namespace, address)?;
+        let failed = |error| store_error(&error, address);
+        let get = |range: Range<u64>| async move {
+            match store.get(key, Some(ByteRange::Span(range.start, range.end))).await {
+                Err(ObjectError::InvalidRange { .. }) => Ok(Bytes::new()),
+                file => file.map_err(failed),
+            }
+        };
+        let tag = || async move {
+            match checksum {
+                Some(checksum) => Ok(checksum.to_owned()),
+                None => Ok(store.head(key).await.map_err(failed)?.etag),
+            }
+        };
+        for _ in 0..ATTEMPTS {
+            let (file, tag) = try_join(get(0..FILE_BYTES + 1), tag()).await?;
+            if file.len() as u64 > FILE_BYTES {
+                let message = format!("'{address}' has more than {FILE_BYTES} bytes");
+                return Err(Error::new(Code::LimitExceeded, address, message));
+            }
+            if is_intact(&file, &tag, get).await? {
+                return Ok(file);
+            }
         }
+        Err(Error::new(
+            Code::Corrupt,
+            address,
+            format!("the object store sends other bytes of '{address}' each time"),
+        ))
     }
 
-    /// Reads a file from memory or the store. `check` keeps a damaged one out of memory.
+    /// Reads a file from memory or the store. `check` keeps one that is stored damaged out of memory.
     pub(super) async fn read(
         &self,
         namespace: &str,
-        uri: String,
+        (uri, checksum): (String, Option<&str>),
         check: impl Fn(&[u8]) -> Result<()>,
     ) -> Result<Bytes> {
         if let Some(file) = self.cached.get(&uri) {
             return Ok(file);
         }
-        let file = self.fetch(namespace, &uri).await?;
+        let file = self.fetch(namespace, &uri, checksum).await?;
         check(&file)?;
         self.cached.insert(uri, file.clone());
         Ok(file)
@@ -94,9 +129,9 @@ impl TableFiles {
             Some(data) => Ok(data.into()),
             // An imported object can change, so it is not kept.
             None if entry.address_type.is_whole(&entry.address) => {
-                self.fetch(namespace, &entry.address).await
+                self.fetch(namespace, &entry.address, Some(&entry.checksum)).await
             }
-            None => self.read(namespace, whole_address(namespace, &entry.address), |_| Ok(())).await,
+            None => self.read(namespace, file_of(namespace, entry), |_| Ok(())).await,
         }
     }
 
@@ -110,7 +145,7 @@ impl TableFiles {
                 format!("the metadata file '{}' is damaged", entry.address),
             )),
         };
-        Metadata::parse(kind, &self.read(namespace, whole_address(namespace, &entry.address), check).await?)
+        Metadata::parse(kind, &self.read(namespace, file_of(namespace, entry), check).await?)
     }
 
     /// Writes a file under a name that is new.
