@@ -69,19 +69,16 @@ pub fn write(
     (commit, BTreeMap::from([(listed.swap_remove(0).path, manifest), (parsed.manifest_list, list)]))
 }
 
+/// Returns a field of an Avro schema.
+pub(crate) fn field(id: i64, kind: impl Into<Json>) -> Json {
+    json!({"name": format!("f{id}"), "field-id": id, "type": kind.into()})
+}
+
 fn manifest(paths: &[String], snapshot: i64, stamp: &Stamp) -> Vec<u8> {
-    let (optional, field) = (
-        json!(["null", "long"]),
-        |id: i64, kind: &Json| json!({"name": format!("f{id}"), "field-id": id, "type": kind}),
-    );
-    let file = [
-        field(100, &json!("string")),
-        field(103, &json!("long")),
-        field(104, &json!("long")),
-        field(142, &optional),
-    ];
+    let optional = |id| field(id, json!(["null", "long"]));
+    let file = [field(100, "string"), field(103, "long"), field(104, "long"), optional(142)];
     let file = json!({"type": "record", "name": "r2", "fields": file});
-    let fields = [field(0, &json!("int")), field(1, &optional), field(3, &optional), field(2, &file)];
+    let fields = [field(0, "int"), optional(1), optional(3), field(2, file)];
     let header = Header::new(&json!({"type": "record", "name": "entry", "fields": fields}), &[])
         .expect("it is a schema");
     let records = paths.iter().map(|path| {

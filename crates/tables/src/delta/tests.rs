@@ -160,6 +160,19 @@ fn what_is_not_safe_is_a_conflict_with_its_reason() {
 }
 
 #[test]
+fn versions_that_are_too_large_together_are_a_conflict() {
+    let (base, stats) = (Tree::with_features(&[]), "1".repeat(crate::FILE_BYTES as usize / 2));
+    let append = |tree: Tree, name: &str| {
+        let mut action = add(name);
+        action["add"]["stats"] = stats.as_str().into();
+        tree.commit(&[action]).with(&format!("t/{name}"), Some("rows"))
+    };
+    let error =
+        merge(&base, &base.append("a"), &["b", "c"].into_iter().fold(base.clone(), append), 0).unwrap_err();
+    assert!(error.code() == Code::MergeConflict && error.message().contains("for one version"), "{error}");
+}
+
+#[test]
 fn an_unknown_protocol_or_feature_is_a_conflict() {
     let protocol = |reader, writer| {
         Tree::default()

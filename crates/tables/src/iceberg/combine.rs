@@ -18,6 +18,9 @@ use super::table::{COMBINED, MAIN, Snapshot, SnapshotRef, TableMetadata};
 use crate::error::conflict;
 use crate::stamp::Stamp;
 
+/// Maximum size of the manifests that one merge of a table reads, after decompression.
+const MANIFEST_BYTES: usize = 512 << 20;
+
 /// The result of a merge.
 #[derive(Debug)]
 pub struct Combined {
@@ -59,7 +62,9 @@ pub async fn combine(
     table.properties = merge_properties(&base.properties, &ours.properties, &theirs.properties)?;
     let mut written = Vec::new();
     if theirs.current_snapshot_id != base.current_snapshot_id {
-        let draft = Draft::new(ours, stamp).fill(Manifests::new(files, ours), [base, ours, theirs]).await?;
+        let draft = Draft::new(ours, stamp)
+            .fill(Manifests::new(files, ours, MANIFEST_BYTES), [base, ours, theirs])
+            .await?;
         if !draft.files.is_empty() {
             written = draft.add_to(&mut table, theirs.current_snapshot_id)?;
         }

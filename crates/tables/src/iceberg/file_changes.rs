@@ -15,9 +15,6 @@ use crate::error::conflict;
 /// Number of manifests that are read concurrently.
 const READ_AT_ONCE: usize = 16;
 
-/// Maximum size of the manifests that one merge of a table reads, after decompression.
-const MANIFEST_BYTES: usize = 512 << 20;
-
 /// Reads the files of a table.
 #[async_trait]
 pub trait Files: Sync {
@@ -38,6 +35,7 @@ pub(crate) struct Manifests<'a> {
     table: &'a TableMetadata,
     read: HashMap<String, Manifest>,
     bytes: usize,
+    most_bytes: usize,
 }
 
 /// Returns the manifests of `list` that `other` lacks.
@@ -47,8 +45,8 @@ pub(crate) fn unshared<'a>(list: &'a [Listed], other: &[Listed]) -> Vec<&'a List
 }
 
 impl<'a> Manifests<'a> {
-    pub(crate) fn new(files: &'a dyn Files, table: &'a TableMetadata) -> Self {
-        Self { files, table, read: HashMap::new(), bytes: 0 }
+    pub(crate) fn new(files: &'a dyn Files, table: &'a TableMetadata, most_bytes: usize) -> Self {
+        Self { files, table, read: HashMap::new(), bytes: 0, most_bytes }
     }
 
     /// The server can read more than the table's writers may, so it follows no path out of the table.
@@ -77,9 +75,10 @@ impl<'a> Manifests<'a> {
             for (file, listed) in try_join_all(reads).await?.into_iter().zip(new) {
                 let manifest = Manifest::read(&file)?;
                 self.bytes += manifest.size() + file.len();
-                if self.bytes > MANIFEST_BYTES {
+                if self.bytes > self.most_bytes {
                     return Err(conflict(format_args!(
-                        "the sides differ in more than {MANIFEST_BYTES} bytes of manifests"
+                        "the sides differ in more than {} bytes of manifests",
+                        self.most_bytes
                     )));
                 }
                 self.read.insert(listed.path.clone(), manifest);

@@ -2,14 +2,16 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use braid_types::Code;
+use futures::FutureExt;
 use serde_json::json;
 
 use super::Lake;
 use crate::avro::{Container, Header, Value};
 use crate::iceberg::Metadata;
+use crate::iceberg::file_changes::Manifests;
 use crate::iceberg::manifest::Manifest;
 use crate::iceberg::manifest_list::{Listed, read_list, write_list};
-use crate::testing::FILE_ROWS;
+use crate::testing::{FILE_ROWS, field};
 
 fn listed(lake: &Lake, table: &Metadata) -> Vec<Listed> {
     read_list(&lake.list(table).unwrap()).unwrap()
@@ -64,10 +66,6 @@ fn avro(lake: &Lake, fields: &[serde_json::Value], record: Vec<Value<'_>>) -> Ve
     header.write([Ok(Value::Record(record))].into_iter(), lake.stamp().id).unwrap()
 }
 
-fn field(id: i64, kind: impl Into<serde_json::Value>) -> serde_json::Value {
-    json!({"name": format!("f{id}"), "field-id": id, "type": kind.into()})
-}
-
 #[test]
 fn a_manifest_that_cannot_hold_row_ids_is_not_copied_once_it_has_inherited_some() {
     let (lake, _) = Lake::new(3);
@@ -82,6 +80,19 @@ fn a_manifest_that_cannot_hold_row_ids_is_not_copied_once_it_has_inherited_some(
     let mut listed = Listed { first_row_id: Some(0), ..Listed::default() };
     let error = manifest.without(&[].into(), &mut listed, &lake.stamp()).unwrap_err();
     assert!(error.message().contains("would get other ids"), "{error}");
+}
+
+#[test]
+fn too_many_bytes_of_manifests_are_a_conflict() {
+    let (lake, empty) = Lake::new(2);
+    let table = lake.append(&lake.append(&empty, &["a"]), &["b"]);
+    let listed = listed(&lake, &table);
+    let file = lake.file(&listed[0].path);
+    let room = file.len() + Manifest::read(&file).unwrap().size();
+    let mut manifests = Manifests::new(&lake, table.table().unwrap(), room);
+    manifests.load(&[&listed[0]]).now_or_never().unwrap().unwrap();
+    let error = manifests.load(&[&listed[1]]).now_or_never().unwrap().unwrap_err();
+    assert!(error.code() == Code::MergeConflict && error.message().contains("bytes of manifests"), "{error}");
 }
 
 #[test]
