@@ -221,6 +221,11 @@ test('a review shows what would be merged, and a commit takes only what is selec
   assert.equal(await admin.control('button', 'Commit all').count(), 0);
   const archive = unzipSync(await (await admin.context.request.get('/ui/r/exact/archive?ref=side')).body());
   assert.deepEqual(Object.keys(archive), ['f', 'n (object)', 'n/other']);
+
+  await admin.page.goto('/ui/r/exact/commits?ref=side');
+  await admin.leave(() => admin.page.locator('.log strong a').first().click());
+  await admin.press('Revert');
+  assert.equal(await admin.page.getByLabel('On the branch').inputValue(), 'side');
 });
 
 test('a table of the catalog shows its rows, files and columns, and its changes can be combined', async (t) => {

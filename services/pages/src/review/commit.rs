@@ -72,7 +72,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         branch: may(Action::CreateBranch).then(|| at("branches")),
         tag: may(Action::CreateTag).then(|| at("tags")),
         revert: (may(Action::RevertBranch) && !commit.commit.parents.is_empty())
-            .then(|| visit.link("revert").with("id", commit.id)),
+            .then(|| visit.link("revert").with("id", commit.id).with("branch", visit.query.get("branch"))),
         verdicts: Verdicts::of(visit, &commit.id.to_hex().parse()?).await?,
         changes: match sides(commit)? {
             Some(sides) => in_words(ChangeList::of(visit, &sides).await)?,
@@ -88,7 +88,11 @@ pub(crate) async fn revert(visit: &Visit) -> Answer {
     let CommitInfo { id, commit } = load(visit).await?;
     let repository = visit.repository().clone();
     if !is_confirmed(visit) {
-        let branch = visit.call(Service::get_repository, GetRepository { repository }).await?.default_branch;
+        // A branch's log names the branch in its links.
+        let branch = match visit.query.optional("branch")? {
+            Some(branch) => branch,
+            None => visit.call(Service::get_repository, GetRepository { repository }).await?.default_branch,
+        };
         let text = format!("A new commit undoes “{}”. The history stays as it is.", summary(&commit.message));
         let question = Question::new(
             format!("Revert {}?", short(&id)),

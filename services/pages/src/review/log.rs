@@ -69,8 +69,10 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     });
     let (drawings, width) = graph::draw(parents);
     let page = if path.is_empty() || path.ends_with('/') { "" } else { "object" };
+    let branch = place.branch.as_ref().map_or("", |branch| branch.as_str());
     let rows = drawings.into_iter().zip(&commits).map(|(drawing, commit)| {
-        let line = visit.commit_line(commit);
+        let mut line = visit.commit_line(commit);
+        line.link = line.link.map(|link| link.with("branch", branch));
         let browse = line.link.is_some().then(|| visit.link(page).with("ref", commit.id).with("path", path));
         (drawing, line, browse)
     });
