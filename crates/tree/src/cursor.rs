@@ -202,15 +202,6 @@ impl TreeCursor {
     /// Reads what the next step needs, and starts reading ahead for later steps.
     async fn fetch(&mut self) -> Result<(), TreeError> {
         let want = self.wanted_now();
-        if want == Want::Index(self.place)
-            && self.landings.first().is_some_and(|next| next.place == self.place)
-        {
-            self.fetch = None;
-            let (now, ahead) = (self.landings.remove(0), std::mem::take(&mut self.landings));
-            return self
-                .receive(Fetched::Landings(now, ahead))
-                .map_err(|error| self.failed.insert(error).clone());
-        }
         let is_under_way = self.fetch.as_ref().is_some_and(|fetch| fetch.want.begins_as(&want));
         if !is_under_way {
             self.fetch = Some(self.start(want));
@@ -323,13 +314,19 @@ impl TreeCursor {
     }
 
     /// Starts a read, which makes progress when it is polled.
-    fn start(&self, want: Want) -> Fetch {
+    fn start(&mut self, want: Want) -> Fetch {
         let (store, tree) = (Arc::clone(&self.store), self.tree);
-        let described = |place: usize| self.metarange().ranges()[place].clone();
+        let described = |cursor: &Self, place: usize| cursor.metarange().ranges()[place].clone();
         let read = match want.clone() {
             Want::Metarange => async move { open_tree(&*store, tree).await.map(Fetched::Metarange) }.boxed(),
+            Want::Index(place)
+                if place == self.place && self.landings.first().is_some_and(|next| next.place == place) =>
+            {
+                let (now, ahead) = (self.landings.remove(0), std::mem::take(&mut self.landings));
+                future::ok(Fetched::Landings(now, ahead)).boxed()
+            }
             Want::Index(place) => {
-                let (range, ahead) = (described(place), self.jumps_after(place));
+                let (range, ahead) = (described(self, place), self.jumps_after(place));
                 if ahead.is_empty() {
                     async move { index_described(&*store, &range).await.map(Fetched::Index) }.boxed()
                 } else {
@@ -343,7 +340,7 @@ impl TreeCursor {
                 }
             }
             Want::Whole(place) => {
-                let range = described(place);
+                let range = described(self, place);
                 async move { open_described(&*store, &range).await.map(Fetched::Whole) }.boxed()
             }
             Want::Blocks(_, blocks) => {
