@@ -28,7 +28,6 @@ const NOT_ASKED: &str =
     "appends are combined only if the merge or the repository asks for it (--tables combine)";
 
 /// What a merge needs to combine tables.
-#[derive(Clone, Copy)]
 pub(crate) struct Combining<'a> {
     pub(crate) context: &'a Context,
     pub(crate) reads: &'a dyn Reads,
@@ -41,8 +40,6 @@ pub(crate) struct Combining<'a> {
 /// The tables of a merge that were combined, and those that could not be.
 #[derive(Debug, Default)]
 pub(crate) struct Combined {
-    /// Whether the request or the repository asks for it, once that is known.
-    is_asked: Option<bool>,
     /// The paths of entries, and the directories of Delta tables.
     tables: Vec<String>,
     /// The entries and logs that are taken from the destination.
@@ -65,20 +62,19 @@ pub(crate) fn asks_to_combine(metadata: &BTreeMap<String, String>) -> Result<Opt
     }
 }
 
-impl Combining<'_> {
+impl<'a> Combining<'a> {
     /// Returns the store if tables are to be combined.
-    async fn store(&self, merge: &mut Combined) -> Result<Option<&dyn TableStore>> {
-        let is_asked = match merge.is_asked.or(self.asked) {
-            Some(asked) => asked,
-            None => asks_to_combine(&load_metadata(self.reads, self.repository).await?)?.unwrap_or(false),
-        };
-        merge.is_asked = Some(is_asked);
-        Ok(self.context.tables.as_deref().filter(|_| is_asked))
+    async fn store(&mut self) -> Result<Option<&'a dyn TableStore>> {
+        if self.asked.is_none() {
+            let metadata = load_metadata(self.reads, self.repository).await?;
+            self.asked = Some(asks_to_combine(&metadata)?.unwrap_or(false));
+        }
+        Ok(self.context.tables.as_deref().filter(|_| self.asked == Some(true)))
     }
 
     /// Combines the catalog's tables that both sides changed, unless a choice names them.
     pub(crate) async fn entries(
-        &self,
+        &mut self,
         merge: &TableMerge<'_>,
         choices: &Choices,
         into: &mut Combined,
@@ -95,7 +91,7 @@ impl Combining<'_> {
                 disputed.push((path, [base, destination, source]));
             }
         }
-        let store = if disputed.is_empty() { None } else { self.store(into).await? };
+        let store = if disputed.is_empty() { None } else { self.store().await? };
         for (path, entries) in disputed {
             let outcome = match store {
                 Some(store) => store.combine_entries(merge, entries).await?,
@@ -108,12 +104,12 @@ impl Combining<'_> {
 
     /// Combines a Delta table. Returns whether that was done.
     pub(crate) async fn log(
-        &self,
+        &mut self,
         merge: &TableMerge<'_>,
         table: &Table,
         into: &mut Combined,
     ) -> Result<bool> {
-        let outcome = match self.store(into).await? {
+        let outcome = match self.store().await? {
             Some(store) => store.combine_logs(merge, &table.directory).await?,
             None => Combination::Refused(NOT_ASKED.to_owned()),
         };

@@ -51,7 +51,7 @@ struct ChangedRange {
 impl TableDecisions {
     /// Decides about the tables of a merge.
     pub(crate) async fn new(
-        (ranges, combining): (&Arc<dyn RangeStore>, Combining<'_>),
+        (ranges, mut combining): (&Arc<dyn RangeStore>, Combining<'_>),
         sides: Sides,
         strategy: Strategy,
         choices: &Choices,
