@@ -1,7 +1,7 @@
 """main.py [PART…]: runs these parts, or all that the program can. Each starts its own servers.
 
     dataset   an epoch by the data set, beside lakeFS's SDK and plain parallel GETs
-    mount     two epochs from `braid mount`, beside `rclone mount` and the local disk
+    mount     epochs from `braid mount`, beside `rclone mount` and the local disk
     first-ls  the time to the first listing of a small mount and of a large one
 
 A figure whose name ends with `.to_SIDE` says how many times as fast Braid is as that side.
@@ -11,7 +11,7 @@ Variables, besides those of benches/cluster/cluster.py:
     FILES      20000, of 100 KiB each
     LATENCIES  of the store, in ms: '5 30', as S3 Express and S3 Standard have
     PROCESSES  that read: 2
-    ROUNDS     3, of which the median counts; `mount` has one
+    ROUNDS     3, of which the median counts; `mount` has one of its first two epochs
     SDK_FILES  how many of the files lakeFS's SDK reads in a round: 400
     READERS    threads of each process that read from a mount: 16
     ORDER      in which they read: shuffled, or sorted

@@ -1,4 +1,4 @@
-"""Two epochs from `braid mount`, from `rclone mount` and from the local disk.
+"""Epochs from `braid mount`, from `rclone mount` and from the local disk.
 
 Each epoch lists the folder, and reads all files. Each mount begins with an empty cache. rclone reads a copy of the
 files from the same store directly, with its full cache, and trusts listings and attributes for an hour.
@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
+from statistics import median
 
 from cluster import BUCKET, START_SECONDS, Cluster, Failure, counts, figure
 from lake import Lake, latencies
@@ -73,6 +74,11 @@ def epoch(folder: Path, seed: int) -> float:
     return len(paths) / (time.perf_counter() - start)
 
 
+def later_epochs(folder: Path) -> float:
+    """Returns the median of epochs that are so short that the kernel drops no file from its cache."""
+    return median(epoch(folder, seed) for seed in range(2, 2 + counts("ROUNDS", "3")[0]))
+
+
 def order() -> str:
     chosen = os.environ.get("ORDER") or "shuffled"
     if chosen not in ("shuffled", "sorted"):
@@ -86,17 +92,20 @@ def measure(cluster: Cluster) -> None:
     files = lake.commit_files()
     cluster.execute(rclone(cluster, "copy", "--transfers", "16", "--s3-no-head", str(files), RCLONE_FILES))
     os.sync()
-    # Like a mount's second epoch, the second of the disk comes from the kernel's cache.
-    _, disk = (epoch(files, seed) for seed in range(2))
-    figure(f"{name}.disk", disk, "files/s")
     for latency in latencies():
         cluster.set_s3(latency_ms=latency)
         with braid_mount(cluster, "braid://lake/main/files/") as folder:
             ours = [epoch(folder, seed) for seed in range(2)]
+            later = later_epochs(folder)
+        epoch(files, 0)
+        disk = later_epochs(files)
         with mounted(cluster, rclone(cluster, "mount", *RCLONE_MOUNT, RCLONE_FILES), ["fusermount3", "-u"]) as folder:
             theirs = [epoch(folder, seed) for seed in range(2)]
         for which, speed, other in zip(("first", "second"), ours, theirs, strict=True):
             figure(f"{name}.{latency}ms.{which}.braid", speed, "files/s")
             figure(f"{name}.{latency}ms.{which}.rclone", other, "files/s")
             figure(f"{name}.{latency}ms.{which}.to_rclone", speed / other, "x")
+        figure(f"{name}.{latency}ms.disk", disk, "files/s")
         figure(f"{name}.{latency}ms.second.to_disk", ours[1] / disk, "x")
+        figure(f"{name}.{latency}ms.later.braid", later, "files/s")
+        figure(f"{name}.{latency}ms.later.to_disk", later / disk, "x")
