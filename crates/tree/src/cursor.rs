@@ -76,6 +76,8 @@ pub struct TreeCursor {
     listing: Option<ListQuery>,
     /// Ranges that were opened for the listing's next seeks.
     landings: Vec<Landing>,
+    /// Number of ranges that were entered since the last hint.
+    entered: usize,
     /// The read in flight.
     fetch: Option<Fetch>,
     /// The corruption error that the cursor hit.
@@ -121,6 +123,7 @@ impl TreeCursor {
             ahead: ReadAhead::default(),
             listing: None,
             landings: Vec::new(),
+            entered: 0,
             fetch: None,
             failed: None,
         }
@@ -250,7 +253,7 @@ impl TreeCursor {
     fn enter(&mut self, open: impl FnOnce(&RangeDescriptor) -> OpenRange) -> Result<(), TreeError> {
         let mut open = open(&self.metarange().ranges()[self.place]);
         open.seek(self.from.take())?;
-        self.open = Some(open);
+        (self.open, self.entered) = (Some(open), self.entered + 1);
         Ok(())
     }
 
@@ -302,10 +305,10 @@ impl TreeCursor {
         self.until.as_ref().is_none_or(|until| range.min_key < *until).then_some(range)
     }
 
-    /// Returns where a listing will seek after the current range.
+    /// Returns where a listing will seek after the current range. The more ranges a page has taken, the more it is likely to take.
     fn jumps_after(&self, place: usize) -> Vec<jumps::Target> {
         let Some(query) = self.listing.as_ref().filter(|_| place == self.place) else { return Vec::new() };
-        let targets = jumps::targets(self.metarange(), place, query);
+        let targets = jumps::targets(self.metarange(), place, query, self.entered);
         targets.take_while(|(next, _)| self.range_before_end(*next).is_some()).collect()
     }
 
@@ -421,6 +424,6 @@ impl Cursor for TreeCursor {
 
     fn expect(&mut self, wanted: Wanted) {
         self.ahead.expect(&wanted);
-        (self.until, self.listing) = (wanted.end, wanted.listing);
+        (self.until, self.listing, self.entered) = (wanted.end, wanted.listing, 0);
     }
 }

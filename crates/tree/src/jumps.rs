@@ -28,17 +28,19 @@ pub(crate) struct Landing {
     pub(crate) blocks: Vec<DataBlock>,
 }
 
-/// Returns the targets of the jumps that follow the range at `place`. They end at the first directory that fills no range:
+/// Returns the targets of the jumps that follow the range at `place`. At most `short_jumps` of them lead just to the next range:
 /// a range of small directories may complete the page.
 pub(crate) fn targets(
     metarange: &Metarange,
     place: usize,
     query: &ListQuery,
+    mut short_jumps: usize,
 ) -> impl Iterator<Item = Target> {
-    let after = |place: usize| {
+    let mut after = move |place: usize| {
         let key = prefix_end(&common_prefix(&metarange.ranges().get(place)?.max_key, query)?)?;
         let next = metarange.position(&key);
-        (next > place + 1).then_some((next, key))
+        short_jumps = short_jumps.checked_sub((next == place + 1).into())?;
+        Some((next, key))
     };
     iter::successors(after(place), move |(place, _)| after(*place)).take(AHEAD.min(query.limit))
 }

@@ -88,6 +88,16 @@ fn ten_large_directories_are_listed_in_a_few_rounds() {
 }
 
 #[test]
+fn directories_of_about_one_range_are_listed_in_fewer_rounds_than_there_are_ranges() {
+    let stored = Stored::new();
+    let tree = directories(&stored, &[15; 40]);
+    let ranges = block_on(stored.memory.metarange(&tree.unwrap())).unwrap().ranges().len();
+    let (items, rounds) = list(RemoteStore { inner: Arc::clone(&stored.store), missing: None }, tree, 1000);
+    assert_eq!(items.unwrap(), 40);
+    assert!(rounds < ranges, "{rounds} rounds for {ranges} ranges");
+}
+
+#[test]
 fn a_short_page_opens_only_the_ranges_of_its_items_and_of_the_next() {
     let stored = Stored::new();
     let tree = directories(&stored, &[300; 10]);
@@ -112,7 +122,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
     #[test]
     fn pages_have_each_directory_once(
-        sizes in prop::collection::vec(prop_oneof![0_u32..3, 30_u32..90], 0..40),
+        sizes in prop::collection::vec(prop_oneof![0_u32..3, 8_u32..20, 30_u32..90], 0..40),
         limit in 1_usize..25,
     ) {
         let stored = Stored::new();
