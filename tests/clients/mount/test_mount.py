@@ -154,7 +154,7 @@ def test_tools_agree_with_get_while_the_store_has_faults_and_the_server_restarts
     assert checksums(tmp_path / "rsync") == checksums(got)
 
 
-@pytest.mark.parametrize("name", ["a.txt", "a/b/large"])
+@pytest.mark.parametrize("name", ["a.txt", "a/above", "a/b/large"])
 def test_data_that_is_always_damaged_is_an_error_until_it_is_not(lake, name):
     with lake.mount("lake/main/") as folder:
         with lake.faults(flipped_bit=1), pytest.raises(OSError) as failure:
