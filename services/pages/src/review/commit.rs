@@ -98,7 +98,7 @@ pub(crate) async fn revert(visit: &Visit) -> Answer {
             format!("Revert {}?", short(&id)),
             text,
             "Revert",
-            &visit.link("commit").with("id", id),
+            &visit.link("commit").with("id", id).with("branch", &branch),
         );
         return Question {
             field: Some(("On the branch", branch.to_string())),
