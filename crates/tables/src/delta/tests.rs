@@ -161,14 +161,13 @@ fn what_is_not_safe_is_a_conflict_with_its_reason() {
 
 #[test]
 fn versions_that_are_too_large_together_are_a_conflict() {
-    let (base, stats) = (Tree::with_features(&[]), "1".repeat(crate::FILE_BYTES as usize / 2));
-    let append = |tree: Tree, name: &str| {
-        let mut action = add(name);
+    let (base, stats) = (Tree::with_features(&[]), "1".repeat(crate::FILE_BYTES as usize / 32));
+    let theirs = (0..32).fold(base.clone(), |tree, number: u32| {
+        let mut action = add(&number.to_string());
         action["add"]["stats"] = stats.as_str().into();
-        tree.commit(&[action]).with(&format!("t/{name}"), Some("rows"))
-    };
-    let error =
-        merge(&base, &base.append("a"), &["b", "c"].into_iter().fold(base.clone(), append), 0).unwrap_err();
+        tree.commit(&[action]).with(&format!("t/{number}"), Some("rows"))
+    });
+    let error = merge(&base, &base.append("a"), &theirs, 0).unwrap_err();
     assert!(error.code() == Code::MergeConflict && error.message().contains("for one version"), "{error}");
 }
 
