@@ -28,6 +28,7 @@ mod reference;
 mod repository_options;
 mod reset;
 mod search_order;
+pub mod second_read;
 mod size;
 mod subscription;
 mod switch;

@@ -2,13 +2,12 @@
 
 use std::ops::Range;
 
+use braid_types::second_read;
 use bytes::Bytes;
 use futures::future::try_join_all;
 use md5::{Digest, Md5};
 
 /// Returns whether the first bytes of an object have this checksum, or else are read alike again. Not every entity tag is an MD5.
-///
-/// They are read again in halves, so that a fault that always hits the same place of a response hits other data.
 pub(crate) async fn is_intact<E, F: Future<Output = Result<Bytes, E>>>(
     bytes: &[u8],
     checksum: &str,
@@ -17,9 +16,8 @@ pub(crate) async fn is_intact<E, F: Future<Output = Result<Bytes, E>>>(
     if hex::encode(Md5::digest(bytes)) == checksum {
         return Ok(true);
     }
-    let (middle, end) = (bytes.len() as u64 / 2, bytes.len() as u64);
-    let halves: Vec<_> =
-        [0..middle, middle..end].into_iter().filter(|half| !half.is_empty()).map(read).collect();
+    let length = bytes.len() as u64;
+    let halves: Vec<_> = second_read::ranges(&(0..length), length).into_iter().map(read).collect();
     Ok(try_join_all(halves).await?.concat() == bytes)
 }
 

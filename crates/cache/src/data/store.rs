@@ -1,55 +1,73 @@
 //! Blocks from the object store.
 
 use std::ops::Range;
+use std::sync::Arc;
 
-use braid_objects::{ByteStream, ObjectError, Stores, split_address};
-use braid_types::{Code, Error};
+use braid_objects::{ByteStream, ObjectError, ObjectStore, Stores, split_address};
+use braid_types::{Code, Error, second_read};
 use bytes::{Bytes, BytesMut};
-use futures::future::try_join;
-use futures::{StreamExt, stream};
+use futures::future::{join, try_join_all};
+use futures::{StreamExt, TryFutureExt, stream};
 use md5::{Digest, Md5};
 
 use super::object::{BLOCK_BYTES, DataObject};
 use super::worker::{Block, Blocks};
 
 /// Reads blocks of an object. Damage on the way would stay in the cache, and stores have no checksums of ranges. So the blocks
-/// must be the whole object and have its MD5, or be read twice alike.
+/// must be the whole object and have its MD5, or be read alike again.
 pub(super) async fn read_blocks(
     stores: &dyn Stores,
     object: &DataObject,
     blocks: &Range<u64>,
 ) -> Result<Blocks, Error> {
-    let read = || read_once(stores, object, blocks);
-    let (first, second) = if *blocks == (0..object.blocks()) && !object.checksum.contains('-') {
-        let first = read().await?;
-        let md5 = first.0.iter().fold(Md5::new(), Md5::chain_update).finalize();
-        let second = if hex::encode(md5) == object.checksum { first.clone() } else { read().await? };
-        (first, second)
-    } else {
-        try_join(read(), read()).await?
+    let (store, key) = locate(stores, &object.address)?;
+    let (span, ranges) = (object.span(blocks), second_read::ranges(&object.span(blocks), object.size));
+    let once = read_once(&*store, key, object, &span);
+    let again = || {
+        let reads: Vec<_> = ranges.iter().map(|range| store.get(key, Some(range.clone().into()))).collect();
+        try_join_all(reads).map_err(|error| error.about(&object.address))
     };
-    if first != second {
+    let ((contents, may_keep), second) = if span == (0..object.size) && !object.checksum.contains('-') {
+        let first = once.await?;
+        let md5 = first.0.iter().fold(Md5::new(), Md5::chain_update).finalize();
+        (first, if hex::encode(md5) == object.checksum { Vec::new() } else { again().await? })
+    } else {
+        // The first read knows whether the object was replaced, so its error comes first.
+        let (first, second) = join(once, again()).await;
+        (first?, second?)
+    };
+    let is_alike = |(number, content): (u64, &Bytes)| {
+        let block = object.span(&(number..number + 1));
+        ranges
+            .iter()
+            .zip(&second)
+            .all(|(range, data)| second_read::are_alike((&block, content), (range, data)))
+    };
+    if !blocks.clone().zip(&contents).all(is_alike) {
         let message = format!("the object store sent other bytes of '{}' each time", object.address);
         return Err(Error::new(Code::Unavailable, &object.address, message));
     }
-    let (contents, may_keep) = first;
     Ok(stream::iter(contents).map(move |content| Ok(Block { content, may_keep })).boxed())
 }
 
-/// Reads blocks with one request. Also returns whether they may be kept.
-async fn read_once(
-    stores: &dyn Stores,
-    object: &DataObject,
-    blocks: &Range<u64>,
-) -> Result<(Vec<Bytes>, bool), Error> {
-    let address = &object.address;
+/// Returns the store and the key of a physical address.
+fn locate<'a>(stores: &dyn Stores, address: &'a str) -> Result<(Arc<dyn ObjectStore>, &'a str), Error> {
     let out_of_reach = || {
         let message = format!("physical address '{address}' is not in a storage that this worker reaches");
         Error::new(Code::InvalidArgument, address, message)
     };
     let (bucket, key) = split_address(address).ok_or_else(out_of_reach)?;
-    let store = stores.open(&bucket.parse().map_err(|_| out_of_reach())?).map_err(|_| out_of_reach())?;
-    let span = object.span(blocks);
+    Ok((stores.open(&bucket.parse().map_err(|_| out_of_reach())?).map_err(|_| out_of_reach())?, key))
+}
+
+/// Reads blocks with one request. Also returns whether they may be kept.
+async fn read_once(
+    store: &dyn ObjectStore,
+    key: &str,
+    object: &DataObject,
+    span: &Range<u64>,
+) -> Result<(Vec<Bytes>, bool), Error> {
+    let address = &object.address;
     let reading = store.read(key, Some(span.clone().into())).await.map_err(|error| error.about(address))?;
     let may_keep = object.check(&reading.meta)?;
     let mut body = Body {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
-use braid_types::{Code, Error, RefExpression, RepositoryName, inline};
+use braid_types::{Code, Error, RefExpression, RepositoryName, inline, second_read};
 use braid_wire::{CACHED_DOWNLOAD, Download};
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -17,20 +17,6 @@ use crate::client::Client;
 
 /// A range as one response had it, with the object's entity tag.
 type Part = (Bytes, Option<String>);
-
-/// Returns the ranges that fetch a range again. Each has another middle, so that a fault that always hits the same
-/// place of a response hits other data.
-fn second_ranges(&Range { start, end }: &Range<u64>, size: u64) -> Vec<Range<u64>> {
-    let middle = start.midpoint(end);
-    let ranges = if start >= 2 {
-        [start - 2..end, 0..0]
-    } else if end + 2 <= size {
-        [start..end + 2, 0..0]
-    } else {
-        [start..middle, middle..end]
-    };
-    ranges.into_iter().filter(|range| !range.is_empty()).collect()
-}
 
 impl Client {
     /// Fetches a range of the data of `download`, and requests a new URL if the current one is no longer usable.
@@ -86,13 +72,11 @@ impl Client {
         if download.url.starts_with("https:") {
             return self.get_range_once(download, range).await;
         }
-        let ranges = second_ranges(range, download.object.entry.size);
+        let ranges = second_read::ranges(range, download.object.entry.size);
         let again: Vec<_> = ranges.iter().map(|range| self.get_range_once(download, range)).collect();
         let (first, again) = tokio::try_join!(self.get_range_once(download, range), try_join_all(again))?;
         let is_alike = |(other, (data, tag)): (&Range<u64>, &Part)| {
-            let (start, end) = (range.start.max(other.start), range.end.min(other.end));
-            let within = |range: &Range<u64>| (start - range.start) as usize..(end - range.start) as usize;
-            *tag == first.1 && data[within(other)] == first.0[within(range)]
+            *tag == first.1 && second_read::are_alike((range, &first.0), (other, data))
         };
         if ranges.iter().zip(&again).all(is_alike) {
             return Ok(first);
@@ -141,23 +125,6 @@ impl Client {
             Ok((data.into(), etag(response.headers())))
         } else {
             Err(Refusal::Busy(other(Code::Unavailable)))
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_second_ranges_cover_the_first_and_have_other_middles() {
-        let middle = |range: &Range<u64>| range.start.midpoint(range.end);
-        for size in 8..14 {
-            for range in (0..size).flat_map(|start| (start + 1..=size).map(move |end| start..end)) {
-                let others = second_ranges(&range, size);
-                assert!(range.clone().all(|at| others.iter().any(|other| other.contains(&at))));
-                assert!(others.iter().all(|other| other.end <= size && middle(other) != middle(&range)));
-            }
         }
     }
 }

@@ -48,7 +48,11 @@ async fn any_worker_serves_a_block_and_only_its_owner_keeps_it() {
     get(&passing(&lake, &second, &object)).await.assert_is(200, &data);
     get(&named(&lake, &node, &object, None)).await.assert_is(200, &data);
     assert_eq!((first.files().len(), second.files().len()), (3, 0));
-    assert_eq!(lake.requests.counts().read, 2 * data.len() as u64);
+    assert_eq!(
+        lake.requests.counts().read,
+        2 * data.len() as u64 + 2 * 3,
+        "each block again with two more bytes"
+    );
 }
 
 #[tokio::test]
@@ -134,7 +138,7 @@ async fn the_rest_comes_from_the_store_when_the_owner_fails() {
     let owner: Arc<dyn DataWorker> = Arc::new(Failing(data.slice(..MIB)));
     worker.cache.as_ref().unwrap().set_peers("this", &["owner".to_owned()], |_| Some(Arc::clone(&owner)));
     get(&lake.download_url(&worker, &object)).await.assert_is(200, &data);
-    assert_eq!(lake.requests.counts().read, 2 * 2 * MIB as u64);
+    assert_eq!(lake.requests.counts().read, 2 * 2 * MIB as u64 + 2);
 }
 
 #[tokio::test]

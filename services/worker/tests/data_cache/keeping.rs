@@ -36,12 +36,12 @@ async fn only_missing_blocks_are_fetched_in_growing_pieces() {
     let worker = lake.worker().await;
     let url = lake.open_url(&worker, &lake.put("a", &data).await);
     get(&format!("{url}&offset={}", 24 * MIB - 8)).await.assert_is(200, &data[24 * MIB - 8..]);
-    assert_eq!((lake.gets(), lake.requests.counts().read), (2, 2 * MIB as u64));
+    assert_eq!((lake.gets(), lake.requests.counts().read), (2, 2 * MIB as u64 + 2));
     get(&url).await.assert_is(200, &data);
     assert_eq!(
         (lake.gets(), lake.requests.counts().read),
-        (2 * 7, 48 * MIB as u64),
-        "1, 1, 1, 2, 4, 8, 7, twice each"
+        (2 * 7, 48 * MIB as u64 + 2 * 7),
+        "1, 1, 1, 2, 4, 8, 7, and each again with two more bytes"
     );
 }
 
@@ -53,7 +53,7 @@ async fn a_reader_that_stalls_does_not_make_the_whole_file_come() {
     let mut stalled = send("GET", &url, "").await;
     stalled.read_exact(&mut [0; 1000]).await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
-    assert!(lake.requests.counts().read <= 2 * 64 * MIB as u64);
+    assert!(lake.requests.counts().read < 2 * 65 * MIB as u64);
 }
 
 #[tokio::test]
@@ -84,11 +84,11 @@ async fn a_damaged_block_is_fetched_again() {
 
 #[tokio::test]
 async fn a_bit_that_flips_on_the_way_from_the_store_is_neither_served_nor_kept() {
-    for size in [1000, 9 * MIB] {
+    for (size, responses) in [(1000, 1), (9 * MIB, 1), (1000, 2), (9 * MIB, 2)] {
         let (lake, data) = (Lake::new(), content(size));
         let worker = lake.worker().await;
         let url = lake.download_url(&worker, &lake.put("a", &data).await);
-        lake.store.fail(Operation::Get, 1, Failure::FlippedBit);
+        lake.store.fail(Operation::Get, responses, Failure::FlippedBit);
         for _ in 0..2 {
             get(&url).await.assert_is(200, &data);
         }
