@@ -1,6 +1,8 @@
 //! What deletions do for the safety of backups, and of a restored installation that shares their storage.
 
+use braid_files::read_checked;
 use braid_types::{Code, Error, Result};
+use bytes::Bytes;
 
 use crate::context::Context;
 use crate::load::load_row;
@@ -57,8 +59,11 @@ impl Context {
         let message = if ownership.is_standby {
             "this installation was restored from a backup, and deletes nothing until `braid backup take-over`"
         } else {
-            let owner = self.parts.storage.files(namespace, Folder::Gc)?.read(OWNER_FILE, 0..8).await?;
-            if owner.is_empty() || owner[..] == ownership.id.to_be_bytes() {
+            let files = self.parts.storage.files(namespace, Folder::Gc)?;
+            let check = |owner: Bytes| {
+                (owner.is_empty() || owner[..] == ownership.id.to_be_bytes()).then_some(()).ok_or(())
+            };
+            if read_checked(&*files, OWNER_FILE, 0..8, check).await?.is_ok() {
                 return Ok(None);
             }
             "an installation that was restored from a backup has taken over this storage, so this one deletes nothing"

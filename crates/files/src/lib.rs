@@ -9,4 +9,4 @@ pub mod testing;
 pub use parquet_reader::{Footer, Group, Lists};
 pub use parquet_writer::{FileWriter, GroupWriter};
 pub use part::{Part, PartsWriter, damaged, is_damage};
-pub use store::FileStore;
+pub use store::{FileStore, read_checked};

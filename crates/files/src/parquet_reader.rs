@@ -16,9 +16,9 @@ use parquet::file::reader::{ChunkReader, Length};
 use parquet::file::serialized_reader::SerializedPageReader;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::FileStore;
 use crate::parquet_writer::{CHECKSUMS, TRAILER_BYTES};
 use crate::part::{Part, damaged};
+use crate::{FileStore, read_checked};
 
 /// The verified footer of a file.
 pub struct Footer {
@@ -80,14 +80,18 @@ impl Footer {
     ) -> Result<Group> {
         let all = self.metadata.row_group(number).columns();
         let wanted = &all[..columns.min(all.len())];
-        let start = span(&wanted[0]).start;
-        let bytes = store.read(&self.name, start..span(&wanted[wanted.len() - 1]).end).await?;
-        for (place, span) in wanted.iter().map(span).enumerate() {
-            let found = bytes.get((span.start - start) as usize..(span.end - start) as usize).map(xxh3_64);
-            if found.is_none() || found.as_ref() != self.checksums.get(number * all.len() + place) {
-                return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", span.start)));
+        let (start, end) = (span(&wanted[0]).start, span(&wanted[wanted.len() - 1]).end);
+        let check = |bytes: Bytes| {
+            for (place, span) in wanted.iter().map(span).enumerate() {
+                let found =
+                    bytes.get((span.start - start) as usize..(span.end - start) as usize).map(xxh3_64);
+                if found.is_none() || found.as_ref() != self.checksums.get(number * all.len() + place) {
+                    return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", span.start)));
+                }
             }
-        }
+            Ok(bytes)
+        };
+        let bytes = read_checked(store, &self.name, start..end, check).await??;
         Ok(Group { footer: self, number, next_column: 0, content: Arc::new(Window { start, bytes }) })
     }
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::FileStore;
+use crate::{FileStore, read_checked};
 
 /// The fastest level of zstd.
 const LEVEL: i32 = 1;
@@ -52,11 +52,11 @@ impl Part {
     }
 
     pub(crate) async fn read(&self, store: &dyn FileStore) -> Result<Bytes> {
-        let bytes = store.read(&self.name, self.start..self.end).await?;
-        if xxh3_64(&bytes) != self.checksum {
-            return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", self.start)));
-        }
-        Ok(bytes)
+        let check = |bytes: Bytes| match xxh3_64(&bytes) == self.checksum {
+            true => Ok(bytes),
+            false => Err(damaged(&self.name, format!("the checksum at byte {} is wrong", self.start))),
+        };
+        read_checked(store, &self.name, self.start..self.end, check).await?
     }
 
     /// Reads a message that a [`PartsWriter`] wrote.

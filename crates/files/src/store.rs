@@ -21,3 +21,23 @@ pub trait FileStore: Send + Sync + 'static {
     /// Deletes a file, if it exists.
     async fn delete(&self, name: &str) -> Result<()>;
 }
+
+/// Number of times that bytes are read before their file counts as damaged.
+const ATTEMPTS: u32 = 3;
+
+/// Reads bytes of a file, and again while `check` refuses them: the damage may have happened on the way.
+///
+/// The outer error is the store's, and the inner one is the last refusal.
+pub async fn read_checked<T, E>(
+    store: &dyn FileStore,
+    name: &str,
+    span: Range<u64>,
+    check: impl Fn(Bytes) -> Result<T, E>,
+) -> Result<Result<T, E>> {
+    for _ in 1..ATTEMPTS {
+        if let Ok(checked) = check(store.read(name, span.clone()).await?) {
+            return Ok(Ok(checked));
+        }
+    }
+    store.read(name, span).await.map(check)
+}

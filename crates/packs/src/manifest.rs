@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use braid_files::{FileStore, Footer, Part};
+use braid_files::{FileStore, Footer, Part, read_checked};
 use braid_types::Result;
 use bytes::Bytes;
 use prost::Message;
@@ -121,8 +121,8 @@ impl Manifest {
     pub async fn saved(store: &dyn FileStore) -> Result<Vec<Self>> {
         let mut found = Vec::new();
         for name in store.list().await?.into_iter().filter(|name| name.starts_with("manifests/")) {
-            let read = Self::decode(store.read(&name, 0..MOST_BYTES).await?);
-            found.extend(read.ok().filter(|manifest| manifest.name() == name));
+            let check = |file| Self::decode(file).ok().filter(|manifest| manifest.name() == name).ok_or(());
+            found.extend(read_checked(store, &name, 0..MOST_BYTES, check).await?);
         }
         found.sort_unstable_by_key(|manifest| Reverse(manifest.version));
         Ok(found)

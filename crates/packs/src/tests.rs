@@ -130,4 +130,6 @@ async fn no_damaged_byte_changes_an_answer() {
         assert_eq!(answers().await.unwrap_err().code(), Code::Corrupt);
         chain.store.files.lock().insert(name, file);
     }
+    chain.store.damage_responses();
+    assert_eq!(answers().await.unwrap(), expected, "damage on the way is no damage of the file");
 }
