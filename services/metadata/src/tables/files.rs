@@ -84,14 +84,17 @@ impl TableFiles {
                 file => file.map_err(failed),
             }
         };
-        let tag = || async move {
+        let tag = async {
             match checksum {
                 Some(checksum) => Ok(checksum.to_owned()),
                 None => Ok(store.head(key).await.map_err(failed)?.etag),
             }
         };
-        for _ in 0..ATTEMPTS {
-            let (file, tag) = try_join(get(0..FILE_BYTES + 1), tag()).await?;
+        let (mut file, tag) = try_join(get(0..FILE_BYTES + 1), tag).await?;
+        for attempt in 0..ATTEMPTS {
+            if attempt > 0 {
+                file = get(0..FILE_BYTES + 1).await?;
+            }
             if file.len() as u64 > FILE_BYTES {
                 let message = format!("'{address}' has more than {FILE_BYTES} bytes");
                 return Err(Error::new(Code::LimitExceeded, address, message));
