@@ -77,13 +77,17 @@ help:
 # These workspaces have lock files of their own, which a new dependency of ours makes stale.
 OTHER_WORKSPACES = fuzz tests/tikv-interop
 
+# What `cargo clippy -- -D warnings` sets. With it, and with the features that the examples bring, `cargo doc` checks no crate again.
+AS_CLIPPY = RUSTC_WORKSPACE_WRAPPER="$$(rustc --print sysroot)/bin/clippy-driver" CLIPPY_ARGS=-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__
+
 verify:
 	cargo fmt --all --check
 	set -e; for folder in $(OTHER_WORKSPACES); do cargo update --quiet --workspace --locked --manifest-path $$folder/Cargo.toml; done
 	@tests/timed clippy cargo clippy --workspace --all-targets -- -D warnings
 	@tests/timed build cargo test --workspace --no-run --quiet
 	@tests/timed test $(MAKE) test
-	@RUSTDOC="$(CURDIR)/tests/rustdoc" RUSTDOCFLAGS="-D warnings" tests/timed docs cargo doc --workspace --no-deps --document-private-items
+	@$(AS_CLIPPY) RUSTDOC="$(CURDIR)/tests/rustdoc" RUSTDOCFLAGS="-D warnings" \
+	    tests/timed docs cargo doc --workspace --lib --examples --no-deps --document-private-items
 
 verify-all: verify
 	tests/slow-checks
