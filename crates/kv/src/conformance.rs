@@ -113,7 +113,7 @@ macro_rules! conformance_test_functions {
 }
 
 /// Generates a test function for each conformance test. The argument names an async function that returns a
-/// [`Subject`](crate::conformance::Subject) with an empty store.
+/// [`Subject`] with an empty store.
 #[macro_export]
 macro_rules! conformance_tests {
     ($make:ident) => {
