@@ -3,7 +3,7 @@ breaking:
   # The strictest rules. Beside the bytes on the wire, they keep the names and files that generated code depends on.
   use: [FILE]
   # The releases up to f62da8f have none of these options. They were added on purpose: Go cannot be generated without
-  # its package, and docs/upgrading.md tells what changes for Java.
+  # its package, and docs/operations/upgrading.md tells what changes for Java.
   except:
     - FILE_SAME_GO_PACKAGE
     - FILE_SAME_JAVA_MULTIPLE_FILES

@@ -15,7 +15,7 @@ tests:
         eval_time: 5h
         exp_alerts:
           - exp_labels: {severity: critical, job: braid, instance: node}
-            exp_annotations: {summary: node does not answer, runbook_url: "docs/alerts.md#braidprocessdown"}
+            exp_annotations: {summary: node does not answer, runbook_url: "docs/operations/alerts.md#braidprocessdown"}
       - alertname: BraidProcessDown
         eval_time: 5h10m
         exp_alerts: []
@@ -36,9 +36,9 @@ tests:
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: critical, api: grpc}
-            exp_annotations: {summary: 50% of the requests to grpc fail, runbook_url: "docs/alerts.md#braidrequestsfail"}
+            exp_annotations: {summary: 50% of the requests to grpc fail, runbook_url: "docs/operations/alerts.md#braidrequestsfail"}
           - exp_labels: {severity: critical, api: rest}
-            exp_annotations: {summary: 100% of the requests to rest fail, runbook_url: "docs/alerts.md#braidrequestsfail"}
+            exp_annotations: {summary: 100% of the requests to rest fail, runbook_url: "docs/operations/alerts.md#braidrequestsfail"}
 
   - name: a node without a worker alerts; one that has a worker again does not
     interval: 1m
@@ -51,7 +51,7 @@ tests:
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, state: used}
-            exp_annotations: {summary: a has no worker left, runbook_url: "docs/alerts.md#braidworkerslost"}
+            exp_annotations: {summary: a has no worker left, runbook_url: "docs/operations/alerts.md#braidworkerslost"}
 
   - name: a short burst of refusals alerts for some minutes, in a new series too; a few refusals do not
     interval: 1m
@@ -66,7 +66,7 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {severity: warning, api: grpc, reason: queue_full}
-            exp_annotations: {summary: "More than 1% of the requests to grpc are refused: queue_full", runbook_url: "docs/alerts.md#braidoverloaded"}
+            exp_annotations: {summary: "More than 1% of the requests to grpc are refused: queue_full", runbook_url: "docs/operations/alerts.md#braidoverloaded"}
           - exp_labels: {severity: warning, api: grpc, reason: timeout}
-            exp_annotations: {summary: "More than 1% of the requests to grpc are refused: timeout", runbook_url: "docs/alerts.md#braidoverloaded"}
+            exp_annotations: {summary: "More than 1% of the requests to grpc are refused: timeout", runbook_url: "docs/operations/alerts.md#braidoverloaded"}
       - {alertname: BraidOverloaded, eval_time: 17m, exp_alerts: []}

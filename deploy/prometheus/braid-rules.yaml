@@ -1,4 +1,4 @@
-# Alerts for Braid. docs/alerts.md says what each means and what to do.
+# Alerts for Braid. docs/operations/alerts.md says what each means and what to do.
 groups:
   - name: braid
     rules:
@@ -11,7 +11,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          runbook_url: docs/alerts.md#braidprocessdown
+          runbook_url: docs/operations/alerts.md#braidprocessdown
 
       - alert: BraidRequestsFail
         # A caller that gives up counts too. But readers end streams early on purpose, and so do processes that call each other.
@@ -25,7 +25,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.api }} fail"
-          runbook_url: docs/alerts.md#braidrequestsfail
+          runbook_url: docs/operations/alerts.md#braidrequestsfail
 
       # A burst of half a minute counts, also if all of it is in the first sample of a new series.
       - alert: BraidOverloaded
@@ -38,7 +38,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the requests to {{ $labels.api }} are refused: {{ $labels.reason }}"
-          runbook_url: docs/alerts.md#braidoverloaded
+          runbook_url: docs/operations/alerts.md#braidoverloaded
 
       - alert: BraidReadsSlow
         expr: |
@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Simple reads take {{ $value | humanizeDuration }}"
-          runbook_url: docs/alerts.md#braidreadsslow
+          runbook_url: docs/operations/alerts.md#braidreadsslow
 
       # The first one makes a new series, which has not increased yet.
       - alert: BraidCommitUnknown
@@ -58,7 +58,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not know whether a transaction was committed"
-          runbook_url: docs/alerts.md#braidcommitunknown
+          runbook_url: docs/operations/alerts.md#braidcommitunknown
 
       - alert: BraidTikvFails
         expr: |
@@ -68,7 +68,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.instance }} to TiKV fail"
-          runbook_url: docs/alerts.md#braidtikvfails
+          runbook_url: docs/operations/alerts.md#braidtikvfails
 
       - alert: BraidStorageFails
         expr: |
@@ -78,7 +78,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests of {{ $labels.instance }} to the object store fail"
-          runbook_url: docs/alerts.md#braidstoragefails
+          runbook_url: docs/operations/alerts.md#braidstoragefails
 
       - alert: BraidExpressBehind
         expr: max(braid_express_copy_lag_seconds) > 60
@@ -86,7 +86,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Committed data has been in S3 Express only for {{ $value | humanizeDuration }}"
-          runbook_url: docs/alerts.md#braidexpressbehind
+          runbook_url: docs/operations/alerts.md#braidexpressbehind
 
       - alert: BraidFoldingBehind
         expr: min_over_time(braid_branches_to_fold[30m]) > 0
@@ -94,7 +94,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} branches or more waiting to be folded"
-          runbook_url: docs/alerts.md#braidfoldingbehind
+          runbook_url: docs/operations/alerts.md#braidfoldingbehind
 
       - alert: BraidBackgroundTaskFails
         expr: |
@@ -104,7 +104,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The background task {{ $labels.task }} has failed for an hour"
-          runbook_url: docs/alerts.md#braidbackgroundtaskfails
+          runbook_url: docs/operations/alerts.md#braidbackgroundtaskfails
 
       - alert: BraidWorkerResting
         expr: min_over_time(braid_workers{state="resting"}[5m]) > 0
@@ -112,7 +112,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} workers do not answer {{ $labels.instance }}"
-          runbook_url: docs/alerts.md#braidworkerresting
+          runbook_url: docs/operations/alerts.md#braidworkerresting
 
       # Only processes that are given workers or coordinators have this series.
       - alert: BraidWorkersLost
@@ -121,7 +121,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has no worker left"
-          runbook_url: docs/alerts.md#braidworkerslost
+          runbook_url: docs/operations/alerts.md#braidworkerslost
 
       - alert: BraidCoordinatorsLost
         expr: braid_coordinators_heard == 0 or braid_coordinator_in_touch == 0
@@ -129,7 +129,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} hears from no coordinator that has a majority"
-          runbook_url: docs/alerts.md#braidcoordinatorslost
+          runbook_url: docs/operations/alerts.md#braidcoordinatorslost
 
       - alert: BraidFilesRunOut
         expr: braid_process_open_fds / braid_process_max_fds > 0.8
@@ -137,4 +137,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the files and connections that it may open"
-          runbook_url: docs/alerts.md#braidfilesrunout
+          runbook_url: docs/operations/alerts.md#braidfilesrunout

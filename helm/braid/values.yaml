@@ -60,7 +60,7 @@ storage:
 tls:
   # -- Whether gRPC is encrypted. Clients send access keys by TLS only, or to their own machine: turn it off only if something in front of the nodes does it
   enabled: true
-  # -- Also encrypt the HTTP and monitoring ports, and use mutual TLS between pods. The certificate must [name the pods](../../docs/kubernetes.md#tls)
+  # -- Also encrypt the HTTP and monitoring ports, and use mutual TLS between pods. The certificate must [name the pods](../../docs/operations/kubernetes.md#tls)
   allPorts: false
   # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` with `tls.allPorts` or if clients do not know the authority
   secretName: ""
@@ -91,7 +91,7 @@ auth:
     serviceAccountToken: false
 
 backup:
-  # -- Make a [backup](../../docs/backups.md) this often, such as `12h` or `1d`; by default only `braid backup` makes one. Not with `mode: single`
+  # -- Make a [backup](../../docs/operations/backups.md) this often, such as `12h` or `1d`; by default only `braid backup` makes one. Not with `mode: single`
   interval: ""
   # -- Number of scheduled backups to keep
   keep: 7
@@ -99,18 +99,18 @@ backup:
   storage: ""
 
 gc:
-  # -- [Collect the garbage](../../docs/garbage-collection.md) of each repository that has retention rules this often, such as `7d`; by default only `braid gc run` does
+  # -- [Collect the garbage](../../docs/operations/garbage-collection.md) of each repository that has retention rules this often, such as `7d`; by default only `braid gc run` does
   interval: ""
 
 overload:
-  # -- Requests that each node or gateway [works on at once](../../docs/overload.md); as many more may wait
+  # -- Requests that each node or gateway [works on at once](../../docs/operations/overload.md); as many more may wait
   maxRequests: 4096
   # -- Requests a second of each user, to each node or gateway; 0 for no limit
   userRate: 0
   # -- Requests a second for each repository, to each node or gateway; 0 for no limit
   repositoryRate: 0
 
-# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/configuration.md lists them. `mode: single` takes only those for [rights and audit](../../docs/kubernetes.md#sign-in-rights-and-audit)
+# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/reference/configuration.md lists them. `mode: single` takes only those for [permissions and audit](../../docs/operations/kubernetes.md#sign-in-permissions-and-audit)
 settings: {}
 
 metadata:
@@ -296,7 +296,7 @@ monitoring:
     # -- Labels by which your Prometheus chooses it, such as `release: prometheus`
     labels: {}
   alerts:
-    # -- Make a PrometheusRule with the alerts of docs/alerts.md
+    # -- Make a PrometheusRule with the alerts of docs/operations/alerts.md
     enabled: false
     # -- Labels by which your Prometheus chooses it
     labels: {}

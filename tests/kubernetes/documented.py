@@ -1,4 +1,4 @@
-"""The steps of docs/kubernetes.md for a cluster fit the files in deploy/. Run by chart.sh; needs Helm and PyYAML."""
+"""The cluster steps of docs/operations/kubernetes.md fit deploy/. Run by chart.sh; needs Helm and PyYAML."""
 
 import pathlib
 import re
@@ -8,7 +8,7 @@ import unittest
 
 import yaml
 
-STEPS = pathlib.Path("docs/kubernetes.md").read_text().split("\n## A cluster\n")[1].split("\n## ")[0]
+STEPS = pathlib.Path("docs/operations/kubernetes.md").read_text().split("\n## A cluster\n")[1].split("\n## ")[0]
 COMMANDS = re.findall(r"^ +((?:kubectl|helm) .*)", STEPS, re.MULTILINE)
 VALUES = textwrap.dedent(re.search(r"```yaml\n(.*?) *```", STEPS, re.DOTALL)[1])
 NAMESPACE = re.search(r"kubectl create namespace (\S+)", STEPS)[1]

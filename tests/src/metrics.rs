@@ -34,7 +34,7 @@ fn sampled_as(name: &str) -> Option<&'static Metric> {
 
 #[test]
 fn the_page_of_metrics_has_every_metric_and_no_other() {
-    let page = file("docs/metrics.md");
+    let page = file("docs/reference/metrics.md");
     let listed: Vec<&str> = page.lines().filter(|line| line.starts_with("| `braid_")).collect();
     let rows = METRICS.iter().map(|Metric { name, kind, unit, labels, help, .. }| {
         let labels: Vec<String> = labels.iter().map(|label| format!("`{label}`")).collect();
@@ -103,10 +103,10 @@ fn every_alert_has_its_section_in_the_manual() {
     for rule in rules.split("- alert: ").skip(1) {
         let name = rule.lines().next().unwrap();
         let link = rule.split("runbook_url: ").nth(1).and_then(|rest| rest.lines().next());
-        assert_eq!(link, Some(&*format!("docs/alerts.md#{}", name.to_lowercase())), "{name}");
+        assert_eq!(link, Some(&*format!("docs/operations/alerts.md#{}", name.to_lowercase())), "{name}");
         alerts.insert(name);
     }
-    let page = file("docs/alerts.md");
+    let page = file("docs/operations/alerts.md");
     let sections: BTreeMap<&str, &str> =
         page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n')).collect();
     assert!(alerts.len() > 8);

@@ -36,7 +36,7 @@ impl TreeFormat {
                 min_bytes: 1 << 20,
                 max_bytes: 3 << 20,
                 break_one_in: 2048,
-                // Measured: docs/formats/range.md.
+                // Measured: docs/internals/formats/range.md.
                 table: WriterOptions {
                     blocks: BlockEnds::Content { min: 8 << 10, max: 32 << 10, one_in: 32 },
                     restart_interval: 16,

@@ -1,5 +1,5 @@
 # Braid for those without Helm. Copy this folder and make it yours, then: kubectl apply --kustomize FOLDER
-# Before, make the secrets braid-master-key, braid-tls and braid-tikv-client: docs/kubernetes.md says what is in them.
+# Before, make the secrets braid-master-key, braid-tls and braid-tikv-client: docs/operations/kubernetes.md says what is in them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: braid

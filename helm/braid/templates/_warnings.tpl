@@ -3,7 +3,7 @@
 {{- $known := .Files.Get "files/variables.txt" | splitList "\n" }}
 {{- range $variable, $_ := .Values.settings }}
 {{- if and (hasPrefix "BRAID_" $variable) (not (has $variable $known)) }}
-WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersion }}. Check its spelling in docs/configuration.md.
+WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersion }}. Check its spelling in docs/reference/configuration.md.
 {{- end }}
 {{- end }}
 {{- if eq .Values.mode "cluster" }}

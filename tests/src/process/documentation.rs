@@ -11,8 +11,13 @@ use super::server::Server;
 use crate::checkout::manifest_dir;
 
 /// The pages, in the order in which they build on each other.
-const PAGES: [&str; 5] =
-    ["README.md", "docs/search.md", "docs/change-feed.md", "docs/cli.md", "docs/working-copies.md"];
+const PAGES: [&str; 5] = [
+    "README.md",
+    "docs/guides/search.md",
+    "docs/guides/change-feed.md",
+    "docs/guides/cli.md",
+    "docs/guides/working-copies.md",
+];
 
 /// The reader's prerequisites: Braid is installed and the server is running.
 const BEFORE: &str = r#"

@@ -4,8 +4,8 @@
 class BraidError(OSError):
     """A failure of a call or a transfer.
 
-    `code` and `reason` are those of docs/grpc.md, and `subject` is the name or path at fault. If `may_have_happened`
-    is set, a change may have been made although it failed.
+    `code` and `reason` are those of docs/reference/grpc.md, and `subject` is the name or path at fault. If
+    `may_have_happened` is set, a change may have been made although it failed.
     """
 
     code = "internal"

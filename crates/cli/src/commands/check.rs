@@ -39,7 +39,7 @@ The file is YAML:
     - {name: reviewed, branches: [main], type: approvals, count: 1}
 
 The types are frozen, append_only, max_deleted, file_endings, attributes, commit_metadata, parquet_schema, quota, approvals,
-status, webhook, airflow and lua. docs/checks.md has their keys.")]
+status, webhook, airflow and lua. docs/guides/checks.md has their keys.")]
     Set {
         /// braid://repository, or just its name
         repository: RepositoryAddress,

@@ -1,7 +1,7 @@
 //! The write-ahead log: a batch of commits is durable after one write to it and one sync.
 //!
 //! The log has a fixed size. A *checkpoint* makes the database durable and begins the next *epoch*, whose records overwrite the log from
-//! its start. Replaying an epoch twice gives the same state as replaying it once. `docs/formats/embedded-store.md` has the layout.
+//! its start. Replaying an epoch twice gives the same state as replaying it once. `docs/internals/formats/embedded-store.md` has the layout.
 
 use super::stamp::{PLACE, Stamp};
 use crate::Timestamp;

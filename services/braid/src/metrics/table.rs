@@ -1,4 +1,4 @@
-//! All metrics that Braid serves. `docs/metrics.md` has the same list.
+//! All metrics that Braid serves. `docs/reference/metrics.md` has the same list.
 //!
 //! Names begin with `braid_`. If the code records a metric without the prefix, such as `tikv_calls_total`,
 //! the prefix is added when it is served. The shorter name predates the prefix and is still served as an

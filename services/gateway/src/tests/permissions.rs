@@ -122,7 +122,8 @@ async fn every_route_is_refused_without_each_of_its_permissions() {
         .iter()
         .map(|(needed, operations)| format!("| {needed} | {} |\n", operations.join(", ")))
         .collect();
-    let page = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/permissions.md");
+    let page =
+        Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/reference/permissions.md");
     let rows = rows.concat();
     assert!(
         std::fs::read_to_string(page).unwrap().contains(&rows),

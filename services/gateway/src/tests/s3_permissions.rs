@@ -100,8 +100,8 @@ async fn every_operation_is_refused_without_permissions_and_with_a_wrong_secret(
 
 #[tokio::test]
 async fn each_permission_is_needed_by_the_operations_that_the_manual_lists() {
-    let page =
-        std::path::Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/permissions.md");
+    let page = std::path::Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap())
+        .join("../../docs/reference/permissions.md");
     let mut rows = Vec::new();
     for action in
         braid_policy::Action::ALL.iter().map(|action| action.name()).filter(|name| name.starts_with("fs:"))

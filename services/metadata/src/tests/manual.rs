@@ -13,7 +13,7 @@ use super::support::*;
 
 fn page() -> String {
     let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
-    std::fs::read_to_string(Path::new(&package).join("../../docs/grpc.md")).unwrap()
+    std::fs::read_to_string(Path::new(&package).join("../../docs/reference/grpc.md")).unwrap()
 }
 
 #[test]

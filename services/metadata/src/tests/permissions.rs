@@ -83,7 +83,8 @@ async fn every_method_is_refused_without_each_of_its_permissions() {
     }
     let rows: Vec<_> =
         table.iter().map(|(needed, methods)| format!("| {needed} | {} |\n", methods.join(", "))).collect();
-    let page = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/permissions.md");
+    let page =
+        Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/reference/permissions.md");
     let rows = rows.concat();
     assert!(
         std::fs::read_to_string(page).unwrap().contains(&rows),

@@ -1,4 +1,4 @@
-//! The stored form of checksums, as `docs/formats/range.md` describes it. No bytes mean that nothing is kept.
+//! The stored form of checksums, as `docs/internals/formats/range.md` describes it. No bytes mean that nothing is kept.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
