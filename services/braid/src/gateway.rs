@@ -2,16 +2,14 @@
 
 use std::net::SocketAddr;
 
-use braid_kv::TikvUri;
-use braid_objects::StorageUri;
 use clap::Args;
 
 use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
+use crate::node_options::NodeOptions;
 use crate::operation_options::OperationOptions;
 use crate::options::{
-    ClusterOptions, GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions,
-    WorkerOptions, listed,
+    ClusterOptions, GatewayOptions, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions, WorkerOptions,
 };
 use crate::tls_options::HttpOptions;
 use crate::{logging, serve};
@@ -24,15 +22,8 @@ use crate::{logging, serve};
 #[command(after_help = "Example:\n  braid gateway --kv tikv://pd1:2379,pd2:2379?keyspace=lake \
                         --storage s3://bucket/prefix --master-key-file master.key --http 0.0.0.0:8000")]
 pub struct GatewayNode {
-    /// TiKV cluster: tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
-    /// port (2379) and everything after the question mark are optional
-    #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    kv: TikvUri,
-
-    /// Where to store data and committed trees: s3://bucket/prefix. Credentials are found as
-    /// AWS's tools find them: variables, profile, role
-    #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
-    storage: StorageUri,
+    #[command(flatten)]
+    node: NodeOptions,
 
     #[command(flatten)]
     master_key: MasterKeyOptions,
@@ -74,19 +65,19 @@ impl GatewayNode {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-gateway", "info,s3s=off");
         self.metrics.apply();
-        let (kv, storage) = (self.kv.to_string(), self.storage.to_string());
+        let stores = self.node.summary();
         serve::run(self.config().await?, |server| {
             println!("Braid {} gateway is up.", env!("CARGO_PKG_VERSION"));
             println!("  HTTP     {}", server.http.url());
             server.http.print_monitoring();
-            println!("  kv       {kv}");
-            println!("  storage  {storage}");
+            println!("{stores}");
         })
         .await
     }
 
     async fn config(self) -> anyhow::Result<ServerConfig> {
-        let (master_key, storage) = (self.master_key.required()?, self.s3.storage(&self.storage).await?);
+        let node =
+            self.node.config(&self.master_key, &self.s3, &self.cluster, &self.webhooks, self.workers).await?;
         let web = self.web.given(&self.access.clients())?;
         let access = self.access.given(web.tls.is_some())?;
         Ok(ServerConfig {
@@ -96,14 +87,8 @@ impl GatewayNode {
             grpc: None,
             http: self.http,
             gateway: true,
-            mvcc_retention: self.cluster.retention(),
-            webhook_hosts: listed(&self.webhooks.webhook_hosts),
-            workers: listed(&self.workers.workers),
-            cluster_tls: self.workers.cluster.tls.given()?,
-            coordinators: listed(&self.workers.cluster.coordinators),
-            zone: self.workers.cluster.zone,
             s3_domain: self.gateway.s3_domain,
-            ..ServerConfig::in_cluster(self.kv, master_key, storage)
+            ..node
         })
     }
 }

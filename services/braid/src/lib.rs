@@ -26,6 +26,7 @@ mod local_cluster;
 mod logging;
 mod metadata;
 mod metrics;
+mod node_options;
 mod operation_options;
 mod options;
 mod readiness;
