@@ -1,0 +1,143 @@
+"""One build cache for all checkouts, keyed by the content of their files.
+
+Cargo judges by paths and file times, so it compiles a fresh clone again, and misses a change that comes with an old
+time. Here it only ever sees one copy of the source, in which a file gets a new time exactly when its content changes.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import IO
+
+CHECKOUT = Path(__file__).resolve().parents[2]
+USER_CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+CACHE = Path(os.environ.get("BUILD_CACHE") or USER_CACHE / "braid-build").resolve()
+SOURCE = CACHE / "source"
+TARGET = CACHE / "target"
+# No artifact is newer than this file.
+LAST_USE = CACHE / "last-use"
+LOCK = CACHE / "lock"
+
+
+def checkout_files() -> list[str]:
+    """Returns the files of the checkout, committed or not, without those that Git ignores."""
+    if (CHECKOUT / ".git").exists():
+        command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+        names = os.fsdecode(subprocess.check_output(command, cwd=CHECKOUT)).split("\0")
+    else:
+        names = list(_walk(CHECKOUT, skipping=CHECKOUT / "target"))
+    own = f"{os.path.relpath(CACHE, CHECKOUT)}/"
+    return sorted({name for name in names if not name.startswith(own) and (CHECKOUT / name).is_file()})
+
+
+def _walk(root: Path, skipping: Path | None = None) -> Iterator[str]:
+    for folder, folders, files in os.walk(root):
+        folders[:] = [name for name in folders if Path(folder, name) != skipping]
+        yield from (os.path.relpath(os.path.join(folder, name), root) for name in files)
+
+
+def _is_copied(name: str) -> bool:
+    original, copy = CHECKOUT / name, SOURCE / name
+    same_mode = os.access(original, os.X_OK) == os.access(copy, os.X_OK)
+    return copy.is_file() and same_mode and original.read_bytes() == copy.read_bytes()
+
+
+def _differences() -> tuple[list[str], set[str]]:
+    """Returns the files to copy and the files to remove."""
+    names = checkout_files()
+    return [name for name in names if not _is_copied(name)], set(_walk(SOURCE)) - set(names)
+
+
+def _next_time() -> int:
+    """Returns a time in nanoseconds that is later than every artifact, even if the clock was set back."""
+    now = max(time.time_ns(), LAST_USE.stat().st_mtime_ns + 1_000_000 if LAST_USE.exists() else 0)
+    LAST_USE.open("a").close()
+    os.utime(LAST_USE, ns=(now, now))
+    return now
+
+
+def _update() -> None:
+    changed, removed = _differences()
+    now = _next_time()
+    for name in removed:
+        (SOURCE / name).unlink()
+    for folder, _, _ in os.walk(SOURCE, topdown=False):
+        if not os.listdir(folder):
+            os.rmdir(folder)
+    for name in changed:
+        # The content and its time appear together, wherever this process is killed.
+        incoming = Path(shutil.copy(CHECKOUT / name, CACHE / "incoming"))
+        os.utime(incoming, ns=(now, now))
+        (SOURCE / name).parent.mkdir(parents=True, exist_ok=True)
+        incoming.replace(SOURCE / name)
+
+
+def _claim() -> None:
+    """Creates the cache. A folder with other contents is refused, because updates delete files."""
+    CACHE.mkdir(parents=True, exist_ok=True)
+    if any(CACHE.iterdir()) and not LOCK.exists():
+        sys.exit(f"'{CACHE}' is not a build cache, and is not empty: set BUILD_CACHE to a new folder")
+
+
+def _acquire(lock: IO[str]) -> None:
+    """Returns with a shared lock, under which the copy equals the checkout."""
+    waits = 0
+    while True:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        if not any(_differences()):
+            return
+        fcntl.flock(lock, fcntl.LOCK_UN)
+        try:
+            # This does not block, because the command that holds the lock may be making the same update.
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            waits += 1
+            if waits == 2:
+                print(f"Waiting for a command that uses {CACHE} with other sources.", file=sys.stderr, flush=True)
+            time.sleep(min(waits, 10))
+        else:
+            _update()
+
+
+@contextmanager
+def synchronized() -> Iterator[None]:
+    """Makes the copy equal to the checkout, and keeps it so. Commands for equal sources run side by side."""
+    _claim()
+    with LOCK.open("a") as lock:
+        _acquire(lock)
+        try:
+            yield
+        finally:
+            _next_time()
+
+
+def cargo(arguments: Sequence[str]) -> int:
+    """Runs Cargo in the copy, which must be `synchronized`, and returns its exit code."""
+    environment = {**os.environ, "CARGO_TARGET_DIR": str(TARGET), "PWD": str(SOURCE)}
+    try:
+        child = subprocess.Popen(["cargo", *arguments], cwd=SOURCE, env=environment)
+    except FileNotFoundError:
+        sys.exit("cargo is missing: install Rust 1.95 or newer")
+    # The lock must outlast Cargo. A terminal sends Ctrl-C to both processes.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    signal.signal(signal.SIGTERM, lambda *_: child.terminate())
+    code = child.wait()
+    return code if code >= 0 else 128 - code
+
+
+def clean() -> None:
+    """Removes all that was built, once no command uses it."""
+    _claim()
+    with LOCK.open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        for folder in filter(Path.is_dir, CACHE.iterdir()):
+            shutil.rmtree(folder)

@@ -1,0 +1,55 @@
+"""Fingerprints of all that decides whether a suite passes."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import re
+import shutil
+import subprocess
+from functools import cache
+
+from .cache import CHECKOUT, checkout_files
+from .suite import Suite
+
+# A suite skips the parts whose tools are missing.
+TOOLS = ["rustc --version", "go version", "python3 --version", "node --version", "javac --version", "sst_dump --version"]
+# These make suites do less or more.
+VARIABLES = ["SEEDS", "FIRST_SEED", "MIB", "LARGE_MIB", "FILES", "CRATE", "FILTER", "PROPTEST_RNG_SEED", "PYTEST_ADDOPTS"]
+TEST_CODE = re.compile(r"/tests(/|\.rs$)")
+
+
+def fingerprint(suite: Suite) -> str:
+    """Returns a hash of the suite's command, its files, the crates that it exercises, and the tools."""
+    crates, folders = _crates(suite.crates.split())
+    digest = hashlib.sha256(repr((suite.run, suite.debug, suite.release, crates, _machine())).encode())
+    for path in suite.files.split():
+        if not (CHECKOUT / path).exists():
+            raise SystemExit(f"tests/suites.ini names '{path}' for {suite.name}, which does not exist")
+    files = tuple("" if path == "." else f"{path}/" for path in suite.files.split())
+    for name in checkout_files():
+        if f"{name}/".startswith(files) or (name.startswith(folders) and not TEST_CODE.search(name)):
+            digest.update(os.fsencode(name) + hashlib.sha256((CHECKOUT / name).read_bytes()).digest())
+    return digest.hexdigest()
+
+
+def _crates(packages: list[str]) -> tuple[str, tuple[str, ...]]:
+    """Returns the versions, features and profiles of these packages and their dependencies, and the folders of ours."""
+    if not packages:
+        return "", ()
+    command = ["cargo", "tree", "--quiet", "--locked", "--edges=no-dev", "--prefix=none", "--format={p} {f}"]
+    command += [f"--prune={name[1:]}" if name.startswith("-") else f"--package={name}" for name in packages]
+    tree = subprocess.check_output([*command, "--color=never"], cwd=CHECKOUT, text=True).replace(f"({CHECKOUT}/", "(./")
+    folders = {f"{folder}/" for folder in re.findall(r"\(\./([^)]+)\)", tree)}
+    if "crates/wire/" in folders:
+        folders.add("proto/")
+    profiles = (CHECKOUT / "Cargo.toml").read_text().partition("[profile.dev]")[2].partition("[profile.release]")[0]
+    return tree + profiles, tuple(folders)
+
+
+@cache
+def _machine() -> str:
+    present = [tool.split() for tool in TOOLS if shutil.which(tool.split()[0])]
+    versions = [subprocess.run(tool, capture_output=True, check=False).stdout for tool in present]
+    samples = CHECKOUT / os.environ.get("BRAID_REFEREE_DATA", "../shared/data") / "sst"
+    return repr((versions, sorted(file.name for file in samples.rglob("*")), list(map(os.environ.get, VARIABLES))))

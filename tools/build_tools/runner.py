@@ -1,0 +1,143 @@
+"""Runs many suites, two at a time, and remembers which have passed with which inputs."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import suppress
+from pathlib import Path
+
+from . import binaries
+from .cache import CACHE, CHECKOUT, synchronized
+from .inputs import fingerprint
+from .suite import Suite
+
+# Each has a folder for each suite, with an empty file for each fingerprint with which the suite has passed.
+PASSED = CACHE / "passed"
+PASSED_IN_FULL_RUN = CACHE / "passed-in-full-run"
+
+
+class _Running:
+    def __init__(self, suite: Suite, inputs: str) -> None:
+        self.suite, self.inputs, self.began = suite, inputs, time.monotonic()
+        # The output of a suite that runs beside another is shown in one piece.
+        self.output = None if suite.alone else tempfile.TemporaryFile()  # noqa: SIM115
+        # A pass is recorded for this checkout, so the binaries must be its own.
+        foreign = set(map(binaries.variable, binaries.DEBUG_FILES))
+        self.process = subprocess.Popen(
+            [sys.executable, CHECKOUT / "tools/suites", "run", suite.name],
+            env={name: value for name, value in os.environ.items() if name not in foreign},
+            stdin=subprocess.DEVNULL,
+            stdout=self.output,
+            stderr=self.output,
+            start_new_session=True,
+        )
+
+    def show_output(self) -> None:
+        if self.output:
+            with self.output:
+                self.output.seek(0)
+                shutil.copyfileobj(self.output, sys.stdout.buffer)
+
+    def stop(self) -> None:
+        """Interrupts the suite, so that it stops its servers, and then kills what is left."""
+        for number in (signal.SIGINT, signal.SIGKILL):
+            with suppress(ProcessLookupError, subprocess.TimeoutExpired):
+                os.killpg(self.process.pid, number)
+                self.process.wait(10)
+        self.show_output()
+
+
+class Run:
+    """A cached run skips what has ever passed with the same inputs. A full run skips only what has passed in a full
+    run that was interrupted or failed. No suite starts that is expected to end more than `seconds` from now."""
+
+    def __init__(self, cached: bool, seconds: float) -> None:
+        self.cached, self.deadline = cached, time.monotonic() + seconds
+        self.running: list[_Running] = []
+        self.results: list[str] = []
+        self.failed: list[Suite] = []
+        self.left_out: list[str] = []
+
+    def all(self, suites: list[Suite]) -> bool:
+        """Runs the suites and prints a summary. Returns whether none has failed."""
+        with synchronized():
+            PASSED.mkdir(exist_ok=True)
+        # Those that have waited longest go first, so that a series of limited runs gets to each.
+        ordered = sorted(suites, key=_last_pass) if self.cached else suites
+        try:
+            for suite in ordered:
+                self._wait(until=0 if suite.alone else 1)
+                self._start(suite)
+                self._wait(until=0 if suite.alone else 2)
+            self._wait(until=0)
+        finally:
+            for running in self.running:
+                running.stop()
+                self._report(running.suite, "interrupted")
+            print("\nSummary", *self.results, sep="\n")
+        if self.left_out:
+            print("To run what was left out: make", *self.left_out)
+        elif not self.cached and not self.failed:
+            for suite in suites:
+                shutil.rmtree(PASSED_IN_FULL_RUN / suite.name, ignore_errors=True)
+        return not self.failed
+
+    def _start(self, suite: Suite) -> None:
+        inputs = fingerprint(suite)
+        if self.cached and not suite.always and (PASSED / suite.name / inputs).exists():
+            self._report(suite, "skipped: it has passed with the same inputs")
+        elif not self.cached and (PASSED_IN_FULL_RUN / suite.name / inputs).exists():
+            self._report(suite, "skipped: it has passed earlier in this full run")
+        elif blocker := next((failed for failed in self.failed if failed.always), None):
+            self._leave_out(suite, f"{blocker.name} has failed")
+        elif not suite.always and time.monotonic() + suite.seconds > self.deadline:
+            self._leave_out(suite, f"it may take {suite.seconds} s, which is more than the time left")
+        else:
+            print(f"Running {suite.name}", flush=True)
+            self.running.append(_Running(suite, inputs))
+
+    def _wait(self, until: int) -> None:
+        while len(self.running) > until:
+            time.sleep(0.05)
+            for ended in [running for running in self.running if running.process.poll() is not None]:
+                self.running.remove(ended)
+                self._finish(ended)
+
+    def _finish(self, ended: _Running) -> None:
+        suite, passed = ended.suite, ended.process.returncode == 0
+        ended.show_output()
+        if not passed:
+            self.failed.append(suite)
+        # Files that were edited meanwhile may or may not have been tested.
+        is_proven = passed and fingerprint(suite) == ended.inputs
+        for records in [PASSED] if self.cached and is_proven else [PASSED, PASSED_IN_FULL_RUN]:
+            _record(records / suite.name / ended.inputs, is_proven)
+        self._report(suite, f"{'passed' if passed else 'FAILED'} in {time.monotonic() - ended.began:.0f} s")
+
+    def _leave_out(self, suite: Suite, reason: str) -> None:
+        self.left_out.append(suite.name)
+        self._report(suite, f"LEFT OUT: {reason}")
+
+    def _report(self, suite: Suite, result: str) -> None:
+        self.results.append(f"{suite.name:<28} {result}")
+        print(self.results[-1], flush=True)
+
+
+def _record(file: Path, passed: bool) -> None:
+    if passed:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.touch()
+    else:
+        file.unlink(missing_ok=True)
+
+
+def _last_pass(suite: Suite) -> float:
+    if suite.always:
+        return -1
+    return max((record.stat().st_mtime for record in (PASSED / suite.name).glob("*")), default=0)
