@@ -4,10 +4,9 @@ use std::ops::Range;
 use std::sync::{Arc, Once};
 
 use braid_client::Object;
-use braid_types::{CommitId, IdentityHasher, Result};
+use braid_memory_cache::{AsyncCache, CacheBuilder};
+use braid_types::{CommitId, Error, IdentityHasher, Result};
 use bytes::Bytes;
-use moka::future::Cache;
-use moka::policy::EvictionPolicy;
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 
@@ -23,7 +22,7 @@ const AHEAD_AT_ONCE: usize = 32;
 
 pub(crate) struct Blocks {
     source: Source,
-    memory: Cache<Key, Bytes>,
+    memory: AsyncCache<Key, Bytes, Error>,
     disk: Arc<DiskCache>,
     fetching: Semaphore,
     ahead: Arc<Semaphore>,
@@ -41,10 +40,10 @@ fn key(Object { entry, .. }: &Object, block: u64) -> Key {
 
 impl Blocks {
     pub(crate) fn new(source: Source, disk: DiskCache) -> Self {
-        let memory = Cache::builder().max_capacity(MEMORY_BYTES).eviction_policy(EvictionPolicy::lru());
+        let memory = CacheBuilder::new(MEMORY_BYTES).lru();
         Self {
             source,
-            memory: memory.weigher(|_, data: &Bytes| 256 + data.len() as u32).build(),
+            memory: memory.weigher(|_, data: &Bytes| 256 + data.len()).build_async(),
             disk: Arc::new(disk),
             fetching: Semaphore::new(AT_ONCE),
             ahead: Arc::new(Semaphore::new(AHEAD_AT_ONCE)),
@@ -96,7 +95,7 @@ impl Blocks {
             }
             Ok(data)
         };
-        self.memory.try_get_with(key, Box::pin(load)).await.map_err(Arc::unwrap_or_clone)
+        self.memory.try_get_with(&key, Box::pin(load)).await
     }
 
     /// Fetches a block in the background, if there is room. A failure is left to the read that needs the block.

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use braid_client::{ListItem, Object};
-use braid_types::{CommitId, Result};
-use moka::future::Cache;
-use moka::policy::EvictionPolicy;
+use braid_memory_cache::{AsyncCache, CacheBuilder};
+use braid_types::{CommitId, Error, Result};
 
 use crate::read_ahead::Streak;
 use crate::source::Source;
@@ -43,7 +42,7 @@ pub(crate) struct Position {
 
 pub(crate) struct Listings {
     source: Source,
-    pages: Cache<(CommitId, Arc<str>, Position), Arc<Page>>,
+    pages: AsyncCache<(CommitId, Arc<str>, Position), Arc<Page>, Error>,
 }
 
 impl Item {
@@ -93,7 +92,7 @@ impl Page {
         self.items.binary_search_by(|item| item.path().cmp(path)).ok()
     }
 
-    fn bytes(&self) -> u32 {
+    fn bytes(&self) -> usize {
         let bytes = |item: &Item| match item {
             Item::File(object) => {
                 let attributes =
@@ -102,14 +101,14 @@ impl Page {
             }
             Item::Directory(path) => 64 + path.len(),
         };
-        (512 + self.items.iter().map(bytes).sum::<usize>()) as u32
+        512 + self.items.iter().map(bytes).sum::<usize>()
     }
 }
 
 impl Listings {
     pub(crate) fn new(source: Source) -> Self {
-        let pages = Cache::builder().max_capacity(CACHE_BYTES).eviction_policy(EvictionPolicy::lru());
-        Self { source, pages: pages.weigher(|_, page: &Arc<Page>| page.bytes()).build() }
+        let pages = CacheBuilder::new(CACHE_BYTES).lru();
+        Self { source, pages: pages.weigher(|_, page: &Arc<Page>| page.bytes()).build_async() }
     }
 
     pub(crate) async fn page(
@@ -124,7 +123,7 @@ impl Listings {
             let has_more = listed.next_page_token.is_some() && !listed.items.is_empty();
             Ok(Arc::new(Page::new(directory, position, listed.items, has_more)))
         };
-        self.pages.try_get_with(key, load).await.map_err(Arc::unwrap_or_clone)
+        self.pages.try_get_with(&key, load).await
     }
 
     /// Returns an entry with its page. One beyond the first page is asked for alone, so a large directory is not listed.

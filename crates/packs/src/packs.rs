@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use braid_files::{FileStore, Footer};
+use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use futures::future::{join, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
-use moka::future::Cache;
-use moka::policy::EvictionPolicy;
 
 use crate::commit_row::GRAPH_COLUMNS;
 use crate::graph::GraphPart;
@@ -32,28 +31,23 @@ type GroupRef = (Arc<Footer>, usize);
 #[derive(Clone)]
 pub struct PackCache {
     /// Keyed by the name of the newest file.
-    graphs: Cache<String, Arc<Graph>>,
-    footers: Cache<String, Arc<Footer>>,
-    touches: Cache<(Arc<str>, usize), Arc<[Touch]>>,
+    graphs: AsyncCache<String, Arc<Graph>, Error>,
+    footers: AsyncCache<String, Arc<Footer>, Error>,
+    touches: AsyncCache<(Arc<str>, usize), Arc<[Touch]>, Error>,
 }
 
 impl Default for PackCache {
     fn default() -> Self {
-        let weight = |bytes: usize| u32::try_from(bytes).unwrap_or(u32::MAX);
-        let of_graph = move |_: &_, graph: &Arc<Graph>| weight(graph.weight());
-        let of_footer = move |_: &_, footer: &Arc<Footer>| weight(footer.metadata.memory_size());
-        let of_touches = move |_: &_, touches: &Arc<[Touch]>| {
-            weight(touches.iter().map(|touch| size_of::<Touch>() + touch.path().len()).sum())
+        let of_graph = |_: &_, graph: &Arc<Graph>| graph.weight();
+        let of_footer = |_: &_, footer: &Arc<Footer>| footer.metadata.memory_size();
+        let of_touches = |_: &_, touches: &Arc<[Touch]>| {
+            touches.iter().map(|touch| size_of::<Touch>() + touch.path().len()).sum::<usize>()
         };
         Self {
             // A new graph must be admitted, however often the one that it replaces was used.
-            graphs: Cache::builder()
-                .max_capacity(GRAPH_BYTES)
-                .eviction_policy(EvictionPolicy::lru())
-                .weigher(of_graph)
-                .build(),
-            footers: Cache::builder().max_capacity(FOOTER_BYTES).weigher(of_footer).build(),
-            touches: Cache::builder().max_capacity(TOUCH_BYTES).weigher(of_touches).build(),
+            graphs: CacheBuilder::new(GRAPH_BYTES).lru().weigher(of_graph).build_async(),
+            footers: CacheBuilder::new(FOOTER_BYTES).weigher(of_footer).build_async(),
+            touches: CacheBuilder::new(TOUCH_BYTES).weigher(of_touches).build_async(),
         }
     }
 }
@@ -105,8 +99,8 @@ impl PackCache {
             let prefetches = spans.iter().take(READS).map(|span| self.prefetch(&*store, &manifest, span));
             join(join_all(prefetches), self.read_graph(&store, &manifest)).await.1
         };
-        let graph = self.graphs.try_get_with(newest, Box::pin(read)).await;
-        Ok(Packs { graph: graph.map_err(Arc::unwrap_or_clone)?, store, manifest, cache: self.clone() })
+        let graph = self.graphs.try_get_with(&newest, Box::pin(read)).await?;
+        Ok(Packs { graph, store, manifest, cache: self.clone() })
     }
 
     /// Reads and decodes each row group in a task of its own.
@@ -151,17 +145,14 @@ impl PackCache {
             let mut group = footer.group(store, number, TOUCH_COLUMNS).await?;
             Ok::<_, Error>(Touch::read(&mut group)?.into())
         };
-        self.touches.try_get_with(key, read).await.map_err(Arc::unwrap_or_clone)
+        self.touches.try_get_with(&key, read).await
     }
 
     /// Returns the row groups of these files, in order.
     async fn groups(&self, store: &dyn FileStore, files: Vec<&PackFile>) -> Result<Vec<GroupRef>> {
-        let reads: Vec<_> = files
-            .into_iter()
-            .map(|file| self.footers.try_get_with_by_ref(&file.name, file.footer(store)))
-            .collect();
-        let footers: Vec<_> =
-            stream::iter(reads).buffered(READS).try_collect().await.map_err(Arc::unwrap_or_clone)?;
+        let reads: Vec<_> =
+            files.into_iter().map(|file| self.footers.try_get_with(&file.name, file.footer(store))).collect();
+        let footers: Vec<_> = stream::iter(reads).buffered(READS).try_collect().await?;
         Ok(footers
             .iter()
             .flat_map(|footer| footer.groups().map(|number| (Arc::clone(footer), number)))

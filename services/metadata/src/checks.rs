@@ -15,10 +15,10 @@ use async_trait::async_trait;
 use braid_auth::{Author, Principal};
 use braid_catalog::{Catalog, Change, Checker, Phase, Verdict};
 use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_required};
+use braid_memory_cache::{Cache, CacheBuilder};
 use braid_policy::Rights;
 use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
-use moka::sync::Cache;
 use parking_lot::Mutex;
 
 pub use self::host::RestApi;
@@ -42,7 +42,7 @@ pub(crate) struct Checks {
     /// By storage namespace, address and checksum.
     files: Cache<[String; 3], Bytes>,
     actions: Cache<Bytes, Arc<Result<Action, String>>>,
-    documents: Cache<String, Arc<[RequiredCheck]>>,
+    documents: Cache<String, Arc<[RequiredCheck]>, String>,
     /// The repositories whose due hooks a task runs, each with whether more have become due since it began.
     following: Mutex<HashMap<RepositoryName, bool>>,
 }
@@ -59,21 +59,16 @@ pub(crate) struct CallerChecks {
 
 impl Checks {
     pub(crate) fn new(service: Weak<Service>, settings: Option<HookSettings>) -> Self {
-        let weight = |bytes: usize| u32::try_from(bytes + 1024).unwrap_or(u32::MAX);
+        let weight = |bytes: usize| bytes + 1024;
         Self {
             service,
             runner: settings.map(Runner::new),
             api: OnceLock::new(),
-            files: Cache::builder()
-                .max_capacity(CACHE_BYTES)
-                .weigher(move |_, file: &Bytes| weight(file.len()))
-                .build(),
-            actions: Cache::builder()
-                .max_capacity(CACHE_BYTES)
+            files: CacheBuilder::new(CACHE_BYTES).weigher(move |_, file: &Bytes| weight(file.len())).build(),
+            actions: CacheBuilder::new(CACHE_BYTES)
                 .weigher(move |file: &Bytes, _| weight(8 * file.len()))
                 .build(),
-            documents: Cache::builder()
-                .max_capacity(CACHE_BYTES)
+            documents: CacheBuilder::new(CACHE_BYTES)
                 .weigher(move |text: &String, _| weight(8 * text.len()))
                 .build(),
             following: Mutex::default(),
@@ -92,9 +87,8 @@ impl Checks {
 
     /// Parses a document of required checks.
     pub(crate) fn required(&self, document: &str) -> Result<Arc<[RequiredCheck]>> {
-        let parsed = self
-            .documents
-            .try_get_with_by_ref(document, || parse_required(document.as_bytes()).map(Arc::from));
+        let parsed =
+            self.documents.try_get_with(document, || parse_required(document.as_bytes()).map(Arc::from));
         parsed.map_err(|error| {
             Error::new(Code::InvalidArgument, "document", format!("invalid required checks: {error}"))
         })

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use braid_catalog::RepositoryRecord;
+use braid_memory_cache::Cache;
 use braid_objects::PutOptions;
 use braid_types::{Entry, Error, RepositoryId};
 use bytes::Bytes;
 use md5::{Digest, Md5};
-use moka::sync::Cache;
 
 use crate::namespaces::{Location, upload_address_type};
 use crate::service::Service;

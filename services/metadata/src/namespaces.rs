@@ -5,11 +5,11 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
 use braid_catalog::{FileStore, Folder, RefsManifest, Storage};
+use braid_memory_cache::Cache;
 use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
 use braid_types::{AddressType, Code, Entry, Error, Result};
 use futures::{StreamExt, TryStreamExt, stream};
-use moka::sync::Cache;
 
 use crate::folder_files::FolderFiles;
 use crate::own_objects::TREES;
@@ -32,7 +32,7 @@ pub(crate) struct Namespaces {
     copies: Arc<CopyState>,
     workers: Option<Arc<Workers>>,
     marker: String,
-    open: Cache<String, Arc<Namespace>>,
+    open: Cache<String, Arc<Namespace>, Error>,
 }
 
 /// One storage namespace.
@@ -74,8 +74,7 @@ impl Namespaces {
 
     /// Returns the namespace, which is opened once and shared.
     pub(crate) fn open(&self, namespace: &str) -> Result<Arc<Namespace>> {
-        let opened = self.open.try_get_with_by_ref(namespace, || self.open_anew(namespace).map(Arc::new));
-        opened.map_err(|error| (*error).clone())
+        self.open.try_get_with(namespace, || self.open_anew(namespace).map(Arc::new))
     }
 
     fn open_anew(&self, namespace: &str) -> Result<Namespace> {

@@ -8,11 +8,11 @@ use braid_cache::{
     CacheOptions, CopyState, FileCache, FileCacheFigures, RangeCache, RangeMemory, TreeFile, Use, Worker,
     Workers,
 };
+use braid_memory_cache::Cache;
 use braid_objects::{ByteRange, StorageUri, Stores};
 use braid_tree::{FileId, TreeError, Value, lookup};
 use braid_types::{Code, Error, MetarangeId};
 use bytes::Bytes;
-use moka::sync::Cache;
 use tonic::Status;
 
 /// Maximum number of open storage namespaces.
@@ -32,7 +32,7 @@ pub(crate) struct Files {
     stores: Arc<dyn Stores>,
     cache: FileCache,
     /// The source of each namespace's files.
-    sources: Cache<Arc<str>, RangeCache>,
+    sources: Cache<Arc<str>, RangeCache, String>,
     /// Decoded indexes for locating a path in the files.
     memory: Arc<RangeMemory>,
     copies: Arc<CopyState>,
@@ -84,8 +84,8 @@ impl Files {
     }
 
     fn source(&self, namespace: &Arc<str>) -> Result<RangeCache, Status> {
-        let source = self.sources.try_get_with_by_ref(namespace, || self.open(namespace));
-        source.map_err(|reason| Status::failed_precondition((*reason).clone()))
+        let source = self.sources.try_get_with(namespace, || self.open(namespace));
+        source.map_err(Status::failed_precondition)
     }
 
     fn open(&self, namespace: &str) -> Result<RangeCache, String> {
@@ -97,7 +97,7 @@ impl Files {
 /// Trees that are read through a worker's files.
 pub(crate) struct Trees {
     files: Arc<Files>,
-    opened: Cache<Arc<str>, RangeCache>,
+    opened: Cache<Arc<str>, RangeCache, String>,
     this_worker: Arc<Workers>,
 }
 
@@ -118,11 +118,11 @@ impl Trees {
         tree: MetarangeId,
         path: &[u8],
     ) -> Result<Option<Value>, Status> {
-        let trees = self.opened.try_get_with_by_ref(namespace, || {
+        let trees = self.opened.try_get_with(namespace, || {
             let trees = self.files.open(namespace)?;
-            Ok::<_, String>(trees.with_workers(Arc::clone(namespace), Arc::clone(&self.this_worker)))
+            Ok(trees.with_workers(Arc::clone(namespace), Arc::clone(&self.this_worker)))
         });
-        let trees = trees.map_err(|reason| Status::failed_precondition((*reason).clone()))?;
+        let trees = trees.map_err(Status::failed_precondition)?;
         let found = lookup(&trees, Some(tree), path).await.map_err(|error| status(&error))?;
         Ok(found.map(|record| record.value))
     }

@@ -143,8 +143,7 @@ impl Run<'_> {
                 }
                 content => content?,
             };
-            let action =
-                self.service.checks.actions.get_with_by_ref(&content, || Arc::new(Action::parse(&content)));
+            let action = self.service.checks.actions.get_with(&content, || Arc::new(Action::parse(&content)));
             Ok::<_, Error>(File { path, content, action })
         };
         try_join_all(objects.map(load).collect::<Vec<_>>()).await

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_memory_cache::{Cache, CacheBuilder};
 use braid_objects::{ByteRange, ObjectError, PutOptions};
 use braid_tables::iceberg::Metadata;
 use braid_tables::{FILE_BYTES, Kind, Stamp};
@@ -11,7 +12,6 @@ use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline
 use bytes::Bytes;
 use futures::future::try_join;
 use md5::{Digest, Md5};
-use moka::sync::Cache;
 
 use super::folder::TableFolder;
 use crate::address::Addresses;
@@ -53,8 +53,8 @@ fn file_of<'a>(namespace: &str, entry: &'a Entry) -> (String, Option<&'a str>) {
 
 impl TableFiles {
     pub(crate) fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
-        let weight = |uri: &String, file: &Bytes| (uri.len() + file.len() + 128) as u32;
-        let cached = Cache::builder().max_capacity(CACHED_BYTES).weigher(weight).build();
+        let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
+        let cached = CacheBuilder::new(CACHED_BYTES).weigher(weight).build();
         Self { namespaces, addresses: Addresses::new(Arc::clone(&random)), clock, random, cached }
     }
 

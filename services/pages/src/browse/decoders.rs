@@ -4,10 +4,10 @@ use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
 
+use braid_memory_cache::{Cache, CacheBuilder};
 use braid_metadata::ObjectData;
 use braid_preview::{FromDecoder, PARQUET_ARGUMENT, Table};
 use braid_types::{Code, Error, Result};
-use moka::future::Cache;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::Semaphore;
@@ -40,19 +40,19 @@ impl Decoders {
                 .columns
                 .iter()
                 .map(|column| 160 + column.name.len() + column.min.len() + column.max.len());
-            (address.len() + cells.chain(columns).sum::<usize>()) as u32
+            address.len() + cells.chain(columns).sum::<usize>()
         };
         Self {
             program,
             running: Semaphore::new(AT_ONCE),
-            known: Cache::builder().max_capacity(CACHE_BYTES).weigher(weigh).build(),
+            known: CacheBuilder::new(CACHE_BYTES).weigher(weigh).build(),
         }
     }
 
     /// Returns the preview of a Parquet file. If only its rows cannot be read, a note says why.
     pub(crate) async fn table(&self, data: &ObjectData) -> Result<Table> {
         let key = (data.object.entry.address.clone(), data.object.entry.checksum.clone());
-        if let Some(known) = self.known.get(&key).await {
+        if let Some(known) = self.known.get(&key) {
             return Ok(known);
         }
         let _running = self.running.acquire().await;
@@ -71,7 +71,7 @@ impl Decoders {
                 return Err(invalid(format!("the file cannot be shown as Parquet: {cause}")));
             }
         };
-        self.known.insert(key, table.clone()).await;
+        self.known.insert(key, table.clone());
         Ok(table)
     }
 
