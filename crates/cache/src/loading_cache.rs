@@ -13,7 +13,7 @@ use crate::flights::Flights;
 
 /// Values by key, with at most one load in flight per key.
 pub(crate) struct LoadingCache<K, V> {
-    kept: Cache<K, V>,
+    kept: Arc<dyn Entries<K, V>>,
     flights: Flights<K, V>,
     pub(crate) counters: Arc<Counters>,
 }
@@ -43,19 +43,19 @@ where
             }
         };
         let kept = Cache::builder().max_capacity(capacity).weigher(weigher).eviction_listener(removed);
-        Self { kept: kept.eviction_policy(policy).build(), flights: Flights::new(), counters }
+        Self { kept: Arc::new(kept.eviction_policy(policy).build()), flights: Flights::new(), counters }
     }
 
     /// Returns the cached value.
     #[inline]
     pub(crate) fn get(&self, key: &K) -> Option<V> {
-        self.kept.get(key)
+        self.kept.find(key)
     }
 
     /// Returns the cached value and counts a hit.
     #[inline]
     pub(crate) fn hit(&self, key: &K) -> Option<V> {
-        let kept = self.kept.get(key)?;
+        let kept = self.kept.find(key)?;
         self.counters.answered(1, false);
         Some(kept)
     }
@@ -66,14 +66,14 @@ where
         key: K,
         fill: impl Future<Output = Result<V, TreeError>> + Send + 'static,
     ) -> Result<V, TreeError> {
-        let kept = self.kept.clone();
+        let kept = Arc::clone(&self.kept);
         let work = async move {
             // Another load may have finished since the caller checked.
-            if let Some(thing) = kept.get(&key) {
+            if let Some(thing) = kept.find(&key) {
                 return Ok(thing);
             }
             let thing = fill.await?;
-            kept.insert(key, thing.clone());
+            kept.put(key, thing.clone());
             Ok(thing)
         };
         let (filled, is_new) = self.flights.join(key, work).await;
@@ -98,16 +98,50 @@ where
     }
 
     pub(crate) fn insert(&self, key: K, thing: V) {
-        self.kept.insert(key, thing);
+        self.kept.put(key, thing);
     }
 
     /// Evicts entries over the capacity now, instead of a little later.
     #[cfg(test)]
     pub(crate) fn settle(&self) {
-        self.kept.run_pending_tasks();
+        self.kept.settle();
     }
 
     pub(crate) fn counts(&self) -> CacheLevelCounts {
-        self.counters.counts(self.kept.weighted_size())
+        self.counters.counts(self.kept.bytes())
+    }
+}
+
+/// Hides `moka` from the crates that hold a cache, which would otherwise each compile the code that drops it.
+///
+/// Unlike `braid-memory-cache`, this keeps the types of keys and values, because every read of a tree uses it.
+trait Entries<K, V>: Send + Sync {
+    fn find(&self, key: &K) -> Option<V>;
+    fn put(&self, key: K, value: V);
+    fn bytes(&self) -> u64;
+    #[cfg(test)]
+    fn settle(&self);
+}
+
+impl<K, V> Entries<K, V> for Cache<K, V>
+where
+    K: Hash + Eq + Send + Sync + 'static,
+    V: Clone + Send + Sync + 'static,
+{
+    fn find(&self, key: &K) -> Option<V> {
+        self.get(key)
+    }
+
+    fn put(&self, key: K, value: V) {
+        self.insert(key, value);
+    }
+
+    fn bytes(&self) -> u64 {
+        self.weighted_size()
+    }
+
+    #[cfg(test)]
+    fn settle(&self) {
+        self.run_pending_tasks();
     }
 }
