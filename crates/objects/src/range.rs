@@ -14,6 +14,23 @@ pub enum ByteRange {
 }
 
 impl ByteRange {
+    /// Parses the value of a `Range` header, such as `bytes=0-9`. Returns `None` if it is malformed or has
+    /// several ranges.
+    #[must_use]
+    pub fn from_header(value: &str) -> Option<Self> {
+        let (first, last) = value.strip_prefix("bytes=")?.trim().split_once('-')?;
+        let number =
+            |text: &str| text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?;
+        match (first, last) {
+            ("", last) => number(last).map(Self::Last),
+            (first, "") => number(first).map(Self::From),
+            (first, last) => {
+                let (first, last): (u64, u64) = (number(first)?, number(last)?);
+                (first <= last).then(|| Self::Span(first, last.saturating_add(1)))
+            }
+        }
+    }
+
     /// Resolves the range against an object of `size` bytes, clipped to its end. Returns `None` if the result
     /// is empty.
     #[must_use]
@@ -64,6 +81,20 @@ mod tests {
             assert_eq!(range.within(10), None, "{range:?}");
         }
         assert_eq!(ByteRange::Last(1).within(0), None);
+    }
+
+    #[test]
+    fn a_header_is_parsed_as_it_is_written() {
+        for range in [ByteRange::Span(0, 1), ByteRange::From(7), ByteRange::Last(7)] {
+            assert_eq!(ByteRange::from_header(&range.header().unwrap()), Some(range));
+        }
+    }
+
+    #[test]
+    fn a_header_must_have_one_range_of_plain_numbers() {
+        for wrong in ["", "-", "+1-", "-+1", "1-+2", "1 -2", "2-1", "0-1,3-4", "18446744073709551616-"] {
+            assert_eq!(ByteRange::from_header(&format!("bytes={wrong}")), None, "{wrong}");
+        }
     }
 
     #[test]

@@ -56,18 +56,12 @@ pub fn copied_range(asked: Option<&str>, size: u64) -> S3Result<Option<std::ops:
     let Some(asked) = asked else { return Ok(None) };
     let malformed =
         || refuse!(InvalidArgument, "x-amz-copy-source-range must be bytes=first-last, not \"{asked}\"");
-    let (first, last) = ends(asked).ok_or_else(malformed)?;
-    if last >= size {
+    let range = ByteRange::from_header(asked).filter(|_| !asked.contains(char::is_whitespace));
+    let Some(ByteRange::Span(first, end)) = range else { return Err(malformed()) };
+    if end > size {
         return Err(refuse!(InvalidRange, "the range {asked} is not within the source, of {size} bytes"));
     }
-    Ok(Some(first..last + 1))
-}
-
-fn ends(asked: &str) -> Option<(u64, u64)> {
-    let (first, last) = asked.strip_prefix("bytes=")?.split_once('-')?;
-    let number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?;
-    let (first, last): (u64, u64) = (number(first)?, number(last)?);
-    (first <= last).then_some((first, last))
+    Ok(Some(first..end))
 }
 
 #[cfg(test)]
@@ -96,6 +90,7 @@ mod tests {
             "bytes=4-3",
             "bytes=0-a",
             "bytes=+0-1",
+            "bytes= 0-1",
             "bytes=0-2,3-5",
             "bytes=0-99999999999999999999",
         ] {

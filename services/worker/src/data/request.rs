@@ -76,7 +76,8 @@ impl<'a> DataRequest<'a> {
     fn downloaded(&self, object: &DataObject) -> Result<Wanted, Refusal> {
         let header = |name| self.headers.get(name).map(|value| value.to_str().unwrap_or_default());
         let is_same = header(IF_RANGE).is_none_or(|tag| tag == entity_tag(object));
-        let Some(range) = header(RANGE).filter(|_| is_same).and_then(byte_range) else {
+        // HTTP lets a server ignore a header that is malformed or has several ranges.
+        let Some(range) = header(RANGE).filter(|_| is_same).and_then(ByteRange::from_header) else {
             return Ok(Wanted { span: 0..object.size, is_partial: false, may_hang_up: false });
         };
         let span = range.within(object.size).ok_or(Refusal::Range(object.size))?;
@@ -96,16 +97,4 @@ impl<'a> DataRequest<'a> {
 
 pub(super) fn entity_tag(object: &DataObject) -> String {
     format!("\"{}\"", object.checksum)
-}
-
-/// Parses a header with one range. HTTP lets a server ignore any other.
-fn byte_range(header: &str) -> Option<ByteRange> {
-    match header.strip_prefix("bytes=")?.trim().split_once('-')? {
-        ("", count) => count.parse().ok().map(ByteRange::Last),
-        (first, "") => first.parse().ok().map(ByteRange::From),
-        (first, last) => {
-            let (first, last): (u64, u64) = (first.parse().ok()?, last.parse().ok()?);
-            (first <= last).then(|| ByteRange::Span(first, last.saturating_add(1)))
-        }
-    }
 }

@@ -26,7 +26,7 @@ async fn a_download_has_the_ranges_of_http() {
         assert_eq!(answer.headers["content-range"], format!("bytes {}-{}/{SIZE}", span.start, span.end - 1));
         answer.assert_is(206, &data[span]);
     }
-    for ignored in ["5-2", "0-1,5-6", "x"] {
+    for ignored in ["5-2", "0-1,5-6", "x", "+1-"] {
         ranged(ignored).await.assert_is(200, &data);
     }
     ask("GET", &url, "range: bytes=0-1\r\nif-range: \"other\"\r\n").await.assert_is(200, &data);

@@ -2,6 +2,7 @@
 
 use axum::extract::Extension;
 use braid_metadata::Service;
+use braid_objects::ByteRange;
 use braid_types::{ObjectPath, RefExpression, RepositoryName};
 use braid_wire::StatObject;
 use http::header::ETAG;
@@ -10,7 +11,6 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::parts::{Believed, address, part_number};
-use super::range;
 use crate::bound_service::BoundService;
 use crate::rest::body::JsonBody;
 use crate::rest::error::ApiError;
@@ -70,7 +70,7 @@ pub(crate) async fn copy(
 
 /// Parses a byte range within a source of `size` bytes.
 fn within(asked: &str, size: u64) -> Result<std::ops::Range<u64>, ApiError> {
-    let range = range::parse(asked).ok_or_else(|| {
+    let range = ByteRange::from_header(asked).ok_or_else(|| {
         ApiError::bad_request(format!("invalid range '{asked}': it must be one range, such as bytes=0-1023"))
     })?;
     let outside = format!("the range '{asked}' is not in the source, which has {size} bytes");

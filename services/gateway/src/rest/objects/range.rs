@@ -18,21 +18,7 @@ pub(super) enum Asked {
 /// Reads the `Range` header.
 pub(super) fn asked(headers: &HeaderMap) -> Asked {
     let Some(value) = headers.get(RANGE) else { return Asked::All };
-    value.to_str().ok().and_then(parse).map_or(Asked::Unanswerable, Asked::Part)
-}
-
-/// Parses a range such as `bytes=0-9`.
-pub(super) fn parse(value: &str) -> Option<ByteRange> {
-    let (first, last) = value.strip_prefix("bytes=")?.trim().split_once('-')?;
-    let number = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit()).then(|| text.parse().ok())?;
-    match (first, last) {
-        ("", last) => number(last).map(ByteRange::Last),
-        (first, "") => number(first).map(ByteRange::From),
-        (first, last) => {
-            let (first, last): (u64, u64) = (number(first)?, number(last)?);
-            (first <= last).then(|| ByteRange::Span(first, last.saturating_add(1)))
-        }
-    }
+    value.to_str().ok().and_then(ByteRange::from_header).map_or(Asked::Unanswerable, Asked::Part)
 }
 
 #[cfg(test)]
