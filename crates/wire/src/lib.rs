@@ -42,6 +42,7 @@ mod protobuf;
 mod pull;
 mod reference;
 mod refs_dump;
+pub mod remote_exception;
 mod repository;
 mod request_ids;
 mod retry;

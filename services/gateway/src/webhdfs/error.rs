@@ -3,11 +3,9 @@
 use axum::Json;
 use axum::response::{IntoResponse, Response};
 use braid_types::{Code, Error, Reason};
+use braid_wire::remote_exception::{self, ACCESS_CONTROL, ILLEGAL_ARGUMENT, IO, NOT_FOUND};
 use http::StatusCode;
-use serde_json::json;
 
-const IO: &str = "java.io.IOException";
-pub(super) const ACCESS_CONTROL: &str = "org.apache.hadoop.security.AccessControlException";
 pub(super) const INVALID_TOKEN: &str = "org.apache.hadoop.security.token.SecretManager$InvalidToken";
 
 /// A failure of a request.
@@ -44,10 +42,8 @@ impl IntoResponse for Exception {
             Self::Service(error) => (class(&error), error.to_string()),
             Self::Forbidden(class, message) => ((403, class), message),
         };
-        let exception =
-            json!({"exception": class.rsplit(['.', '$']).next(), "javaClassName": class, "message": message});
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        (status, Json(json!({"RemoteException": exception}))).into_response()
+        (status, Json(remote_exception::body(class, &message))).into_response()
     }
 }
 
@@ -66,7 +62,7 @@ pub(super) fn is_missing(error: &Error) -> bool {
 
 fn class(error: &Error) -> (u16, &'static str) {
     match (error.code(), error.reason()) {
-        _ if is_missing(error) => (404, "java.io.FileNotFoundException"),
+        _ if is_missing(error) => (404, NOT_FOUND),
         (Code::DestinationExists, _) => (403, "org.apache.hadoop.fs.FileAlreadyExistsException"),
         (_, Some(Reason::ParentNotDirectory)) => (403, "org.apache.hadoop.fs.ParentNotDirectoryException"),
         (_, Some(Reason::DirectoryNotEmpty)) => {
@@ -75,7 +71,7 @@ fn class(error: &Error) -> (u16, &'static str) {
         (Code::PermissionDenied | Code::ReadOnly | Code::ProtectedBranch, _) => (403, ACCESS_CONTROL),
         (Code::Unauthenticated, _) => (401, ACCESS_CONTROL),
         (Code::InvalidPath, _) => (400, "org.apache.hadoop.fs.InvalidPathException"),
-        (Code::InvalidArgument, _) => (400, "java.lang.IllegalArgumentException"),
+        (Code::InvalidArgument, _) => (400, ILLEGAL_ARGUMENT),
         (Code::Unimplemented, _) => (400, "java.lang.UnsupportedOperationException"),
         _ if error.is_retryable() => (503, "org.apache.hadoop.ipc.RetriableException"),
         (code, _) if code.http() >= 500 => (500, IO),

@@ -5,12 +5,13 @@ use braid_metadata::Service;
 use braid_tls::Peer;
 use braid_types::hadoop_token::{HadoopToken, bearer_of};
 use braid_types::{Code, Error};
+use braid_wire::remote_exception::ACCESS_CONTROL;
 use braid_wire::{CreateToken, Grant};
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use serde_json::json;
 
-use super::error::{ACCESS_CONTROL, Exception, INVALID_TOKEN};
+use super::error::{Exception, INVALID_TOKEN};
 use super::query::Query;
 use super::status::millis;
 use super::{Answer, Call, json_response};

@@ -2,6 +2,7 @@
 
 use braid_cache::{Grant, InvalidGrant};
 use braid_types::{Code, Error};
+use braid_wire::remote_exception::{self, ACCESS_CONTROL, ILLEGAL_ARGUMENT, IO, NOT_FOUND};
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt, stream};
 use http::header::{
@@ -19,11 +20,6 @@ use super::request::{Refusal, Wanted, entity_tag};
 pub(super) type Response = http::Response<UnsyncBoxBody<Bytes, Error>>;
 
 const IN_NAMES: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
-
-const IO: &str = "java.io.IOException";
-const NOT_FOUND: &str = "java.io.FileNotFoundException";
-const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
-const ACCESS_CONTROL: &str = "org.apache.hadoop.security.AccessControlException";
 
 /// Returns the response with an object's data. An error in `content` breaks the connection before the stated length.
 pub(super) fn data(
@@ -54,10 +50,7 @@ pub(super) fn data(
 /// Returns an error in the form of WebHDFS, on every path: Hadoop takes any other JSON for success.
 pub(super) fn refused(refusal: &Refusal) -> Response {
     let (status, class, message) = explain(refusal);
-    let exception = serde_json::json!({"RemoteException": {
-        "exception": class.rsplit('.').next(), "javaClassName": class, "message": message,
-    }});
-    let body = Bytes::from(exception.to_string());
+    let body = Bytes::from(remote_exception::body(class, &message).to_string());
     let mut response = with_body(status, body.len() as u64, stream::iter([Ok(body)]));
     set_header(&mut response, CONTENT_TYPE, "application/json");
     match refusal {
