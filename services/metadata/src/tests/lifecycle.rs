@@ -1,97 +1,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use braid_client::{Client, StreamDownloads};
-use braid_objects::{
-    ByteRange, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
-    Presigned, PutOptions, PutResult, SingleStore, Transfers,
-};
+use braid_objects::SingleStore;
 use braid_types::Code;
-use bytes::Bytes;
 use futures::StreamExt;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tokio::time::timeout;
 
+use super::held_store::{Held, Seen};
 use super::support::*;
 use crate::Settings;
-
-/// A store that blocks some requests until they are released.
-#[derive(Debug)]
-struct Held {
-    inner: Arc<MemoryStore>,
-    heads: Semaphore,
-    presigned_gets: Semaphore,
-    seen: mpsc::UnboundedSender<Seen>,
-}
-
-#[derive(Debug, PartialEq)]
-enum Seen {
-    Asked,
-    GaveUp,
-}
-
-/// Reports when its request is dropped.
-struct Question(mpsc::UnboundedSender<Seen>);
-
-impl Drop for Question {
-    fn drop(&mut self) {
-        let _ = self.0.send(Seen::GaveUp);
-    }
-}
-
-impl Transfers for Held {}
-
-#[async_trait]
-impl ObjectStore for Held {
-    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
-        self.inner.put(key, body, options).await
-    }
-
-    async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
-        self.inner.get(key, range).await
-    }
-
-    async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
-        self.seen.send(Seen::Asked).unwrap();
-        let question = Question(self.seen.clone());
-        self.heads.acquire().await.unwrap().forget();
-        std::mem::forget(question);
-        self.inner.head(key).await
-    }
-
-    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
-        self.inner.delete(key).await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.inner.list(prefix, after, limit).await
-    }
-
-    async fn presign_get(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignGetOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.presigned_gets.acquire().await.unwrap().forget();
-        self.inner.presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_put(key, ttl, options).await
-    }
-}
 
 struct Slow {
     node: Node,
@@ -103,10 +22,9 @@ struct Slow {
 /// Starts a node with a lake, over a blocking store.
 async fn slow(settings: Settings) -> Slow {
     let installation = Installation::new();
-    let (sender, seen) = mpsc::unbounded_channel();
-    let inner = installation.objects.clone();
-    let held = Held { inner, heads: Semaphore::new(0), presigned_gets: Semaphore::new(0), seen: sender };
-    let held = Arc::new(held);
+    let (held, seen) = Held::new(installation.objects.clone());
+    held.heads.close();
+    held.presigned_gets.close();
     let node = installation.with_stores(Arc::new(SingleStore::new(held.clone()))).start(settings).await;
     let client = node.client();
     create_lake(&client).await;
@@ -120,7 +38,7 @@ async fn a_shutdown_lets_calls_finish_and_closes_the_port() {
     let linking = tokio::spawn(async move { client.link_upload(&lake(), &main_branch(), link).await });
     assert_eq!(seen.recv().await, Some(Seen::Asked));
     node.stop();
-    held.heads.add_permits(1);
+    held.heads.admit(1);
     linking.await.unwrap().unwrap();
     let again = node.client();
     timeout(TIMEOUT, node.stopped()).await.unwrap();
@@ -143,11 +61,11 @@ async fn a_shutdown_does_not_wait_for_ever() {
 #[tokio::test]
 async fn a_shutdown_ends_streams() {
     let Slow { node, client, held, seen: _seen } = slow(Settings::default()).await;
-    held.heads.add_permits(20);
+    held.heads.admit(20);
     for index in 0..20 {
         node.write(&client, &main_branch(), &index.to_string(), "x").await;
     }
-    held.presigned_gets.add_permits(3);
+    held.presigned_gets.admit(3);
     let all =
         StreamDownloads { repository: lake(), reference: reference("main"), prefix: prefix(""), after: None };
     let mut downloads = client.stream_downloads(all);
@@ -169,7 +87,7 @@ async fn an_upload_is_not_linked_into_another_repository_of_the_name() {
     assert_eq!(seen.recv().await, Some(Seen::Asked));
     other.delete_repository(&lake()).await.unwrap();
     create_lake(&other).await;
-    held.heads.add_permits(1);
+    held.heads.admit(1);
     assert_eq!(code(linking.await.unwrap()), Code::RepositoryNotFound);
     assert_eq!(paths(&other, "main").await.len(), 0);
 }

@@ -12,6 +12,7 @@ mod contract;
 mod deleting;
 mod files;
 mod foreign_links;
+mod held_store;
 mod hidden_paths;
 mod history;
 mod imports;

@@ -2,23 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
-use async_trait::async_trait;
 use braid_client::{
     Client, Diff, DiffBranch, DiffItem, DiffMode, Fsck, FsckEvent, FsckFault, FsckProgress, GetUsage,
     ListDiff, StreamUsage, Usage,
 };
-use braid_objects::{
-    ByteRange, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
-    Presigned, PutOptions, PutResult, SingleStore, Transfers,
-};
+use braid_objects::{ObjectStore, PutOptions, SingleStore};
 use braid_types::{Code, Error};
-use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt};
-use tokio::sync::mpsc;
 use tokio::time::timeout;
 
+use super::held_store::{Held, Seen};
 use super::support::*;
 use crate::Settings;
 
@@ -226,92 +220,21 @@ async fn a_check_needs_a_key_as_every_read_does() {
     assert_eq!(code(refused), Code::Unauthenticated);
 }
 
-/// A store that blocks reads once `sticks` is set, and reports when a read is cancelled.
-#[derive(Debug)]
-struct Stuck {
-    inner: Arc<MemoryStore>,
-    given_up: mpsc::UnboundedSender<()>,
-    reads: mpsc::UnboundedSender<()>,
-    sticks: std::sync::atomic::AtomicBool,
-}
-
-struct Read(mpsc::UnboundedSender<()>);
-
-impl Drop for Read {
-    fn drop(&mut self) {
-        let _ = self.0.send(());
-    }
-}
-
-impl Transfers for Stuck {}
-
-#[async_trait]
-impl ObjectStore for Stuck {
-    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
-        self.inner.put(key, body, options).await
-    }
-
-    async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
-        if self.sticks.load(std::sync::atomic::Ordering::SeqCst) {
-            let _read = Read(self.given_up.clone());
-            self.reads.send(()).unwrap();
-            std::future::pending::<()>().await;
-        }
-        self.inner.get(key, range).await
-    }
-
-    async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
-        self.inner.head(key).await
-    }
-
-    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
-        self.inner.delete(key).await
-    }
-
-    async fn list(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> Result<Page<ObjectMeta>, ObjectError> {
-        self.inner.list(prefix, after, limit).await
-    }
-
-    async fn presign_get(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignGetOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_get(key, ttl, options).await
-    }
-
-    async fn presign_put(
-        &self,
-        key: &str,
-        ttl: Duration,
-        options: PresignPutOptions,
-    ) -> Result<Presigned, ObjectError> {
-        self.inner.presign_put(key, ttl, options).await
-    }
-}
-
 #[tokio::test]
 async fn a_check_ends_when_its_client_goes_away() {
     let installation = Installation::new();
-    let ((reads, mut reading), (given_up, mut ended)) =
-        (mpsc::unbounded_channel(), mpsc::unbounded_channel());
-    let (inner, sticks) = (installation.objects.clone(), false.into());
-    let stuck = Arc::new(Stuck { inner, given_up, reads, sticks });
-    let installation = installation.with_stores(Arc::new(SingleStore::new(stuck.clone())));
+    let (held, mut seen) = Held::new(installation.objects.clone());
+    let installation = installation.with_stores(Arc::new(SingleStore::new(held.clone())));
     let node = installation.start(Settings::default()).await;
     let client = node.client();
     create_lake(&client).await;
     write_and_change(&node, &client).await;
-    stuck.sticks.store(true, std::sync::atomic::Ordering::SeqCst);
+    held.gets.close();
     let other = node.client();
     let checking = tokio::spawn(async move { other.fsck(everything(false)).next().await });
-    timeout(TIMEOUT, reading.recv()).await.unwrap().unwrap();
+    assert_eq!(timeout(TIMEOUT, seen.recv()).await.unwrap(), Some(Seen::Asked));
     checking.abort();
-    timeout(TIMEOUT, ended.recv()).await.unwrap().unwrap();
+    // The check may have started several reads.
+    let cancelled = async { while seen.recv().await.unwrap() != Seen::GaveUp {} };
+    timeout(TIMEOUT, cancelled).await.unwrap();
 }

@@ -1,0 +1,124 @@
+//! An object store that blocks requests until a test releases them.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use braid_objects::{
+    ByteRange, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
+    Presigned, PutOptions, PutResult, Transfers,
+};
+use bytes::Bytes;
+use tokio::sync::{Semaphore, mpsc};
+
+/// A store with a gate for each kind of request that can be blocked.
+#[derive(Debug)]
+pub(super) struct Held {
+    inner: Arc<MemoryStore>,
+    pub(super) gets: Gate,
+    pub(super) heads: Gate,
+    pub(super) presigned_gets: Gate,
+}
+
+impl Held {
+    /// Returns a store whose gates are open, and the events of the requests that it blocks.
+    pub(super) fn new(inner: Arc<MemoryStore>) -> (Arc<Self>, mpsc::UnboundedReceiver<Seen>) {
+        let (sender, seen) = mpsc::unbounded_channel();
+        let open = || Gate { permits: Semaphore::new(Semaphore::MAX_PERMITS), seen: sender.clone() };
+        (Arc::new(Self { inner, gets: open(), heads: open(), presigned_gets: open() }), seen)
+    }
+}
+
+#[derive(Debug, PartialEq)]
+pub(super) enum Seen {
+    Asked,
+    GaveUp,
+}
+
+#[derive(Debug)]
+pub(super) struct Gate {
+    permits: Semaphore,
+    seen: mpsc::UnboundedSender<Seen>,
+}
+
+impl Gate {
+    /// Blocks all further requests.
+    pub(super) fn close(&self) {
+        self.permits.forget_permits(Semaphore::MAX_PERMITS);
+    }
+
+    /// Lets this many requests through a closed gate.
+    pub(super) fn admit(&self, requests: usize) {
+        self.permits.add_permits(requests);
+    }
+
+    async fn pass(&self) {
+        if self.permits.forget_permits(1) == 1 {
+            return;
+        }
+        self.seen.send(Seen::Asked).unwrap();
+        let question = Question(self.seen.clone());
+        self.permits.acquire().await.unwrap().forget();
+        std::mem::forget(question);
+    }
+}
+
+/// Reports when its request is dropped.
+struct Question(mpsc::UnboundedSender<Seen>);
+
+impl Drop for Question {
+    fn drop(&mut self) {
+        let _ = self.0.send(Seen::GaveUp);
+    }
+}
+
+impl Transfers for Held {}
+
+#[async_trait]
+impl ObjectStore for Held {
+    async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
+        self.inner.put(key, body, options).await
+    }
+
+    async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
+        self.gets.pass().await;
+        self.inner.get(key, range).await
+    }
+
+    async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
+        self.heads.pass().await;
+        self.inner.head(key).await
+    }
+
+    async fn delete(&self, key: &str) -> Result<(), ObjectError> {
+        self.inner.delete(key).await
+    }
+
+    async fn list(
+        &self,
+        prefix: &str,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<ObjectMeta>, ObjectError> {
+        self.inner.list(prefix, after, limit).await
+    }
+
+    async fn presign_get(
+        &self,
+        key: &str,
+        ttl: Duration,
+        options: PresignGetOptions,
+    ) -> Result<Presigned, ObjectError> {
+        self.presigned_gets.pass().await;
+        self.inner.presign_get(key, ttl, options).await
+    }
+
+    async fn presign_put(
+        &self,
+        key: &str,
+        ttl: Duration,
+        options: PresignPutOptions,
+    ) -> Result<Presigned, ObjectError> {
+        self.inner.presign_put(key, ttl, options).await
+    }
+}
