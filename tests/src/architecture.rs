@@ -124,5 +124,5 @@ fn the_gateway_opens_no_object_store() {
 fn the_clock_library_of_foyer_is_replaced() {
     let lock = std::fs::read_to_string(root().join("Cargo.lock")).unwrap();
     let mut clocks = lock.split("[[package]]").filter(|package| package.contains("name = \"fastant\""));
-    assert!(clocks.all(|package| !package.contains("source = ")), "update crates/fastant for this foyer");
+    assert!(clocks.all(|package| !package.contains("source = ")), "update patches/fastant for this foyer");
 }
