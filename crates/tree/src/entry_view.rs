@@ -1,9 +1,9 @@
 //! Entries read in place from their stored form, without a copy.
 
+use braid_types::protobuf::{DecodeError, Fields};
 use braid_types::{AddressType, Entry, Time};
 
 use crate::ValueError;
-use crate::protobuf::{DecodeError, Fields};
 use crate::stored_entry::{ADDRESS, ADDRESS_TYPE, CONTENT_TYPE, E_TAG, LAST_MODIFIED, METADATA, SIZE};
 
 /// An entry that borrows its strings from its stored form.
@@ -105,7 +105,7 @@ impl<'a> Parts<'a> {
         let mut metadata = None;
         loop {
             let before = fields.rest();
-            let Some((number, wire_type)) = fields.next()? else {
+            let Some((number, wire_type)) = fields.next_field()? else {
                 return Ok(());
             };
             match number {
@@ -127,7 +127,7 @@ impl<'a> Parts<'a> {
 
     /// Reads a `google.protobuf.Timestamp`.
     fn read_time(&mut self, mut fields: Fields<'_>) -> Result<(), DecodeError> {
-        while let Some((number, wire_type)) = fields.next()? {
+        while let Some((number, wire_type)) = fields.next_field()? {
             match number {
                 1 => self.seconds = fields.number(wire_type)?.cast_signed(),
                 2 => self.nanos = fields.number(wire_type)? as i32,
@@ -140,7 +140,7 @@ impl<'a> Parts<'a> {
 
 /// Returns the next metadata pair among the fields of an entry.
 fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, DecodeError> {
-    while let Some((number, wire_type)) = fields.next()? {
+    while let Some((number, wire_type)) = fields.next_field()? {
         if number == METADATA {
             return pair(fields.map_entry()?).map(Some);
         }
@@ -152,7 +152,7 @@ fn next_pair<'a>(fields: &mut Fields<'a>) -> Result<Option<(&'a str, &'a str)>, 
 /// Reads an entry of a string-to-string map.
 fn pair(mut fields: Fields<'_>) -> Result<(&str, &str), DecodeError> {
     let mut pair = ("", "");
-    while let Some((number, wire_type)) = fields.next()? {
+    while let Some((number, wire_type)) = fields.next_field()? {
         match number {
             1 => pair.0 = fields.text(wire_type)?,
             2 => pair.1 = fields.text(wire_type)?,

@@ -32,7 +32,6 @@ mod parts;
 mod pending;
 mod pool;
 mod port;
-mod protobuf;
 mod range_builder;
 mod range_file;
 mod read_ahead;

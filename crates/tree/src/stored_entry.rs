@@ -4,11 +4,10 @@
 //! fields are ignored. One field is Braid's own: the checksums of S3's protocol, which are opaque here.
 //! [`EntryView`](crate::EntryView) reads what is written here.
 
+use braid_types::protobuf::{Fields, LENGTH_DELIMITED};
 use braid_types::{AddressType, Entry, Time};
 use prost::Message;
 use prost::encoding::{WireType, btree_map, encode_key, encode_varint, int32, int64, message, string};
-
-use crate::protobuf::{Fields, LENGTH_DELIMITED};
 
 pub(crate) const ADDRESS: u32 = 1;
 pub(crate) const LAST_MODIFIED: u32 = 2;
@@ -64,7 +63,7 @@ pub(crate) fn encode_checksums(checksums: &[u8], out: &mut Vec<u8>) {
 /// Returns the checksums of a stored entry; `None` if it has none or the fields cannot be parsed.
 pub(crate) fn checksums(data: &[u8]) -> Option<&[u8]> {
     let mut fields = Fields::new(data);
-    while let Some((number, wire_type)) = fields.next().ok()? {
+    while let Some((number, wire_type)) = fields.next_field().ok()? {
         if (number, wire_type) == (CHECKSUMS, LENGTH_DELIMITED) {
             return Some(fields.message(wire_type).ok()?.rest());
         }
@@ -79,7 +78,7 @@ pub(crate) fn checksums(data: &[u8]) -> Option<&[u8]> {
 pub(crate) fn size(data: &[u8]) -> Option<u64> {
     let mut fields = Fields::new(data);
     let mut size = 0;
-    while let Some((number, wire_type)) = fields.next().ok()? {
+    while let Some((number, wire_type)) = fields.next_field().ok()? {
         match number {
             SIZE => size = fields.number(wire_type).ok()?.cast_signed(),
             METADATA => {

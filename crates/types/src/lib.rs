@@ -21,6 +21,7 @@ mod path;
 mod pattern;
 mod position;
 mod progress;
+pub mod protobuf;
 mod pull_id;
 mod random;
 mod reason;

@@ -1,6 +1,7 @@
 //! Protobuf's wire format, for the messages that are read and written in place. Field numbers are below 16, so a key takes one byte.
 
-use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, encoded_len_varint, skip_field};
+use braid_types::protobuf::{Fields, LENGTH_DELIMITED, VARINT};
+use prost::encoding::encoded_len_varint;
 
 /// The value of a field.
 #[derive(Clone, Copy)]
@@ -28,47 +29,26 @@ impl<'a> Value<'a> {
 /// Passes each field of a message to `take`. Returns `None` if the message is malformed, or if `take` does.
 #[inline]
 pub(crate) fn read_fields<'a>(
-    mut message: &'a [u8],
+    message: &'a [u8],
     mut take: impl FnMut(u32, Value<'a>) -> Option<()>,
 ) -> Option<()> {
-    while !message.is_empty() {
-        let (number, wire_type) = decode_key(&mut message).ok()?;
+    let mut fields = Fields::new(message);
+    while let Some((number, wire_type)) = fields.next_field().ok()? {
         let value = match wire_type {
-            WireType::Varint => Value::Number(take_varint(&mut message)?),
-            WireType::LengthDelimited => {
-                let length = usize::try_from(take_varint(&mut message)?).ok()?;
-                Value::Bytes(message.split_off(..length)?)
-            }
-            _ => skip_field(wire_type, number, &mut message, DecodeContext::default())
-                .ok()
-                .map(|()| Value::Other)?,
+            VARINT => Value::Number(fields.number(wire_type).ok()?),
+            LENGTH_DELIMITED => Value::Bytes(fields.bytes(wire_type).ok()?),
+            _ => fields.skip(number, wire_type).ok().map(|()| Value::Other)?,
         };
         take(number, value)?;
     }
     Some(())
 }
 
-#[inline]
-fn take_varint(message: &mut &[u8]) -> Option<u64> {
-    match **message {
-        [byte @ 0..0x80, ref rest @ ..] => {
-            *message = rest;
-            Some(byte.into())
-        }
-        _ => take_long_varint(message),
-    }
-}
-
-#[inline(never)]
-fn take_long_varint(message: &mut &[u8]) -> Option<u64> {
-    decode_varint(message).ok()
-}
-
 /// Writes a number, unless it is 0.
 #[inline]
 pub(crate) fn put_number(out: &mut Vec<u8>, field: u32, number: u64) {
     if number != 0 {
-        put_key(out, field, WireType::Varint);
+        put_key(out, field, VARINT);
         put_varint(out, number);
     }
 }
@@ -100,7 +80,7 @@ pub(crate) fn put_bytes(out: &mut Vec<u8>, field: u32, bytes: &[u8]) {
 /// Begins a field whose content has `length` bytes.
 #[inline]
 pub(crate) fn put_header(out: &mut Vec<u8>, field: u32, length: usize) {
-    put_key(out, field, WireType::LengthDelimited);
+    put_key(out, field, LENGTH_DELIMITED);
     put_varint(out, length as u64);
 }
 
@@ -110,8 +90,8 @@ pub(crate) fn field_len(length: usize) -> usize {
 }
 
 #[inline]
-fn put_key(out: &mut Vec<u8>, field: u32, wire_type: WireType) {
-    out.push((field << 3) as u8 | wire_type as u8);
+fn put_key(out: &mut Vec<u8>, field: u32, wire_type: u8) {
+    out.push((field << 3) as u8 | wire_type);
 }
 
 #[inline]

@@ -1,13 +1,15 @@
 //! A zero-copy reader of protobuf's wire format. Source: <https://protobuf.dev/programming-guides/encoding/>.
 //!
-//! It accepts and rejects the same bytes as the `prost` crate, which writes the data read here. Tests compare
-//! the two.
+//! It accepts and rejects the same bytes as the `prost` crate, which writes the data read here. The tests of
+//! `braid-tree` compare the two.
 
 /// The reason why the bytes are invalid.
-pub(crate) type DecodeError = &'static str;
+pub type DecodeError = &'static str;
 
-pub(crate) const VARINT: u8 = 0;
-pub(crate) const LENGTH_DELIMITED: u8 = 2;
+/// The wire type of numbers.
+pub const VARINT: u8 = 0;
+/// The wire type of strings, bytes and messages.
+pub const LENGTH_DELIMITED: u8 = 2;
 const SIXTY_FOUR_BITS: u8 = 1;
 const START_GROUP: u8 = 3;
 const END_GROUP: u8 = 4;
@@ -18,26 +20,29 @@ const MAX_DEPTH: u32 = 100;
 
 /// A sequential reader of a message's fields.
 #[derive(Debug, Clone)]
-pub(crate) struct Fields<'a> {
+pub struct Fields<'a> {
     rest: &'a [u8],
     /// The nesting depth of this message.
     depth: u32,
 }
 
 impl<'a> Fields<'a> {
-    pub(crate) fn new(message: &'a [u8]) -> Self {
+    /// Starts at the first field of a message.
+    #[inline]
+    pub fn new(message: &'a [u8]) -> Self {
         Self { rest: message, depth: 0 }
     }
 
     /// Returns the unread bytes.
-    pub(crate) fn rest(&self) -> &'a [u8] {
+    #[inline]
+    pub fn rest(&self) -> &'a [u8] {
         self.rest
     }
 
     /// Returns the number and wire type of the next field; `None` at the end. The field's content must be
     /// read next.
     #[inline]
-    pub(crate) fn next(&mut self) -> Result<Option<(u32, u8)>, DecodeError> {
+    pub fn next_field(&mut self) -> Result<Option<(u32, u8)>, DecodeError> {
         if self.rest.is_empty() {
             return Ok(None);
         }
@@ -51,32 +56,40 @@ impl<'a> Fields<'a> {
 
     /// Reads a numeric field.
     #[inline]
-    pub(crate) fn number(&mut self, wire_type: u8) -> Result<u64, DecodeError> {
+    pub fn number(&mut self, wire_type: u8) -> Result<u64, DecodeError> {
         expect_type(VARINT, wire_type)?;
         self.take_varint()
     }
 
+    /// Reads a field of bytes.
+    #[inline]
+    pub fn bytes(&mut self, wire_type: u8) -> Result<&'a [u8], DecodeError> {
+        expect_type(LENGTH_DELIMITED, wire_type)?;
+        self.take_bytes()
+    }
+
     /// Reads a string field.
     #[inline]
-    pub(crate) fn text(&mut self, wire_type: u8) -> Result<&'a str, DecodeError> {
-        expect_type(LENGTH_DELIMITED, wire_type)?;
-        std::str::from_utf8(self.take_bytes()?).map_err(|_| "a string is not UTF-8")
+    pub fn text(&mut self, wire_type: u8) -> Result<&'a str, DecodeError> {
+        std::str::from_utf8(self.bytes(wire_type)?).map_err(|_| "a string is not UTF-8")
     }
 
     /// Reads a message field.
-    pub(crate) fn message(&mut self, wire_type: u8) -> Result<Self, DecodeError> {
+    #[inline]
+    pub fn message(&mut self, wire_type: u8) -> Result<Self, DecodeError> {
         expect_type(LENGTH_DELIMITED, wire_type)?;
         self.map_entry()
     }
 
     /// Reads a map entry. Like `prost`, it ignores the wire type.
-    pub(crate) fn map_entry(&mut self) -> Result<Self, DecodeError> {
+    #[inline]
+    pub fn map_entry(&mut self) -> Result<Self, DecodeError> {
         Ok(Self { rest: self.take_bytes()?, depth: self.depth + 1 })
     }
 
     /// Skips a field of any type.
     #[inline]
-    pub(crate) fn skip(&mut self, number: u32, wire_type: u8) -> Result<(), DecodeError> {
+    pub fn skip(&mut self, number: u32, wire_type: u8) -> Result<(), DecodeError> {
         match wire_type {
             VARINT => self.take_varint().map(|_| ()),
             LENGTH_DELIMITED => self.take_bytes().map(|_| ()),
@@ -93,7 +106,7 @@ impl<'a> Fields<'a> {
     fn skip_group(&mut self, number: u32) -> Result<(), DecodeError> {
         let mut open = vec![number];
         while let Some(&innermost) = open.last() {
-            let (number, wire_type) = self.next()?.ok_or("a group does not end")?;
+            let (number, wire_type) = self.next_field()?.ok_or("a group does not end")?;
             match wire_type {
                 END_GROUP if number == innermost => {
                     open.pop();
