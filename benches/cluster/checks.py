@@ -2,7 +2,7 @@
 
 All servers use the local S3. Braid runs as `braid up`, and as two gateways over TiKV; lakeFS with its local database.
 
-Variables, besides those of cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID, LAKEFS  the programs
     CLIENTS        32
     SECONDS_EACH   longest time for the merges: 15
@@ -17,10 +17,9 @@ import threading
 import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any
 
-from client import at_once
-from cluster import BUCKET, LOOPBACK, Cluster, Failure, Key, counts, figure, program, quantile, run, setting
+from harness import BUCKET, LOOPBACK, Cluster, Failure, Key, LakeFs, counts, figure, program, quantile, run, setting
+from harness.client import at_once
 
 CHECK_SECONDS = 0.2
 
@@ -76,8 +75,7 @@ class Rest:
 
 def braid_up(cluster: Cluster) -> Api:
     node = cluster.node()
-    node.wait_until("prints its key", lambda: "BRAID_SECRET_ACCESS_KEY" in node.log.read_text())
-    return [node.http], Key.printed_in(node.log.read_text())
+    return [node.http], node.first_key()
 
 
 def braid_on_tikv(cluster: Cluster) -> Api:
@@ -87,26 +85,8 @@ def braid_on_tikv(cluster: Cluster) -> Api:
 
 
 def lakefs(cluster: Cluster) -> Api:
-    address, key, folder = cluster.address(), Key("AKIAJLAKEFSREFEREEQQ", "referee"), cluster.folder
-    s3 = {"endpoint": f"http://{cluster.s3_address}", "force_path_style": True, "discover_bucket_region": False}
-    settings: dict[str, Any] = {
-        "listen_address": address,
-        "database": {"type": "local", "local": {"path": f"{folder}/kv"}},
-        "blockstore": {"type": "s3", "s3": s3},
-        "committed": {"local_cache": {"dir": f"{folder}/cache"}},
-        "auth": {"encrypt": {"secret_key": "referee"}},
-        "logging": {"level": "ERROR"},
-        "stats": {"enabled": False},
-        "usage_report": {"enabled": False},
-        "security": {"check_latest_version": False, "audit_check_url": f"http://{address}/"},
-    }
-    (folder / "lakefs.yaml").write_text(json.dumps(settings))
-    command = [program("LAKEFS"), "--config", f"{folder}/lakefs.yaml"]
-    cluster.execute(
-        [*command, "setup", "--user-name", "admin", "--access-key-id", key.id, "--secret-access-key", key.secret]
-    )
-    cluster.start("lakefs", [*command, "run"], address)
-    return [address], key
+    server = LakeFs(cluster, {"logging.level": "ERROR"})
+    return [server.http], server.key
 
 
 def prepare(api: Api, repository: str, url: str | None) -> list[Rest]:

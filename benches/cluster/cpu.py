@@ -2,7 +2,7 @@
 
 All installations run side by side and take turns, so a ratio is one of the same round. Each has an S3 without latency.
 
-Variables, besides those of cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the program, and optionally an older one
     BRAID_BENCH    the load generator
     NODES          numbers of nodes over TiKV: "1 4"
@@ -19,7 +19,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from typing import Any
 
-from cluster import Cluster, Failure, Key, Server, counts, figure, program, programs, run, setting
+from harness import Cluster, Failure, Key, Server, counts, figure, program, programs, run, setting
 
 CLIENTS = 32
 
@@ -41,9 +41,7 @@ def start(cluster: Cluster, label: str, tikv_nodes: int | None) -> Installation:
     nodes = [cluster.node() for _ in range(tikv_nodes or 1)]
     if tikv_nodes:
         return Installation(label, f"tikv_{tikv_nodes}", cluster, cluster.create_key(), nodes)
-    log = nodes[0].log
-    nodes[0].wait_until("has printed its first key", lambda: "BRAID_SECRET_ACCESS_KEY" in log.read_text())
-    return Installation(label, "embedded", cluster, Key.printed_in(log.read_text()), nodes)
+    return Installation(label, "embedded", cluster, nodes[0].first_key(), nodes)
 
 
 def load(installations: list[Installation]) -> Any:

@@ -3,7 +3,7 @@
 Clients commit to many branches through a gateway. The lag is observed in the durable bucket itself, and compared with
 what the gateway, a node and two workers report. See docs/operations/zones.md.
 
-Variables, besides those of cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID       the program
     BEFORE      an older one, which is measured first; what is wrong with it is only printed
     RATE        commits a second that the clients try to make (300)
@@ -26,7 +26,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from cluster import (
+from durability_bucket import Bucket
+from harness import (
     BUCKET,
     EXPRESS_BUCKET,
     Cluster,
@@ -41,7 +42,6 @@ from cluster import (
     setting,
     wait_until,
 )
-from durability_bucket import Bucket
 
 REPOSITORY = "/api/v1/repositories/lake"
 EXPRESS_LATENCY_MS = 5

@@ -10,7 +10,7 @@ from datetime import datetime
 from urllib.parse import quote, urlencode
 from xml.etree import ElementTree
 
-from cluster import Cluster, Failure
+from harness import Cluster, Failure
 
 
 class Bucket:

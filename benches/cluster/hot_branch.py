@@ -1,6 +1,6 @@
 """Merges and puts into one branch, by clients that each stay with one node. S3 takes 30 ms.
 
-Variables, besides those of cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the program, and optionally an older one
     NODES          numbers of nodes: "1 2 4". Each rate is also given as a share of that of the first.
     WORKERS        numbers of workers: "0 1"
@@ -18,8 +18,8 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
 
-from client import Client, at_once
-from cluster import Cluster, Failure, Server, counts, figure, programs, run, setting
+from harness import Cluster, Failure, Server, counts, figure, programs, run, setting
+from harness.client import Client, at_once
 
 S3_MS = 30
 DATA = b"x" * 1024

@@ -4,7 +4,7 @@ Capacity is the best rate of 2, 8 and 32 clients that each wait for their page. 
 times whatever the responses do, on 64 connections, with a deadline and without retries. The quiet user has a key, a
 repository and a process of its own, and looks up one object 100 times a second. Times count from when a call was due.
 
-Variables, besides those of cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the program, and optionally an older one
     FACTOR         load as a multiple of capacity: 3
     DURATION       seconds of overload: 30
@@ -24,8 +24,8 @@ from dataclasses import dataclass
 from threading import Event
 from typing import Any, TypeVar
 
-from client import Client, at_once
-from cluster import MIB, Cluster, Failure, Key, Server, counts, figure, programs, quantile, run, setting, wait_until
+from harness import MIB, Cluster, Failure, Key, Server, counts, figure, programs, quantile, run, setting, wait_until
+from harness.client import Client, at_once
 
 PAGE = 1000
 CONNECTIONS = 64

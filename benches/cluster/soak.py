@@ -4,7 +4,7 @@ Four writers put, commit and merge. Four readers look up, list and read the log.
 A collection, a pack and a backup take turns. No call may fail. At the end the branches and the feed must have exactly
 what was acknowledged, and `fsck` must be clean.
 
-Variables, besides those of cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID        the program
     MINUTES      60
     RATE         rounds a second of all writers, each with two puts, two commits and a merge: 4
@@ -22,9 +22,9 @@ import time
 from collections.abc import Callable
 from contextlib import ExitStack
 
-from client import Client
-from cluster import MIB, Cluster, Failure, Key, Process, Server, counts, figure, program, quantile, run, setting
-from writers import SHARED, Consumer, Load, Writer, check_branches, create_repository, fsck
+from harness import MIB, Cluster, Failure, Key, Process, Server, counts, figure, program, quantile, run, setting
+from harness.client import Client
+from harness.writers import SHARED, Consumer, Load, Writer, check_branches, create_repository, fsck
 
 WRITERS = 4
 READERS = 4

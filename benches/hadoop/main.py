@@ -8,7 +8,7 @@
 
 A figure whose name ends with `.to_SIDE` says how many times as fast Braid is as that side.
 
-Variables, besides those of benches/cluster/cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID         the program
     ROUNDS        3, of which the median counts
     SECONDS_EACH  time of a turn: 2
@@ -20,7 +20,7 @@ import memory
 import metadata
 import reads
 import renames
-from cluster import Cluster, Failure, program, run
+from harness import Cluster, Failure, program, run
 
 PARTS = {
     "rename": renames.directory,

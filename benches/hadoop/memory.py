@@ -13,7 +13,7 @@ import shutil
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from cluster import MIB, Cluster, Failure, counts, figure
+from harness import MIB, Cluster, Failure, counts, figure
 from servers import Jvm, Up
 from sides import client
 

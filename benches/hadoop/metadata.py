@@ -11,7 +11,7 @@ Variables:
 import os
 from functools import partial
 
-from cluster import Cluster, counts, setting
+from harness import Cluster, counts, setting
 from servers import Hdfs, Up
 from sides import WRITERS, client, compare
 

@@ -20,7 +20,7 @@ from contextlib import closing
 from functools import partial
 from urllib.parse import urlencode, urlsplit
 
-from cluster import MIB, Cluster, counts, figure, wait_until
+from harness import MIB, Cluster, counts, figure, wait_until
 from servers import MAIN, Braid, java
 from sides import S3_LATENCY_MS, S3A_ROOT, WRITERS, client, compare, pairs, s3_count, s3a_settings
 

@@ -11,7 +11,7 @@ import statistics
 import sys
 from pathlib import Path
 
-from cluster import Cluster, Failure, counts, figure
+from harness import Cluster, Failure, counts, figure
 from servers import Up
 from sides import S3_LATENCY_MS, S3A_ROOT, WRITERS, client, pairs, rounds, s3_count, s3a_settings
 

@@ -4,7 +4,7 @@ import json
 import statistics
 from collections.abc import Callable, Mapping, Sequence
 
-from cluster import BUCKET, Cluster, counts, figure, request, setting
+from harness import BUCKET, Cluster, counts, figure, request, setting
 from servers import Jvm
 
 S3_LATENCY_MS = 30

@@ -2,7 +2,7 @@
 
 Each time is the median of requests that alternate between the two, over one connection. A ratio is large to small.
 
-Variables, besides those of benches/cluster/cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID    the program
     OBJECTS  in the large folder, all of which the large diff changes: 1000000; the small one has 100
     COMMITS  in the long log: 100000; the short one has 100
@@ -11,15 +11,11 @@ Variables, besides those of benches/cluster/cluster.py:
 import base64
 import http.client
 import json
-import os
-import re
 import statistics
 import subprocess
-import tempfile
 import time
-from pathlib import Path
 
-from cluster import Failure, counts, figure, program, run
+from harness import Cluster, Failure, counts, figure, program, run
 
 SMALL = 100
 ROUNDS = 101
@@ -27,21 +23,13 @@ TRANSACTION = 10000
 
 
 class Server:
-    def __init__(self, folder: str) -> None:
-        self.braid, self.folder = program("BRAID"), Path(folder)
-        ports = ["--grpc", "127.0.0.1:0", "--http", "127.0.0.1:0"]
-        command = [self.braid, "up", "--data", f"{folder}/data", *ports]
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        assert self.process.stdout
-        said = ""
-        for line in self.process.stdout:
-            said += line
-            if "SECRET" in line:
-                break
-        self.variables = {**os.environ, **dict(re.findall(r"export (\w+)=(\S+)", said))}
+    def __init__(self, cluster: Cluster) -> None:
+        self.braid, self.folder = cluster.braid, cluster.folder
+        server = cluster.up()
+        self.variables = cluster.variables | server.first_key().variables() | {"BRAID_ENDPOINT": server.endpoint}
         key = "{BRAID_ACCESS_KEY_ID}:{BRAID_SECRET_ACCESS_KEY}".format(**self.variables)
         self.headers = {"Authorization": f"Basic {base64.b64encode(key.encode()).decode()}"}
-        self.connection = http.client.HTTPConnection(re.findall(r"HTTP +http://(\S+)", said)[0])
+        self.connection = http.client.HTTPConnection(server.http)
 
     def command(self, line: str, lines: str = "") -> None:
         words = [self.braid, "-q", *line.split()]
@@ -97,20 +85,16 @@ def compare(server: Server, name: str, page: str, expected: str, rounds: int = R
 
 def main() -> None:
     objects, commits = counts("OBJECTS", "1000000", least=SMALL)[0], counts("COMMITS", "100000", least=SMALL)[0]
-    with tempfile.TemporaryDirectory() as folder:
-        server = Server(folder)
-        try:
-            server.create("small", SMALL, SMALL)
-            server.create("large", objects, commits)
-            compare(server, "folder", "?path=flat/", "00000049.bin")
-            compare(server, "diff", "compare?ref=changed", "flat/")
-            compare(server, "diff_in_folder", "compare?ref=changed&path=flat/", "00000049.bin")
-            compare(server, "log", "commits?ref=log", "Next page")
-            compare(server, "folder_details", "?path=flat/&details=1", "00000049.bin", 5)
-            compare(server, "diff_details", "compare?ref=changed&details=1", "0 changed", 5)
-        finally:
-            server.process.terminate()
-            server.process.wait()
+    with Cluster(program("BRAID")) as cluster:
+        server = Server(cluster)
+        server.create("small", SMALL, SMALL)
+        server.create("large", objects, commits)
+        compare(server, "folder", "?path=flat/", "00000049.bin")
+        compare(server, "diff", "compare?ref=changed", "flat/")
+        compare(server, "diff_in_folder", "compare?ref=changed&path=flat/", "00000049.bin")
+        compare(server, "log", "commits?ref=log", "Next page")
+        compare(server, "folder_details", "?path=flat/&details=1", "00000049.bin", 5)
+        compare(server, "diff_details", "compare?ref=changed&details=1", "0 changed", 5)
 
 
 if __name__ == "__main__":

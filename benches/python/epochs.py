@@ -15,7 +15,7 @@ from statistics import median
 from urllib.parse import urlsplit
 
 import lakefs
-from cluster import Cluster, counts, figure
+from harness import Cluster, counts, figure
 from lake import Lake, latencies
 from readers import Epoch, in_threads, time_epoch
 

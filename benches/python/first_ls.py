@@ -7,7 +7,7 @@ import os
 import time
 from statistics import median
 
-from cluster import Cluster, Failure, counts, figure
+from harness import Cluster, Failure, counts, figure
 from lake import Lake, latencies
 from mounts import braid_mount
 

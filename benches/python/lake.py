@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from cluster import Cluster, Key, counts
+from harness import Cluster, counts
 
 import braid
 
@@ -18,8 +18,7 @@ class Lake:
         self.cluster = cluster
         self.store = cluster.s3()
         self.node = cluster.node()
-        self.node.wait_until("prints its key", lambda: "SECRET_ACCESS_KEY=" in self.node.log.read_text())
-        self.key = Key.printed_in(self.node.log.read_text())
+        self.key = self.node.first_key()
         endpoint = f"http://{self.node.grpc}"
         cluster.variables |= self.key.variables() | {"BRAID_ENDPOINT": endpoint}
         client = braid.Client(endpoint, access_key_id=self.key.id, secret_access_key=self.key.secret)

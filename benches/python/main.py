@@ -6,7 +6,7 @@
 
 A figure whose name ends with `.to_SIDE` says how many times as fast Braid is as that side.
 
-Variables, besides those of benches/cluster/cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID      the program
     FILES      20000, of 100 KiB each
     LATENCIES  of the store, in ms: '5 30', as S3 Express and S3 Standard have
@@ -24,7 +24,7 @@ import sys
 import epochs
 import first_ls
 import mounts
-from cluster import Cluster, Failure, program, run
+from harness import Cluster, Failure, program, run
 
 PARTS = {"dataset": epochs.measure, "mount": mounts.measure, "first-ls": first_ls.measure}
 

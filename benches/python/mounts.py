@@ -14,7 +14,7 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from statistics import median
 
-from cluster import BUCKET, START_SECONDS, Cluster, Failure, counts, figure
+from harness import BUCKET, START_SECONDS, Cluster, Failure, counts, figure
 from lake import Lake, latencies
 from readers import in_threads, time_epoch
 

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import TypeVar
 
-from cluster import Failure, counts
+from harness import Failure, counts
 from lake import FILE_BYTES
 
 T = TypeVar("T")

@@ -8,7 +8,7 @@ Variables:
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import figure, setting
+from harness import figure, setting
 from lakes import Lake
 from turns import compare, seconds
 

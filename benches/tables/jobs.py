@@ -14,8 +14,8 @@ import time
 from collections.abc import Callable
 from multiprocessing.synchronize import Barrier
 
-from cluster import Failure, counts, figure, setting
 from engines import append, create, load, read, rows
+from harness import Failure, counts, figure, setting
 from lakes import Lake
 
 RETRIES = {"commit.retry.num-retries": "10000", "commit.retry.max-wait-ms": "1000"}

@@ -4,7 +4,7 @@
     catalog  load and commit of a table among few and among many
     merges   a merge of one append into a small and into a large table, of Iceberg and of Delta
 
-Variables, besides those of benches/cluster/cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID  the program
 """
 
@@ -13,7 +13,7 @@ import sys
 import catalog
 import jobs
 import merges
-from cluster import Cluster, Failure, program, run
+from harness import Cluster, Failure, program, run
 from lakes import start
 
 PARTS = {"jobs": jobs.measure, "catalog": catalog.measure, "merges": merges.measure}

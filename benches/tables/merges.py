@@ -11,9 +11,9 @@ Variables:
 import json
 import uuid
 
-from cluster import Failure, setting
 from deltalake import DeltaTable
 from engines import SCHEMA, create, delta_options, load, s3
+from harness import Failure, setting
 from lakes import Lake
 from pyiceberg.manifest import DataFile, DataFileContent, FileFormat
 from pyiceberg.typedef import Record

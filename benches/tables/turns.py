@@ -4,7 +4,7 @@ import time
 from collections.abc import Callable
 from statistics import median
 
-from cluster import figure
+from harness import figure
 
 SIZES = ("small", "large")
 

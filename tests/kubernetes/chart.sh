@@ -4,18 +4,15 @@
 # Needs Python and Helm; does nothing without Helm. Installs nothing but into CACHE.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. tests/harness/suite.sh
 
 PATH=$PATH:${KUBE_HOME:-$HOME/.cache/test-kube}/bin
-command -v helm >/dev/null || { echo "there is no Helm: the chart is not tested"; exit 0; }
+has_tool helm || exit 0
 
 # The schemas of Kubernetes' own objects, for the oldest version that the chart takes and the newest that there is.
-cache=${CACHE:-$HOME/.cache/braid-clients/kubernetes}
 oldest=$(sed -n 's/^kubeVersion: ">=\(1\.[0-9]*\).*/\1/p' helm/braid/Chart.yaml)
 newest=1.37
-if [ ! -x "$cache/venv/bin/kubernetes-validate" ]; then
-  python3 -m venv "$cache/venv"
-  "$cache/venv/bin/pip" install --quiet --disable-pip-version-check "kubernetes-validate==$newest.0"
-fi
+use_python kubernetes /dev/null "kubernetes-validate==$newest.0"
 
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
@@ -43,7 +40,7 @@ refused() {
   grep -qF -- "$text" <<<"$said" || { echo "should say '$text': $said"; return 1; }
 }
 
-has_known_fields() { "$cache/venv/bin/kubernetes-validate" --quiet --strict --kubernetes-version "$1" "$work"/*.yaml; }
+has_known_fields() { "$venv/bin/kubernetes-validate" --quiet --strict --kubernetes-version "$1" "$work"/*.yaml; }
 
 # Clusters take such pods in namespaces that enforce the standard `restricted`.
 is_restricted() {
@@ -177,8 +174,8 @@ the ingress does not route|--set gateway.ingress.enabled=true,gateway.ingress.ho
 |--values helm/braid/ci/highly-available.yaml
 CASES
 
-check "what is rendered" "$cache/venv/bin/python" tests/kubernetes/rendered.py
-check "the documented steps" "$cache/venv/bin/python" tests/kubernetes/documented.py
+check "what is rendered" "$venv/bin/python" tests/kubernetes/rendered.py
+check "the documented steps" "$venv/bin/python" tests/kubernetes/documented.py
 
 check "version" names_this_version helm/braid/Chart.yaml deploy/compose/compose.yaml deploy/kustomize/base/braid.yaml
 for file in deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml; do
@@ -187,13 +184,11 @@ done
 check "list of variables: make chart writes it anew" diff <(helm/variables) helm/braid/files/variables.txt
 check "table of values" helm/table --check
 check "base for Kustomize" deploy/kustomize/render --check
-if command -v kubectl >/dev/null; then
+if has_tool kubectl; then
   check "Kustomize: render" kubectl kustomize deploy/kustomize/example
 fi
-if command -v promtool >/dev/null; then
+if has_tool promtool; then
   check "alerts" promtool test rules deploy/prometheus/braid-rules.test.yaml
-else
-  echo "there is no promtool: the alerts are not tested"
 fi
 
 echo "$passed passed, $failed failed"

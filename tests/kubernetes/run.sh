@@ -66,12 +66,8 @@ manifest() {
 }
 
 build_images() {
-  local target=${CARGO_TARGET_DIR:-$root/target}/debug
-  [ -n "${BRAID:-}" ] || { cargo build -p braid; BRAID=$target/braid; }
-  [ -n "${TIKV_TEST_SERVER:-}" ] || {
-    cargo build -p braid-tikv --features testing --example tikv-test-server
-    TIKV_TEST_SERVER=$target/examples/tikv-test-server
-  }
+  BRAID=${BRAID:-$(tools/binary braid)}
+  TIKV_TEST_SERVER=${TIKV_TEST_SERVER:-$(tools/binary tikv-test-server)}
   make --silent image PROGRAM="$BRAID" IMAGE="$IMAGE" >"$work/image.log" 2>&1 || { cat "$work/image.log"; die "make image"; }
   mkdir "$work/test-image"
   cp "$(command -v busybox)" "$work/test-image/busybox"

@@ -13,6 +13,7 @@ if has ruff; then ruff check --quiet --no-cache -- "${scripts[@]}" || status=1; 
 sources=()
 for file in "${scripts[@]}"; do
   case /$file in
+    /tests/harness/__init__.py) sources+=(tests/harness) ;;
     */tests/* | */test_*.py | */conftest.py) ;;
     # The package needs the types of its dependencies: `make test-clients-python` checks it.
     /clients/python/src/*) ;;
@@ -22,7 +23,7 @@ done
 if [ ${#sources[@]} -gt 0 ] && has mypy; then
   # One file at a time: scripts in different folders may have the same name.
   for file in "${sources[@]}"; do
-    mypy --strict --ignore-missing-imports --follow-imports silent --no-error-summary \
+    MYPYPATH=tests mypy --strict --ignore-missing-imports --follow-imports silent --no-error-summary \
       --cache-dir "$cache/braid-mypy" -- "$file" || status=1
   done
 fi

@@ -5,10 +5,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Session } from './browser.mjs';
-import { S3_KEYS, freePort, start, up } from './servers.mjs';
+import { start } from './servers.mjs';
 
-async function session(t, ...options) {
-  const server = await up(...options);
+async function session(t, servers = ['up']) {
+  const server = await start(...servers);
   t.after(() => server.stop());
   server.run('repo create lake');
   return [server, await Session.open(t, server, server.admin)];
@@ -22,7 +22,7 @@ async function drop({ page, context }, files) {
 }
 
 test('rights are given and taken, and the audit log shows it', async (t) => {
-  const [server, admin] = await session(t, ['--all-roles']);
+  const [server, admin] = await session(t, ['up', '--all-roles']);
   const { page } = admin;
   await admin.follow('Users');
   await admin.fill({ Name: 'analyst' });
@@ -131,10 +131,7 @@ test('dropped files and folders go straight to the store, large ones in parts', 
 });
 
 test('a bucket without CORS takes uploads through the gateway, and is imported with progress', async (t) => {
-  const port = await freePort();
-  const s3 = await start(process.env.BRAID, ['dev-s3', '--listen', `127.0.0.1:${port}`, '--bucket', 'bucket', '--latency', '0'], /REGION/);
-  const [server, admin] = await session(t, ['--storage', 's3://bucket/braid', '--s3-endpoint', `http://127.0.0.1:${port}`], S3_KEYS);
-  t.after(() => s3.stop());
+  const [server, admin] = await session(t, ['dev-s3', '+', 'up']);
   await admin.follow('lake');
   await admin.follow('Upload');
   await admin.page.getByLabel('Choose files').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('data') });
@@ -142,7 +139,7 @@ test('a bucket without CORS takes uploads through the gateway, and is imported w
   assert.equal(String(await server.read('lake/main', 'a.txt')), 'data');
 
   await admin.page.goto('/ui/new');
-  await admin.fill({ Name: 'imported', Storage: 's3://bucket/own' });
+  await admin.fill({ Name: 'imported', Storage: 's3://lake/own' });
   await admin.page.getByLabel('already in a bucket').check();
   await admin.press('Create repository');
   await admin.fill({ Source: `${server.run('repo show lake').match(/s3:\S+/)}/data`, 'Into the folder': 'copy' });
@@ -153,13 +150,7 @@ test('a bucket without CORS takes uploads through the gateway, and is imported w
 });
 
 test('a link leads through the sign-in at an issuer to its page', async (t) => {
-  const [issuerPort, port] = [await freePort(), await freePort()];
-  const callback = `http://127.0.0.1:${port}/api/v1/oidc/callback`;
-  const issuer = await start(process.execPath, [join(import.meta.dirname, 'provider.mjs'), issuerPort, callback], /listening/);
-  t.after(() => issuer.stop());
-  writeFileSync(join(issuer.folder, 'secret'), 'the-secret-of-the-client');
-  const client = `client-id=braid&client-secret-file=${issuer.folder}/secret&redirect-uri=${callback}`;
-  const server = await up(['--oidc-issuers', `http://127.0.0.1:${issuerPort}?name=corp&groups-claim=groups&${client}`], {}, port);
+  const server = await start('oidc', '+', 'up');
   t.after(() => server.stop());
   for (const line of ['repo create lake', 'group create ml', 'grant reader --group ml --repo lake']) server.run(line);
   const user = await Session.open(t, server);

@@ -4,10 +4,10 @@ import { after, before, test } from 'node:test';
 import { unzipSync } from 'fflate';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { Session } from './browser.mjs';
-import { demo } from './servers.mjs';
+import { start } from './servers.mjs';
 
 let server;
-before(async () => (server = await demo()));
+before(async () => (server = await start('demo')));
 after(() => server.stop());
 
 const file = (name, text) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });

@@ -3,21 +3,23 @@
 # BRAID, or is built. With PICTURES=DIR, it saves each page there in both themes and at both widths. Arguments name test files.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-cache=${CACHE:-$HOME/.cache/braid-clients/pages}
-packages=(playwright-core@1.66.1 axe-core@4.14.1 hyparquet-writer@0.17.0 fflate@0.8.4 oidc-provider@9.16.1)
+. "$here/../harness/suite.sh"
 
-if [ -z "${BRAID:-}" ]; then
-  cargo build --manifest-path "$here/../../Cargo.toml" -p braid
-  BRAID=${CARGO_TARGET_DIR:-$here/../../target}/debug/braid
-fi
+packages=(playwright-core@1.66.1 axe-core@4.14.1 hyparquet-writer@0.17.0 fflate@0.8.4)
+
+require_tools node npm python3
 CHROMIUM=${CHROMIUM:-$(command -v chromium)} || { echo "Chromium is missing: install it, or set CHROMIUM." >&2; exit 1; }
-export BRAID CHROMIUM
+export CHROMIUM WITH_SERVERS=$checkout/tests/harness/with-servers
+use_binary BRAID braid
+use_oidc_provider
+prefix=$(install_once pages "${packages[*]}" npm_install "${packages[@]}")
 
-prefix=$cache/$(cksum <<<"${packages[*]}" | cut -d ' ' -f 1)
-[ -e "$prefix/provider.mjs" ] || npm install --silent --ignore-scripts --prefix "$prefix" "${packages[@]}"
 # Node.js finds packages only from the folder of a module.
-rm -f "$prefix"/*.test.mjs
-cp "$here"/*.mjs "$here/../clients/access/provider.mjs" "$prefix"
-cd "$prefix"
+work=$(mktemp -d)
+trap 'rm -r "$work"' EXIT
+ln -s "$prefix/node_modules" "$work"
+cp "$here"/*.mjs "$work"
+[ -z "${PICTURES:-}" ] || PICTURES=$(realpath -m "$PICTURES")
+cd "$work"
 [ $# -gt 0 ] || set -- ./*.test.mjs
-exec node --test --test-concurrency=1 --test-reporter=spec "$@"
+node --test --test-concurrency=1 --test-reporter=spec "$@"

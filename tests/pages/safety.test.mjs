@@ -5,14 +5,14 @@ import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { Session } from './browser.mjs';
-import { up } from './servers.mjs';
+import { start } from './servers.mjs';
 
 const MARKUP = `"'><x-bad id=bad><img src=x onerror=alert(1)>`;
 const table = (name, data) => Buffer.from(parquetWriteBuffer({ columnData: [{ name, data }] }));
 const object = (repository, path) => `/ui/r/${repository}/object?path=${encodeURIComponent(path)}`;
 
 let server;
-before(async () => (server = await up()));
+before(async () => (server = await start('up')));
 after(() => server.stop());
 
 test('markup in names, paths, messages and files is text on every page that links reach', async (t) => {

@@ -11,7 +11,6 @@ set -euo pipefail
 
 project=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 data=$(realpath -m "${BRAID_REFEREE_DATA:-$project/../shared/data}")
-export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/braid-target}
 export CGO_ENABLED=0
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -36,15 +35,16 @@ read_samples() {
         echo "referee: skipped the tests on sample files of lakeFS and RocksDB: BRAID_REFEREE_DATA is not set"
         return
     fi
-    tests=$(cargo test -q --workspace --lib -- --ignored --list referee_ | grep -c ': test$') ||
+    tests=$(tools/cargo test -q --workspace --lib -- --ignored --list referee_ | grep -c ': test$') ||
         fail "no tests are named referee_"
-    BRAID_REFEREE_DATA=$data cargo test -q --workspace --lib -- --ignored referee_ | grep -v '^$\|^running 0\| 0 passed'
+    BRAID_REFEREE_DATA=$data tools/cargo test -q --workspace --lib -- --ignored referee_ | grep -v '^$\|^running 0\| 0 passed'
     echo "braid-sstable, braid-tree: $tests tests on tables of lakeFS and RocksDB"
 }
 
 write_tables() {
-    cargo build -q --workspace --example range_file
-    "$CARGO_TARGET_DIR/debug/examples/range_file" "$1"
+    local range_file
+    range_file=$(tools/binary range_file)
+    "$range_file" "$1"
 }
 
 build_pebble() {
@@ -117,6 +117,5 @@ check_with_ldb "$work/tables/zstd-content-ends.sst"
 "$work/pebble" "$work/tables"
 check_that_damage_is_refused "$work/tables/lakefs-like.sst"
 check_that_damage_is_refused "$work/tables/zstd-content-ends.sst"
-[ -n "${BRAID:-}" ] || cargo build -q -p braid
 tests/referee/lakefs/run.sh
 echo "referee: all agree"

@@ -6,8 +6,7 @@
 # Without Go nothing is run. BRAID_TIKV_PEER names the program with Braid's server and client, or it is built.
 set -euo pipefail
 
-project=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/braid-target}
+. "$(dirname "$0")/../harness/suite.sh"
 export CGO_ENABLED=0
 
 # What the mock cannot do: when a transaction commits a key that it has locked ahead, the mock refuses if somebody touched the
@@ -23,13 +22,6 @@ beyond_the_mock=(
     any_interleaving_is_snapshot_isolated
 )
 
-# `make test` has built this with the whole workspace's features.
-build_peer() {
-    [ -z "${BRAID_TIKV_PEER:-}" ] || return 0
-    cargo build -q --workspace --example tikv-peer
-    export BRAID_TIKV_PEER=$CARGO_TARGET_DIR/debug/examples/tikv-peer
-}
-
 try_both_clients() {
     go test -count=1 -timeout 5m .
 }
@@ -40,17 +32,14 @@ try_the_mock() {
     go build -o "$work/mock" ./mock
     coproc MOCK { "$work/mock"; }
     read -r pd <&"${MOCK[0]}"
-    BRAID_TEST_PD=$pd cargo test -q --workspace --lib tikv::tests::conformance:: -- \
+    BRAID_TEST_PD=$pd "$checkout/tools/cargo" test -q --workspace --lib tikv::tests::conformance:: -- \
         "${beyond_the_mock[@]/#/--skip=}" | grep -v '^$\|^running 0\| 0 passed'
 }
 
-if ! command -v go >/dev/null; then
-    echo "TiKV's client for Go is not tried: there is no 'go' to build it with"
-    exit 0
-fi
+has_tool go || exit 0
+use_binary BRAID_TIKV_PEER tikv-peer
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cd "$project/tests/tikv-go"
-build_peer
+cd "$checkout/tests/tikv-go"
 try_both_clients
 try_the_mock

@@ -4,7 +4,7 @@ Clients put, commit and merge, and repeat a call on the other node with the same
 and the change feed must have exactly what was acknowledged, by both programs, and `fsck` must be clean. Then the old
 program must refuse an installation that has made a backup, and one with a restricted user.
 
-Variables, besides those of benches/cluster/cluster.py:
+Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the new program, and one from before backups and rights
     SECONDS_EACH   time of load on each mix of versions: 3
     KILL           1 kills the nodes instead of stopping them
@@ -14,9 +14,9 @@ import os
 import time
 from contextlib import ExitStack
 
-from client import Client
-from cluster import Cluster, Failure, Key, Server, figure, program, run, setting, wait_until
-from writers import Consumer, Load, Writer, check_branches, create_repository, fsck
+from harness import Cluster, Failure, Key, Server, figure, program, run, setting, wait_until
+from harness.client import Client
+from harness.writers import Consumer, Load, Writer, check_branches, create_repository, fsck
 
 WRITERS = 8
 

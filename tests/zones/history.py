@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field
 
-from cluster import Failure, program
+from harness import Failure, program
 from installation import Client, Json
 
 KINDS = ["put", "get", "commit", "merge"]

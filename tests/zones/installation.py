@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from cluster import BUCKET, EXPRESS_BUCKET, Cluster, Failure, Process, Server, program, wait_until
+from harness import BUCKET, EXPRESS_BUCKET, Cluster, Failure, Process, Server, program, wait_until
 from network import OUTSIDE, Network, Site, host_of, name_hosts
 
 S3_HOST = "s3.zones.test"

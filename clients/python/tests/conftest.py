@@ -5,7 +5,6 @@ import os
 
 import fsspec
 import pytest
-from cluster import Cluster, program
 from lakes import Lake
 
 import braid
@@ -17,9 +16,8 @@ names = (f"lake-{number}" for number in itertools.count())
 
 
 @pytest.fixture(scope="session")
-def shared_lake():
-    with Cluster(program("BRAID")) as cluster:
-        yield Lake(cluster)
+def shared_lake(shared_cluster):
+    return Lake(shared_cluster)
 
 
 @pytest.fixture(autouse=True)
@@ -42,13 +40,6 @@ def lake(request, monkeypatch):
         monkeypatch.setenv(name, value)
     yield lake
     lake.faults()
-
-
-@pytest.fixture
-def cluster():
-    """For a test that needs servers of its own."""
-    with Cluster(program("BRAID")) as cluster:
-        yield cluster
 
 
 @pytest.fixture

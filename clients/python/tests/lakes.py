@@ -6,7 +6,7 @@ import socket
 import threading
 from contextlib import contextmanager, suppress
 
-from cluster import Key, request
+from harness import request
 
 import braid
 
@@ -21,11 +21,7 @@ class Lake:
         if not cluster.s3_address:
             cluster.s3()
         self.node = cluster.node(*options)
-        if "BRAID_KV" in cluster.variables:
-            self.key = cluster.create_key()
-        else:
-            self.node.wait_until("prints its key", lambda: "SECRET_ACCESS_KEY=" in self.node.log.read_text())
-            self.key = Key.printed_in(self.node.log.read_text())
+        self.key = cluster.create_key() if "BRAID_KV" in cluster.variables else self.node.first_key()
         self.endpoint = f"http://{self.node.grpc}"
         self.variables = self.key.variables() | {"BRAID_ENDPOINT": self.endpoint}
 

@@ -5,7 +5,7 @@ import pickle
 from itertools import islice
 
 import pytest
-from cluster import Key
+from harness import Key
 from lakes import counting, fill
 
 import braid

@@ -5,7 +5,7 @@ import threading
 import time
 
 import pytest
-from cluster import EXPRESS_BUCKET, request, wait_until
+from harness import EXPRESS_BUCKET, request, wait_until
 from lakes import Lake, Proxy, contents, counting, data, fill
 
 import braid
@@ -128,7 +128,6 @@ def test_in_a_directory_bucket_data_is_verified_and_urls_are_renewed(cluster):
         main.read("d/00")
 
 
-@pytest.mark.skipif(not os.path.exists(os.environ.get("TIKV_TEST_SERVER", "")), reason="needs TIKV_TEST_SERVER")
 def test_data_comes_from_a_worker_and_from_the_store_when_that_is_lost(cluster):
     cluster.tikv()
     cluster.s3()

@@ -5,7 +5,6 @@ import hashlib
 import subprocess
 
 import pytest
-from cluster import Key, listens
 
 import braid
 
@@ -76,9 +75,8 @@ def certificate(folder, name):
 def test_tls_on_both_ports_with_a_key_or_a_certificate(cluster, tmp_path):
     (authority, _), (chain, private), job = (certificate(tmp_path, name) for name in ("ca", "server", "job"))
     options = ["--tls-cert", chain, "--tls-key", private, "--http-tls-cert", chain, "--http-tls-key", private]
-    node = cluster.server("up", *options, "--client-ca", authority, wait=False)
-    node.wait_until("is up", lambda: "SECRET_ACCESS_KEY=" in node.log.read_text() and listens(node.grpc))
-    key, endpoint = Key.printed_in(node.log.read_text()), f"https://{node.grpc}"
+    node = cluster.up(*options, "--client-ca", authority)
+    key, endpoint = node.first_key(), f"https://{node.grpc}"
     admin = {"access_key_id": key.id, "secret_access_key": key.secret}
 
     main = braid.Client(endpoint, ca_file=authority, **admin).create_repository("lake").branch("main")

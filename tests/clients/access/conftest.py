@@ -1,12 +1,8 @@
-import os
-
 import pytest
 from servers import Server
 
-os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
-
 
 @pytest.fixture
-def server(tmp_path):
-    with Server(tmp_path) as server:
+def server(cluster):
+    with Server(cluster) as server:
         yield server

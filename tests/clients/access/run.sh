@@ -3,14 +3,9 @@
 # Node.js for OIDC. Installs only into CACHE. The program under test is BRAID, or is built.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-cache=${CACHE:-$HOME/.cache/braid-clients/access}
+. "$here/../../harness/suite.sh"
 
-# shellcheck source=/dev/null
-. "$here/../prepare.sh"
-if command -v npm >/dev/null; then
-  version=9.16.1
-  export OIDC_PROVIDER=$cache/oidc-provider-$version/provider.mjs
-  [ -e "$OIDC_PROVIDER" ] || npm install --silent --ignore-scripts --prefix "${OIDC_PROVIDER%/*}" oidc-provider@$version
-  cp "$here/provider.mjs" "$OIDC_PROVIDER"
-fi
-exec "$cache/venv/bin/python" -m pytest -q -rs -p no:cacheprovider "$here" "$@"
+use_binary BRAID braid
+use_python access "$here/requirements.txt"
+if has_tool npm; then use_oidc_provider; fi
+run_pytest "$here" "$@"

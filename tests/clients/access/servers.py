@@ -3,19 +3,12 @@
 import json
 import os
 import re
-import signal
-import socket
 import subprocess
 import time
 
 import boto3
 import botocore.config
 from lakefs.client import Client
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
 
 
 def eventually(check, seconds=30):
@@ -27,24 +20,14 @@ def eventually(check, seconds=30):
 
 
 class Server:
-    def __init__(self, folder, *options, port=0, ca=None, admin=None, **variables):
-        """`admin` is that of an earlier server in the folder."""
-        self.folder, self.log, self.ca = folder, folder / "log", ca
-        addresses = ["--grpc", "127.0.0.1:0", "--http", f"127.0.0.1:{port}"]
-        command = [os.environ["BRAID"], "up", "--data", folder / "data", *addresses, *options]
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, text=True, env=variables)
-        self.said = ""
-        while ("HTTP " if admin else "BRAID_SECRET_ACCESS_KEY") not in self.said:
-            line = self.process.stdout.readline()
-            assert line, self.log.read_text()
-            self.said += line
-        self.url, self.grpc = self.after("HTTP +"), self.after("gRPC +")
-        labels = ["BRAID_ACCESS_KEY_ID=", "BRAID_SECRET_ACCESS_KEY="]
-        self.admin = self.with_key(*([admin.key, admin.secret] if admin else map(self.after, labels)))
-
-    def after(self, label):
-        return re.search(label + r"(\S+)", self.said).group(1)
+    def __init__(self, cluster, *options, http=None, ca=None, like=None, **variables):
+        """`like` is a stopped server whose data it takes over."""
+        self.process = cluster.up(*map(str, options), http=http, like=like and like.process, variables=variables)
+        self.folder, self.log, self.ca = cluster.folder, self.process.log, ca
+        self.data = cluster.folder / self.process.name
+        self.url, self.grpc = self.process.url, self.process.endpoint
+        self.first_key = like.first_key if like else self.process.first_key()
+        self.admin = User(self, **self.first_key.variables())
 
     def with_key(self, key, secret):
         return User(self, BRAID_ACCESS_KEY_ID=key, BRAID_SECRET_ACCESS_KEY=secret)
@@ -58,8 +41,7 @@ class Server:
         return self
 
     def __exit__(self, *_):
-        self.process.send_signal(signal.SIGTERM)
-        assert self.process.wait(timeout=60) == 0
+        assert self.process.stop() == 0
 
 
 class Refused(Exception):

@@ -3,58 +3,35 @@
 import html
 import os
 import re
-import subprocess
 from urllib.parse import urljoin
 
+import harness
 import pytest
 import requests
-from servers import Refused, Server, User, eventually, free_port
+from servers import Refused, Server, User, eventually
 
 pytestmark = pytest.mark.skipif("OIDC_PROVIDER" not in os.environ, reason="there is no npm")
 
-CLIENT_SECRET = "the-secret-of-the-client"
 
-
-class Issuer:
-    def __init__(self):
-        self.port, self.server_port = free_port(), free_port()
-        self.url, self.callback = (
-            f"http://127.0.0.1:{self.port}",
-            f"http://127.0.0.1:{self.server_port}/api/v1/oidc/callback",
-        )
-
-    def start(self):
-        command = ["node", os.environ["OIDC_PROVIDER"], str(self.port), self.callback]
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
-        assert "listening\n" in iter(self.process.stdout.readline, "")
-
-    def stop(self):
-        self.process.kill()
-        self.process.wait()
-
+class Issuer(harness.Issuer):
     def token(self, audience="urn:braid"):
         form = {"grant_type": "client_credentials", "resource": audience}
         return requests.post(f"{self.url}/token", form, auth=("ci", "ci")).json()["access_token"]
 
 
 @pytest.fixture
-def issuer():
-    issuer = Issuer()
-    issuer.start()
-    yield issuer
-    issuer.stop()
+def issuer(cluster):
+    return Issuer(cluster)
 
 
 @pytest.fixture
-def server(tmp_path, issuer):
-    (tmp_path / "secret").write_text(CLIENT_SECRET + "\n")
-    client = f"client-id=braid&client-secret-file={tmp_path}/secret&redirect-uri={issuer.callback}"
-    setting = f"{issuer.url}?name=corp&audience=urn:braid&groups-claim=groups&{client}"
-    with Server(tmp_path, "--oidc-issuers", setting, port=issuer.server_port, BRAID_LOG="debug") as server:
+def server(cluster, issuer):
+    setting = f"{issuer.setting}&audience=urn:braid"
+    with Server(cluster, "--oidc-issuers", setting, http=issuer.server_http, BRAID_LOG="debug") as server:
         for line in ["repo create lake", "repo create other", "group create ml", "grant reader --group ml --repo lake"]:
             server.admin.run(line)
         yield server
-    assert CLIENT_SECRET not in server.log.read_text() and "eyJ" not in server.log.read_text()
+    assert issuer.client_secret not in server.log.read_text() and "eyJ" not in server.log.read_text()
 
 
 def sign_in(browser, url):

@@ -31,9 +31,9 @@ def receiver():
         receiver.shutdown()
 
 
-def test_planted_secrets_are_found_nowhere(tmp_path, receiver):
+def test_planted_secrets_are_found_nowhere(cluster, receiver):
     traces = {"OTEL_EXPORTER_OTLP_ENDPOINT": f"http://{receiver.host}", "OTEL_EXPORTER_OTLP_PROTOCOL": "http/protobuf"}
-    with Server(tmp_path, "--audit-reads", "--webhook-hosts", receiver.host, BRAID_LOG="trace", **traces) as server:
+    with Server(cluster, "--audit-reads", "--webhook-hosts", receiver.host, BRAID_LOG="trace", **traces) as server:
         admin, api = server.admin, f"{server.url}/api/v1"
         admin.run("repo create lake")
         signing = admin.run(f"webhook create lake hook http://{receiver.host}/hook").strip()
@@ -77,7 +77,7 @@ def test_planted_secrets_are_found_nowhere(tmp_path, receiver):
     ]
     secrets += [job[name] for name in ["token", "secret_access_key", "session_token"]]
     secrets += [
-        (tmp_path / "data/master.key").read_text().strip(),
+        (server.data / "master.key").read_text().strip(),
         base64.b64encode(f"{user.key}:{user.secret}".encode()).decode(),
     ]
     found = [
@@ -89,8 +89,8 @@ def test_planted_secrets_are_found_nowhere(tmp_path, receiver):
     assert not found
 
 
-def test_a_webhook_ends_with_the_right_of_its_author(tmp_path, receiver):
-    with Server(tmp_path, "--webhook-hosts", receiver.host) as server:
+def test_a_webhook_ends_with_the_right_of_its_author(cluster, receiver):
+    with Server(cluster, "--webhook-hosts", receiver.host) as server:
         admin, author = server.admin, server.create_user("ada", "maintainer --repo lake")
         admin.run("repo create lake")
         author.run(f"webhook create lake hook http://{receiver.host}/hook")

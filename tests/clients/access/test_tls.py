@@ -49,11 +49,11 @@ def authority(tmp_path):
 
 
 @pytest.fixture
-def server(tmp_path, authority):
+def server(cluster, authority):
     certificate, key = authority.issue("server")
     options = ["--tls-cert", certificate, "--tls-key", key, "--http-tls-cert", certificate, "--http-tls-key", key]
     options += ["--client-ca", authority.file, "--client-crl", authority.list, "--monitoring", "127.0.0.1:0"]
-    with Server(tmp_path, *options, ca=authority.file) as server:
+    with Server(cluster, *options, ca=authority.file) as server:
         server.admin.run("repo create lake")
         yield server
 
@@ -62,7 +62,7 @@ def test_data_and_metrics_go_by_tls_each_on_its_port(server):
     server.admin.run("put - braid://lake/main/a", "data")
     assert server.admin.s3().get_object(Bucket="lake", Key="main/a")["Body"].read() == b"data"
     for path in ["/metrics", "/readyz"]:
-        assert requests.get(server.after("monitoring +") + path, verify=server.ca).ok
+        assert requests.get(server.process.wait_for(r"monitoring +(\S+)\n") + path, verify=server.ca).ok
         assert not requests.get(server.url + path, verify=server.ca).ok
 
 

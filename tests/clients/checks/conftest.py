@@ -4,8 +4,6 @@ import pytest
 from endpoint import Endpoint
 from lakes import Lake, start_braid, start_lakefs
 
-os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
-
 
 @pytest.fixture(scope="session")
 def shared_endpoint():
@@ -14,17 +12,16 @@ def shared_endpoint():
 
 
 @pytest.fixture(scope="session")
-def server(tmp_path_factory, shared_endpoint):
-    with start_braid(tmp_path_factory.mktemp("braid"), shared_endpoint) as server:
+def server(shared_cluster, shared_endpoint):
+    with start_braid(shared_cluster, shared_endpoint) as server:
         yield server
 
 
 @pytest.fixture(scope="session")
-def lakefs_api(tmp_path_factory):
+def lakefs_api(shared_cluster):
     if "LAKEFS" not in os.environ:
         pytest.skip("there is no Go to build lakeFS with")
-    with start_lakefs(tmp_path_factory.mktemp("lakefs")) as api:
-        yield api
+    return start_lakefs(shared_cluster)
 
 
 @pytest.fixture

@@ -1,54 +1,26 @@
 """Repositories on Braid and on lakeFS, by the REST API of both."""
 
-import contextlib
 import io
 import json
-import os
 import secrets
-import subprocess
 
 import pyarrow.parquet
 import requests
-from servers import Server, eventually, free_port
+from harness import LakeFs
+from servers import Server
 
 VARIABLES = {"LAKEFSACTION_TOKEN": "planted-token", "OTHER_SECRET": "planted-secret"}
 
 
-def start_braid(folder, endpoint, admin=None):
+def start_braid(cluster, endpoint, like=None):
     host = endpoint.url.removeprefix("http://")
-    return Server(folder, "--webhook-hosts", host, "--hook-memory", "32MiB", admin=admin, **VARIABLES)
+    return Server(cluster, "--webhook-hosts", host, "--hook-memory", "32MiB", like=like, **VARIABLES)
 
 
-@contextlib.contextmanager
-def start_lakefs(folder):
-    address, key = f"127.0.0.1:{free_port()}", ("AKIAJLAKEFSREFEREEQQ", "referee")
-    settings = {
-        "listen_address": address,
-        "database": {"type": "local", "local": {"path": f"{folder}/kv"}},
-        "blockstore": {"type": "local", "local": {"path": f"{folder}/data"}},
-        "committed": {"local_cache": {"dir": f"{folder}/cache"}},
-        "auth": {"encrypt": {"secret_key": "referee"}},
-        "stats": {"enabled": False},
-        "usage_report": {"enabled": False},
-        "security": {"check_latest_version": False, "audit_check_url": f"http://{address}/"},
-    }
-    (folder / "lakefs.yaml").write_text(json.dumps(settings))
-    command, variables = [os.environ["LAKEFS"], "--config", folder / "lakefs.yaml"], {"HOME": folder, **VARIABLES}
-    setup = ["setup", "--user-name", "admin", "--access-key-id", key[0], "--secret-access-key", key[1]]
-    subprocess.run([*command, *setup], env=variables, check=True, capture_output=True)
-
-    def answers():
-        with contextlib.suppress(requests.ConnectionError):
-            return requests.get(f"http://{address}/api/v1/healthcheck").ok
-
-    with (folder / "log").open("w") as log:
-        process = subprocess.Popen([*command, "run"], env=variables, stdout=log, stderr=log)
-    try:
-        eventually(answers)
-        yield f"http://{address}", key
-    finally:
-        process.kill()
-        process.wait()
+def start_lakefs(cluster):
+    cluster.variables |= VARIABLES
+    lakefs = LakeFs(cluster)
+    return lakefs.url, (lakefs.key.id, lakefs.key.secret)
 
 
 def action(events, *hooks, name="guard"):

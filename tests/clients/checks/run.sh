@@ -3,13 +3,14 @@
 # into CACHE. The program under test is BRAID, or is built.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-cache=${CACHE:-$HOME/.cache/braid-clients/checks}
+. "$here/../../harness/suite.sh"
 
-# shellcheck source=/dev/null
-. "$here/../prepare.sh"
-if command -v go >/dev/null; then
-  LAKEFS=$("$here/../build.sh" lakefs) LAKECTL=$("$here/../build.sh" lakectl)
+use_binary BRAID braid
+use_python checks "$here/requirements.txt"
+if has_tool go; then
+  LAKEFS=$("$here/../build.sh" lakefs)
+  LAKECTL=$("$here/../build.sh" lakectl)
   export LAKEFS LAKECTL
 fi
-export PYTHONPATH=$here/../access PYTHONDONTWRITEBYTECODE=1
-exec "$cache/venv/bin/python" -m pytest -q -rs -p no:cacheprovider "$here" "$@"
+PYTHONPATH+=:$here/../access
+run_pytest "$here" "$@"

@@ -139,22 +139,18 @@ def test_resets_and_working_copies_have_events(lake, endpoint, tmp_path):
 
 
 @pytest.mark.parametrize("event", ["pre-commit", "post-commit"])
-def test_a_kill_while_a_hook_runs_loses_nothing_and_repeats_no_commit(tmp_path, endpoint, event):
-    server = start_braid(tmp_path, endpoint)
-    try:
-        lake = Lake.on(server.admin)
-        lake.put("main", HOOK, action(event, webhook(f"{endpoint.url}/held")))
-        with ThreadPoolExecutor() as pool:
-            pool.submit(lake.try_commit)
-            eventually(lambda: endpoint.calls)
-            server.process.kill()
-        server.process.wait()
-        endpoint.released.set()
-        server = start_braid(tmp_path, endpoint, server.admin)
-        lake = Lake.on(server.admin, lake.name)
-        assert lake.try_commit().status_code == (201 if event == "pre-commit" else 400)
-        (run,) = eventually(lake.runs, 60)
-        assert (run["event_type"], run["commit_id"], len(endpoint.calls)) == (event, lake.head(), 2)
-        assert len(lake.call("GET", "refs/main/commits").json()["results"]) == 2
-    finally:
+def test_a_kill_while_a_hook_runs_loses_nothing_and_repeats_no_commit(cluster, endpoint, event):
+    server = start_braid(cluster, endpoint)
+    lake = Lake.on(server.admin)
+    lake.put("main", HOOK, action(event, webhook(f"{endpoint.url}/held")))
+    with ThreadPoolExecutor() as pool:
+        pool.submit(lake.try_commit)
+        eventually(lambda: endpoint.calls)
         server.process.kill()
+    endpoint.released.set()
+    server = start_braid(cluster, endpoint, like=server)
+    lake = Lake.on(server.admin, lake.name)
+    assert lake.try_commit().status_code == (201 if event == "pre-commit" else 400)
+    (run,) = eventually(lake.runs, 60)
+    assert (run["event_type"], run["commit_id"], len(endpoint.calls)) == (event, lake.head(), 2)
+    assert len(lake.call("GET", "refs/main/commits").json()["results"]) == 2

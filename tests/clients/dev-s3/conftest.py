@@ -2,9 +2,6 @@
 
 import json
 import os
-import re
-import signal
-import subprocess
 import urllib.request
 
 import pytest
@@ -13,15 +10,12 @@ BUCKET = "ranges--use1-az4--x-s3"
 
 
 class Server:
-    def __init__(self):
-        command = [os.environ["BRAID"], "dev-s3", "--listen", "127.0.0.1:0", "--bucket", BUCKET, "--bucket", "lake"]
+    def __init__(self, cluster):
+        command = [cluster.braid, "dev-s3", "--listen", "127.0.0.1:0", "--bucket", BUCKET, "--bucket", "lake"]
         # Sessions end between one request and the next but one.
-        self.process = subprocess.Popen([*command, "--session-life", "2"], stdout=subprocess.PIPE, text=True)
-        self.variables = {"AWS_EC2_METADATA_DISABLED": "true"}
-        while "AWS_REGION" not in self.variables:
-            line = self.process.stdout.readline()
-            assert line, "the server ended"
-            self.variables.update(re.findall(r"export (\w+)=(\S+)", line))
+        self.process = cluster.start("s3", [*command, "--session-life", "2"])
+        self.variables = self.process.exported("AWS_ENDPOINT_URL", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION")
+        self.variables["AWS_EC2_METADATA_DISABLED"] = "true"
 
     def counters(self):
         """How often each operation on directory buckets was asked for."""
@@ -30,15 +24,13 @@ class Server:
         return {row["operation"]: row["requests"] for row in operations if row["bucket"] == "directory"}
 
     def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        said, _ = self.process.communicate(timeout=60)
-        assert self.process.returncode == 0
-        return said
+        assert self.process.stop() == 0
+        return self.process.printed()
 
 
 @pytest.fixture(scope="session")
-def server():
-    server = Server()
+def server(shared_cluster):
+    server = Server(shared_cluster)
     yield server
     print(server.stop())
 

@@ -3,8 +3,9 @@
 # nothing but into CACHE. The program under test is BRAID, or is built.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-cache=${CACHE:-$HOME/.cache/braid-clients/dev-s3}
+. "$here/../../harness/suite.sh"
 
-. "$here/../prepare.sh"
-export PATH="$cache/venv/bin:$PATH"
-exec "$cache/venv/bin/python" -m pytest -p no:cacheprovider "$here" "$@"
+use_binary BRAID braid
+use_python dev-s3 "$here/requirements.txt"
+PATH=$venv/bin:$PATH
+run_pytest "$here" "$@"

@@ -4,43 +4,20 @@ import itertools
 import os
 
 import pytest
-from cluster import Cluster, program
 from servers import MAIN, SHORT_RUN, Hdfs, Jvm, Up, log
 
 SERVER = os.environ.get("SERVER") or "braid"
-NOTES = pytest.StashKey[list]()
 NUMBERS = itertools.count()
 
 
 def pytest_configure(config):
     if SERVER not in ("braid", "hdfs"):
         raise pytest.UsageError(f"SERVER must be 'braid' or 'hdfs', but is '{SERVER}'")
-    config.stash[NOTES] = []
-
-
-def pytest_terminal_summary(terminalreporter, config):
-    for note in config.stash[NOTES]:
-        terminalreporter.write_line(note)
 
 
 @pytest.fixture(scope="session")
-def notes(pytestconfig):
-    """Lines for the end of the report."""
-    return pytestconfig.stash[NOTES]
-
-
-@pytest.fixture(scope="session")
-def cluster(request, notes):
-    with Cluster(program("BRAID")) as cluster:
-        yield cluster
-        if request.session.testsfailed or os.environ.get("KEEP") == "1":
-            os.environ["KEEP"] = "1"
-            notes.append(f"The logs are in {cluster.folder}.")
-
-
-@pytest.fixture(scope="session")
-def hdfs(cluster):
-    return Hdfs(cluster)
+def hdfs(shared_cluster):
+    return Hdfs(shared_cluster)
 
 
 @pytest.fixture(scope="session")
@@ -50,12 +27,11 @@ def only_braid():
 
 
 @pytest.fixture(scope="session")
-def braid(only_braid, cluster):
-    braid = Up(cluster)
+def braid(only_braid, shared_cluster):
+    braid = Up(shared_cluster)
     yield braid
     braid.process.check()
     assert braid.token not in log(braid.process)
-    assert "panicked" not in log(braid.process)
 
 
 @pytest.fixture(scope="session")
@@ -64,9 +40,9 @@ def server(request):
 
 
 @pytest.fixture(scope="session")
-def hadoop(cluster, server):
+def hadoop(shared_cluster, server):
     """Hadoop's client. It sends the token only to the server that the token names."""
-    with Jvm(cluster, server.variables, *SHORT_RUN, "Client") as jvm:
+    with Jvm(shared_cluster, server.variables, *SHORT_RUN, "Client") as jvm:
         yield jvm
 
 

@@ -8,10 +8,10 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/jars.sh"
-cache=${CACHE:-$envs/hadoop}
 
-# shellcheck source=/dev/null
-. "$here/../prepare.sh"
+require_tools openssl
+use_binary BRAID braid
+use_python hadoop "$here/requirements.txt"
 HADOOP_CLASSES=$(test_classes)
 export HADOOP_CLASSES
-exec "$cache/venv/bin/python" -m pytest -q -p no:cacheprovider --tb=short "$here" --ignore "$here/spark" "$@"
+run_pytest "$here" --ignore "$here/spark" "$@"

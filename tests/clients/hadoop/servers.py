@@ -8,7 +8,7 @@ import subprocess
 from functools import cached_property, partial
 from pathlib import Path
 
-from cluster import Failure, Key
+from harness import Failure, Key
 
 MAIN = "/lake/main"
 # Tests end before the optimising compiler pays for itself.
@@ -72,16 +72,14 @@ class Up(Braid):
     """`braid up`. `ca` is the authority of its HTTP port, if the options give that TLS."""
 
     def __init__(self, cluster, *options, ca=None, **variables):
-        self.data = cluster.folder / f"data{len(cluster.processes)}"
-        self._start = partial(cluster.server, "up", "--data", str(self.data), *options, variables=variables)
-        server = self._start(wait=False)
-        server.wait_until("has printed its first key", lambda: re.search(r"SECRET_ACCESS_KEY=\S+\n", log(server)))
-        super().__init__(cluster, server, server, Key.printed_in(log(server)), ca)
+        self._start = partial(cluster.up, *options, variables=variables)
+        server = self._start()
+        self.data = cluster.folder / server.name
+        super().__init__(cluster, server, server, server.first_key(), ca)
 
     def restart(self):
-        old = self.process
-        old.stop()
-        self.process = self.node = self._start(name=old.name, grpc=old.grpc, http=old.http)
+        self.process.stop()
+        self.process = self.node = self._start(like=self.process)
 
 
 class Hdfs:
@@ -101,7 +99,7 @@ class Hdfs:
 
 
 def log(process):
-    return process.log.read_text(errors="replace")
+    return "".join(file.read_text(errors="replace") for file in {process.output, process.log})
 
 
 class Thrown(Failure):

@@ -4,7 +4,7 @@ import json
 from urllib.parse import parse_qsl, urlsplit
 
 import pytest
-from cluster import wait_until
+from harness import wait_until
 from protocol import ask, first_step, make, must, refusal, send, tree
 from servers import MAIN, Up, log
 

@@ -3,7 +3,7 @@
 import random
 
 import pytest
-from cluster import Cluster, program
+from harness import Cluster, program
 from protocol import must
 from servers import MAIN, Up
 

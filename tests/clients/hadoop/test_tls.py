@@ -33,9 +33,9 @@ def keys(only_braid, tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def secure(cluster, keys):
+def secure(shared_cluster, keys):
     options = ["--http-tls-cert", f"{keys}/server.pem", "--http-tls-key", f"{keys}/server.key"]
-    return Up(cluster, *options, "--client-ca", f"{keys}/ca.pem", ca=f"{keys}/ca.pem")
+    return Up(shared_cluster, *options, "--client-ca", f"{keys}/ca.pem", ca=f"{keys}/ca.pem")
 
 
 def configure(folder, **stores):
@@ -61,15 +61,15 @@ def writes_and_reads(hadoop, server, folder, local):
     assert tree(server, folder) == {"a": "datadata"}
 
 
-def test_a_token(cluster, secure, keys, folder, tmp_path):
+def test_a_token(shared_cluster, secure, keys, folder, tmp_path):
     settings = configure(tmp_path, truststore=keys / "ca.p12")
-    with Jvm(cluster, secure.variables, *SHORT_RUN, "Client", classes=[settings]) as hadoop:
+    with Jvm(shared_cluster, secure.variables, *SHORT_RUN, "Client", classes=[settings]) as hadoop:
         writes_and_reads(hadoop, secure, folder, tmp_path / "local")
 
 
-def test_a_client_certificate(cluster, secure, keys, folder, tmp_path):
+def test_a_client_certificate(shared_cluster, secure, keys, folder, tmp_path):
     settings = configure(tmp_path, truststore=keys / "ca.p12", keystore=keys / "spark.p12")
-    with Jvm(cluster, {}, *SHORT_RUN, "Client", classes=[settings]) as hadoop:
+    with Jvm(shared_cluster, {}, *SHORT_RUN, "Client", classes=[settings]) as hadoop:
         refused = hadoop.call("fs", "-mkdir", "-p", f"{secure.uri}{MAIN}/denied")
         assert refused["status"] != 0 and "cert:spark" in refused["errors"], refused
         secure.run("grant", "writer", "--user", "cert:spark", "--repo", "lake")

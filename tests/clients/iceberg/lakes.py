@@ -7,7 +7,7 @@ import os
 import re
 from dataclasses import dataclass, replace
 
-from cluster import Cluster, Failure, Key, Server
+from harness import Cluster, Failure, Key, Server
 
 COMBINED = ".braid.merge.combined"
 
@@ -135,9 +135,8 @@ class Lake:
 def start(cluster, *options):
     """Starts `braid up` with the repository `lake`. Collections may delete the files of its tables at any age."""
     cluster.variables["BRAID_TABLE_GRACE"] = "0s"
-    node = cluster.server("up", "--data", str(cluster.folder / "data"), *options, wait=False)
-    node.wait_until("has printed its first key", lambda: re.search(r"SECRET_ACCESS_KEY=\S+\n", node.log.read_text()))
-    return prepare(Lake(cluster, node, node, Key.printed_in(node.log.read_text())))
+    node = cluster.node("--data", str(cluster.folder / "data"), *options)
+    return prepare(Lake(cluster, node, node, node.first_key()))
 
 
 def prepare(lake):

@@ -5,16 +5,16 @@
 #   METHOD=NAME             runs only this one of Iceberg's tests
 #   SEEDS=2 FIRST_SEED=0    runs of the model for each format
 #   STEPS=40                steps of each run
-#   TIKV_TEST_SERVER=FILE   adds the test of two gateways
+#   TIKV_TEST_SERVER=FILE   TiKV's protocol server, which is otherwise built
 #   KEEP=1                  keeps the logs. They are also kept after a failure.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../hadoop/jars.sh"
-cache=${CACHE:-$envs/iceberg}
 
-# shellcheck source=/dev/null
-. "$here/../prepare.sh"
+use_binary BRAID braid
+use_binary TIKV_TEST_SERVER tikv-test-server
+use_python iceberg "$here/requirements.txt"
 path=$(jars "$here/pom.xml")
 ICEBERG_CLASSES=$(compile iceberg "$path" "$here"/java/*.java)
 export ICEBERG_CLASSES
-exec "$cache/venv/bin/python" -m pytest -q -p no:cacheprovider --tb=short "$here" --ignore "$here/spark" "$@"
+run_pytest "$here" --ignore "$here/spark" "$@"

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 from botocore.exceptions import ClientError
-from cluster import Key
 from engines import PATH, SCHEMA, TABLE, catalog, create, data_files, load, place, read, rows, s3, stored, vended
+from harness import Key
 from lakes import Refused
 from pyiceberg.exceptions import ForbiddenError, OAuthError
 

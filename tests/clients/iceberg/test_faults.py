@@ -1,15 +1,14 @@
 """No row is lost or doubled by a crash, a restore, a damaged response or a second gateway."""
 
 import itertools
-import os
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from threading import Event
 
 import pytest
-from cluster import wait_until
 from deltalake import DeltaTable, write_deltalake
 from engines import append, create, delta_options, load, read, rows
+from harness import wait_until
 from lakes import Lake, Refused, prepare, start
 
 PATIENT = {"commit.retry.num-retries": "100", "commit.retry.min-wait-ms": "10", "commit.retry.max-wait-ms": "200"}
@@ -124,7 +123,6 @@ def test_a_file_that_arrives_damaged_is_not_merged_and_not_kept(cluster, kind):
     assert sorted(found) == [1, 2, 3]
 
 
-@pytest.mark.skipif(not os.environ.get("TIKV_TEST_SERVER"), reason="TIKV_TEST_SERVER is not set")
 def test_writers_and_jobs_on_two_gateways(cluster):
     cluster.tikv()
     cluster.s3()

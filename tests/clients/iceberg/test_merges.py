@@ -4,9 +4,9 @@ from concurrent.futures import ThreadPoolExecutor
 from threading import Barrier
 
 import pytest
-from cluster import Failure
 from deltalake import CommitProperties, DeltaTable, Transaction, write_deltalake
 from engines import PATH, append, create, data_files, delta_options, load, read, rows, stored
+from harness import Failure
 from lakes import Refused
 
 JOBS = 32

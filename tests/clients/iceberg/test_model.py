@@ -6,8 +6,8 @@ from collections import Counter
 from dataclasses import replace
 
 import pytest
-from cluster import Failure
 from formats import Delta, Iceberg
+from harness import Failure
 from model import History, State, Verdict, merge
 
 BRANCHES = ("main", "left", "right")

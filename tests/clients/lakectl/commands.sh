@@ -1,4 +1,4 @@
-# What lakectl does, and what comes of it. Read by run.sh, in a folder of its own, with a server and keys in the environment.
+# What lakectl does, and what comes of it. Run by run.sh, in a folder of its own, with a server and keys in the environment.
 passed=0
 
 # runs TEXT COMMAND…: the command succeeds and says TEXT somewhere.

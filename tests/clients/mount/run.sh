@@ -3,8 +3,10 @@
 # CACHE. The program under test is BRAID, or is built.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-cache=${CACHE:-$HOME/.cache/braid-clients/mount}
+. "$here/../../harness/suite.sh"
 
-# shellcheck source=/dev/null
-. "$here/../prepare.sh"
-PYTHONDONTWRITEBYTECODE=1 exec "$cache/venv/bin/python" -m pytest -q -rs -p no:cacheprovider "$here" "$@"
+[ -w /dev/fuse ] || { skip_tests "/dev/fuse is missing"; exit 0; }
+require_tools fusermount3 rsync
+use_binary BRAID braid
+use_python mount "$here/requirements.txt"
+run_pytest "$here" "$@"

@@ -5,10 +5,8 @@ import json
 import mmap
 import os
 import random
-import re
 import select
 import signal
-import socket
 import subprocess
 import threading
 import time
@@ -17,16 +15,9 @@ from contextlib import contextmanager
 
 import pytest
 
-pytestmark = pytest.mark.skipif(not os.access("/dev/fuse", os.W_OK), reason="there is no /dev/fuse")
-
 BRAID = os.environ["BRAID"]
 MIB = 1 << 20
 FAULTS = ["slow-down", "cut-body", "flipped-bit"]
-
-
-def free_address():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return f"127.0.0.1:{listener.getsockname()[1]}"
 
 
 def eventually(check):
@@ -45,32 +36,16 @@ def checksums(folder):
 
 
 class Lake:
-    def __init__(self, folder):
-        self.folder, self.store, self.grpc = folder, free_address(), free_address()
-        self.variables = {"PATH": os.environ["PATH"], "HOME": str(folder), "AWS_EC2_METADATA_DISABLED": "true"}
-        self.s3 = self.start(["dev-s3", "--listen", self.store, "--bucket", "bucket", "--latency", "0"], "AWS_REGION")
-        self.up("SECRET_ACCESS_KEY")
+    def __init__(self, cluster):
+        self.cluster, self.folder = cluster, cluster.folder
+        cluster.s3()
+        self.store, self.server = cluster.s3_address, cluster.up()
+        cluster.variables.pop("XDG_CACHE_HOME", None)
+        cluster.variables |= self.server.first_key().variables() | {"BRAID_ENDPOINT": self.server.endpoint}
+        self.variables = cluster.variables
 
-    def start(self, words, last):
-        # Under nohup, or in the background of a script, some signals are ignored, and children inherit that.
-        command = ["env", "--default-signal", BRAID, *words]
-        process = subprocess.Popen(command, env=self.variables, stdout=subprocess.PIPE, text=True)
-        for line in process.stdout:
-            self.variables.update(re.findall(r"export (\w+)=(\S+)", line))
-            if last in line:
-                return process
-        raise AssertionError(f"{words} has ended with {process.wait()}")
-
-    def up(self, last="data "):
-        options = [
-            "--data",
-            self.folder / "data",
-            "--storage",
-            "s3://bucket/lake",
-            "--s3-endpoint",
-            f"http://{self.store}",
-        ]
-        self.server = self.start(["up", "--grpc", self.grpc, "--http", "127.0.0.1:0", *options], last)
+    def up(self):
+        self.server = self.cluster.up(like=self.server)
 
     def run(self, *words, stdin="", succeeds=True):
         ended = subprocess.run(
@@ -108,7 +83,11 @@ class Lake:
     @contextmanager
     def mount(self, address, *options):
         folder = self.folder / "a mount"
-        self.mounting = self.start(["mount", f"braid://{address}", folder, *options], "shows commit")
+        # Under nohup, or in the background of a script, some signals are ignored, and children inherit that.
+        command = ["env", "--default-signal", BRAID, "mount", f"braid://{address}", folder, *options]
+        process = self.cluster.start("mount", command)
+        process.wait_for("shows commit")
+        self.mounting = process.child
         try:
             yield folder
         finally:
@@ -118,17 +97,14 @@ class Lake:
 
 
 @pytest.fixture(scope="module")
-def lake(tmp_path_factory):
-    lake, chance = Lake(tmp_path_factory.mktemp("lake")), random.Random(1)
+def lake(module_cluster):
+    lake, chance = Lake(module_cluster), random.Random(1)
     sizes = {"empty": 0, "block": 4 * MIB, "a/above": 4 * MIB + 1, "a/b/large": 21 * MIB + 7, "a.txt": 1, "é 'x'\\": 9}
     sizes |= {f"many/{number:04}": chance.randrange(1, 3000) for number in range(1100)}
     lake.run("repo", "create", "lake")
     lake.commit("lake/main", {name: chance.randbytes(size) for name, size in sizes.items()})
     lake.run("get", "braid://lake/main/", lake.folder / "got")
-    yield lake
-    for process in (lake.server, lake.s3):
-        process.terminate()
-        process.wait()
+    return lake
 
 
 def test_tools_agree_with_get_while_the_store_has_faults_and_the_server_restarts(lake, tmp_path):
@@ -140,7 +116,6 @@ def test_tools_agree_with_get_while_the_store_has_faults_and_the_server_restarts
         with subprocess.Popen(["tar", "-cf", "-", "."], cwd=folder, stdout=subprocess.PIPE) as tar:
             first = tar.stdout.read(MIB)
             lake.server.kill()
-            lake.server.wait()
             restart = threading.Timer(4, lake.up)
             restart.start()
             (tmp_path / "all.tar").write_bytes(first + tar.stdout.read())

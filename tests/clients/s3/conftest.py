@@ -1,8 +1,6 @@
 """A server of our own, and a repository in it, for all tests."""
 
 import re
-import tempfile
-from pathlib import Path
 
 import pytest
 from clients import CLIENTS
@@ -10,20 +8,19 @@ from servers import start
 
 
 @pytest.fixture(scope="session")
-def lake(tmp_path_factory):
-    lake = start(tmp_path_factory.mktemp("lake"))
+def lake(shared_cluster):
+    lake = start(shared_cluster)
     yield lake
     print(f"\nmost resident memory of the server: {lake.most_resident():.0f} MiB")
     lake.stop()
 
 
 @pytest.fixture
-def fresh_lake():
+def fresh_lake(cluster):
     """One that has done nothing yet, and whose data goes with it."""
-    with tempfile.TemporaryDirectory() as folder:
-        lake = start(Path(folder) / "data")
-        yield lake
-        lake.stop()
+    lake = start(cluster)
+    yield lake
+    lake.stop()
 
 
 def pytest_terminal_summary(terminalreporter):

@@ -7,23 +7,20 @@
 # Each time both tell the same: ids, history, differences, every object. A damaged dump must be refused, and a repository that went on
 # must be told from one that did not, so that this run can fail.
 #
-# Needs Go, Python, curl, and the `braid` binary: BRAID, or the one in the target folder.
+# Needs Go, Python, curl, and the `braid` binary: BRAID, or it is built.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-root=$(cd "$here/../../.." && pwd)
-BRAID=${BRAID:-${CARGO_TARGET_DIR:-$root/target}/debug/braid}
+. "$here/../../harness/suite.sh"
+with_servers=$checkout/tests/harness/with-servers
 FILES=${FILES:-2000}
-work=$(mktemp -d)
-servers=()
-trap 'kill "${servers[@]}" 2>/dev/null || true; wait; rm -rf "$work"' EXIT
+# Small ranges make trees of many ranges from few files.
+small_ranges=committed.permanent.range_raggedness_entries=50
 
 fail() {
     echo "referee: $*" >&2
     exit 1
 }
-
-. "$here/servers.sh"
 
 # A command of lakeFS, or of Braid; what it says is shown if it fails.
 theirs() {
@@ -43,7 +40,7 @@ s3() {
     local way=(--output "$3")
     [ "$1" = GET ] || way=(--upload-file "$3" --output /dev/null)
     curl --silent --show-error --fail --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
-        --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${way[@]}" "$store/braid.local/$2"
+        --header 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${way[@]}" "$AWS_ENDPOINT_URL/braid.local/$2"
 }
 
 # Do both tell the same of a repository? agree WHAT BRAID'S LAKEFS'S [REF…]
@@ -52,7 +49,7 @@ agree() {
     shift 3
     python3 "$here/state.py" "$LAKECTL_SERVER_ENDPOINT_URL" "$lakefss" "$@" >"$work/theirs"
     LAKECTL_CREDENTIALS_ACCESS_KEY_ID=$BRAID_ACCESS_KEY_ID LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY=$BRAID_SECRET_ACCESS_KEY \
-        python3 "$here/state.py" "$braid_api" "$braids" "$@" >"$work/ours"
+        python3 "$here/state.py" "$SERVER_URL/api/v1" "$braids" "$@" >"$work/ours"
     diff "$work/theirs" "$work/ours" >"$work/differences" ||
         fail "$what: Braid (>) tells another thing than lakeFS (<): $(head -c 2000 "$work/differences")"
     echo "$what: $(awk '{ found[$1]++ } END {
@@ -226,30 +223,35 @@ damage_is_refused() {
 # lakeFS keeps a repository's storage in a folder, whose files are objects once they are copied to a bucket.
 from_a_folder() {
     local key head
-    start_lakefs local "{type: local, local: {path: $work/blocks}}"
     theirs repo create lakefs://folder local://folder
     theirs fs upload -r -s "$work/files/1/" lakefs://folder/main/files/
     theirs commit lakefs://folder/main -m 'Files'
     head=$(said_id)
     theirs_dumps folder
-    (cd "$work/blocks" && find folder -type f) | while read -r key; do s3 PUT "$key" "$work/blocks/$key"; done
+    (cd "$LAKEFS_BLOCKS" && find folder -type f) | while read -r key; do s3 PUT "$key" "$LAKEFS_BLOCKS/$key"; done
     braid_opens folder folder
     ours get "braid://folder/$head/files/" "$work/read-from-folder"
     diff -r "$work/files/1" "$work/read-from-folder"
     echo "of lakeFS in a folder, copied to a bucket and opened by Braid: every file read"
 }
 
-[ -x "$BRAID" ] || fail "there is no '$BRAID': cargo build -p braid makes it"
-lakefs=$("$root/tests/clients/build.sh" lakefs)
-lakectl=$("$root/tests/clients/build.sh" lakectl)
-start_store
-start_braid
-start_lakefs lakefs "{type: s3, s3: {endpoint: '$store', force_path_style: true, discover_bucket_region: false,
-  credentials: {access_key_id: $AWS_ACCESS_KEY_ID, secret_access_key: $AWS_SECRET_ACCESS_KEY}}}"
-make_files
-from_lakefs_and_back
-from_braid
-empty_ones
-damage_is_refused
-from_a_folder
-echo "referee: lakeFS $("$lakectl" --version | grep -oE '[0-9.]+' | head -n 1) and Braid open each other's repositories"
+case ${1:-} in
+    on-servers)
+        export work=$SERVERS_FOLDER
+        make_files
+        from_lakefs_and_back
+        from_braid
+        empty_ones
+        damage_is_refused
+        "$with_servers" lakefs $small_ranges -- "$here/run.sh" on-lakefs-in-a-folder
+        ;;
+    on-lakefs-in-a-folder) from_a_folder ;;
+    *)
+        require_tools curl
+        LAKEFS=$("$checkout/tests/clients/build.sh" lakefs)
+        lakectl=$("$checkout/tests/clients/build.sh" lakectl)
+        export LAKEFS lakectl
+        "$with_servers" store + up + lakefs $small_ranges -- "$here/run.sh" on-servers
+        echo "referee: lakeFS $("$lakectl" --version | grep -oE '[0-9.]+' | head -n 1) and Braid open each other's repositories"
+        ;;
+esac

@@ -4,11 +4,10 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../jars.sh"
-cache=${CACHE:-$envs/hadoop-spark}
 
-# shellcheck source=/dev/null
-. "$here/../../prepare.sh"
+use_binary BRAID braid
+use_python hadoop-spark "$here/requirements.txt"
 SPARK_JARS=$(jars "$here/pom.xml" delta)
 if [ "${SERVER:-}" = hdfs ]; then HADOOP_CLASSES=$(test_classes); fi
 export SPARK_JARS HADOOP_CLASSES
-exec "$cache/venv/bin/python" -m pytest -q -p no:cacheprovider --tb=short --confcutdir "$hadoop" "$here" "$@"
+run_pytest --confcutdir "$hadoop" "$here" "$@"

@@ -18,14 +18,14 @@ DELTA = {
 
 
 @pytest.fixture(scope="session")
-def context(cluster, server):
+def context(shared_cluster, server):
     # Spark must not open ports to others.
     os.environ.update(server.variables, SPARK_LOCAL_IP="127.0.0.1")
     settings = DELTA | {
         "spark.driver.extraClassPath": os.environ["SPARK_JARS"],
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m",
         "spark.sql.shuffle.partitions": "2",
-        "spark.sql.warehouse.dir": str(cluster.folder / "warehouse"),
+        "spark.sql.warehouse.dir": str(shared_cluster.folder / "warehouse"),
         "spark.ui.enabled": "false",
         "spark.ui.showConsoleProgress": "false",
     }

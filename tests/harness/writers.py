@@ -6,8 +6,10 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 
-from client import Client, Refused
-from cluster import Cluster, Failure, Key, Server
+from .client import Client, Refused
+from .cluster import Cluster
+from .failures import Failure
+from .processes import Key, Server
 
 # All writers put and commit on this branch, and merge into `main`.
 SHARED = "shared"

@@ -16,8 +16,10 @@ from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 import grpc
-from cluster import Failure, Key
 from google.protobuf import any_pb2, descriptor_pb2, descriptor_pool, empty_pb2, message_factory, unknown_fields
+
+from .failures import Failure
+from .processes import Key
 
 PROTO = Path(__file__).resolve().parents[2] / "proto"
 # The time for a call with all its retries.

@@ -1,4 +1,4 @@
-"""Starts and stops the processes of a cluster, and reads their CPU time, memory and metrics. Needs Linux.
+"""Starts and stops the processes of a cluster. Needs Linux.
 
     with Cluster(program("BRAID")) as cluster:
         cluster.tikv()
@@ -15,223 +15,28 @@ Variables:
     KEEP              1 keeps the folder with the logs. It is also kept after a failure.
 """
 
-import http.client
 import json
 import os
-import random
 import re
 import secrets
 import shlex
 import shutil
-import signal
 import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
 
-LOOPBACK = "127.0.0.1"
+from .failures import Failure
+from .network import LOOPBACK, listens, request, reserve_port
+from .processes import Key, Process, Server
+from .settings import program, programs
+
 BUCKET = "lake"
 EXPRESS_BUCKET = "ranges--use1-az4--x-s3"
-MIB = 1 << 20
-
-# Below the ports that the system gives to outgoing connections.
-PORTS = range(10_000, 32_000)
-START_SECONDS = 60
-STOP_SECONDS = 40
-
-
-class Failure(Exception):
-    """The run cannot go on, or has found a fault."""
-
-
-def program(variable: str) -> str:
-    """Returns the absolute path of the program that a variable names."""
-    found = shutil.which(os.environ.get(variable, ""))
-    if not found:
-        raise Failure(f"{variable} must name a program, but is '{os.environ.get(variable, '')}'")
-    return os.path.abspath(found)
-
-
-def programs() -> dict[str, str]:
-    """Returns the programs to measure by the prefix of their figures: BEFORE if it is set, and BRAID."""
-    before = {"before.": program("BEFORE")} if os.environ.get("BEFORE") else {}
-    return before | {"": program("BRAID")}
-
-
-def setting(variable: str, default: float) -> float:
-    """Returns the positive number in a variable."""
-    text = os.environ.get(variable) or str(default)
-    if not re.fullmatch(r"\d+(\.\d+)?", text) or float(text) == 0:
-        raise Failure(f"{variable} must be a positive number, but is '{text}'")
-    return float(text)
-
-
-def counts(variable: str, default: str, least: int = 1) -> list[int]:
-    """Returns the whole numbers in a variable, which spaces separate."""
-    words = os.environ.get(variable, "").split() or default.split()
-    if not all(word.isdecimal() and int(word) >= least for word in words):
-        raise Failure(f"{variable} must be whole numbers from {least} on, but is '{' '.join(words)}'")
-    return [int(word) for word in words]
-
-
-def figure(name: str, value: float, unit: str) -> None:
-    """Prints a result."""
-    digits = 0 if value == round(value, 0) or abs(value) >= 1000 else 1 if abs(value) >= 10 else 3
-    print(f"figure {name} {value:.{digits}f} {unit}", flush=True)
-
-
-def quantile(values: Sequence[float], share: float) -> float:
-    """Returns the value that this share of the values does not exceed."""
-    if not values:
-        raise Failure("nothing was measured")
-    return sorted(values)[min(int(share * len(values)), len(values) - 1)]
-
-
-def wait_until(what: str, holds: Callable[[], bool], seconds: float = START_SECONDS) -> None:
-    """Polls a condition, and fails if it does not hold in time."""
-    deadline = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > deadline:
-            raise Failure(f"waited {seconds:.0f} s in vain until {what}")
-        time.sleep(0.05)
-
-
-def run(main: Callable[[], None]) -> None:
-    """Runs a script. A signal unwinds it, so that its processes are stopped."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
-    try:
-        main()
-    except Failure as failure:
-        sys.exit(f"failed: {failure}")
-    except KeyboardInterrupt:
-        sys.exit(130)
-
-
-def request(address: str, method: str, path: str, body: str | None = None, seconds: float = 10) -> tuple[int, str]:
-    """Returns the status and the body of an HTTP response."""
-    connection = http.client.HTTPConnection(address, timeout=seconds)
-    try:
-        connection.request(method, path, body)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
-
-
-def listens(address: str) -> bool:
-    host, port = address.rsplit(":", 1)
-    try:
-        socket.create_connection((host, int(port)), timeout=1).close()
-    except OSError:
-        return False
-    return True
-
-
-@dataclass(frozen=True)
-class Key:
-    """An access key."""
-
-    id: str
-    secret: str
-
-    @staticmethod
-    def printed_in(text: str) -> "Key":
-        found = dict(re.findall(r"export (\w+)=(\S+)", text))
-        return Key(found["BRAID_ACCESS_KEY_ID"], found["BRAID_SECRET_ACCESS_KEY"])
-
-    def variables(self) -> dict[str, str]:
-        return {"BRAID_ACCESS_KEY_ID": self.id, "BRAID_SECRET_ACCESS_KEY": self.secret}
-
-
-class Process:
-    """A started program. Its output is appended to `log`."""
-
-    def __init__(self, name: str, command: Sequence[str], variables: Mapping[str, str], folder: Path) -> None:
-        self.name = name
-        self.log = folder / f"{name}.log"
-        with self.log.open("ab") as log:
-            # In a session of its own, Ctrl-C does not reach it before the processes that need it have stopped.
-            self.child = subprocess.Popen(
-                command,
-                env=variables,
-                cwd=folder,
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                start_new_session=True,
-            )
-        self.pid = self.child.pid
-
-    def runs(self) -> bool:
-        return self.child.poll() is None
-
-    def last_lines(self, count: int = 10) -> str:
-        return "\n".join(self.log.read_text(errors="replace").splitlines()[-count:])
-
-    def check(self) -> None:
-        """Fails if the process has ended."""
-        if not self.runs():
-            raise Failure(f"{self.name} ended with {self.child.returncode}:\n{self.last_lines()}")
-
-    def wait_until(self, what: str, holds: Callable[[], bool]) -> None:
-        """Polls a condition while the process runs."""
-
-        def holds_while_running() -> bool:
-            self.check()
-            return holds()
-
-        wait_until(f"{self.name} {what}", holds_while_running)
-
-    def stop(self) -> None:
-        """Asks the process to end, and kills it if it does not."""
-        self.child.terminate()
-        self.child.send_signal(signal.SIGCONT)
-        try:
-            self.child.wait(STOP_SECONDS)
-        except subprocess.TimeoutExpired:
-            self.kill()
-
-    def kill(self) -> None:
-        self.child.kill()
-        self.child.wait()
-
-    def cpu_seconds(self) -> float:
-        """Returns the CPU time of all threads, those that have ended included."""
-        self.check()
-        fields = Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-    def resident_bytes(self) -> int:
-        self.check()
-        return int(Path(f"/proc/{self.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-
-
-class Server(Process):
-    """A role of Braid. `grpc` and `http` are its HOST:PORT."""
-
-    grpc: str
-    http: str
-    probe: str
-
-    def ready(self, seconds: float = 5) -> bool:
-        """Returns whether the readiness probe succeeds in time."""
-        try:
-            return request(self.http, "GET", self.probe, seconds=seconds)[0] == 200
-        except (OSError, http.client.HTTPException):
-            return False
-
-    def metric(self, name: str, **labels: str) -> float:
-        """Returns the sum of a metric's series that have these labels; 0 if there is none."""
-        wanted = {f'{label}="{value}"' for label, value in labels.items()}
-        text = request(self.http, "GET", "/metrics")[1]
-        series = re.findall(rf"^{re.escape(name)}(?:\{{(.*)\}})? (\S+)$", text, re.MULTILINE)
-        return sum(float(value) for found, value in series if wanted <= set(found.split(",")))
+S3_LOGIN = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secret", "AWS_REGION": "us-east-1"}
 
 
 class Cluster:
@@ -246,16 +51,15 @@ class Cluster:
         self.folder = Path(tempfile.mkdtemp(prefix="braid-cluster-"))
         self.processes: list[Process] = []
         self.s3_address = ""
-        self._ports = iter(random.sample(PORTS, len(PORTS)))
+        self.keep_logs = os.environ.get("KEEP") == "1"
+        self._reservations: list[socket.socket] = []
         # Nothing of the user's own installation, account or proxy may reach these processes.
         foreign = re.compile(r"(BRAID_(?!LOG$)|AWS_|OTEL_).*|.*_proxy", re.IGNORECASE)
         self.variables = {name: value for name, value in os.environ.items() if not foreign.fullmatch(name)} | {
             "HOME": str(self.folder),
             "XDG_CONFIG_HOME": str(self.folder),
             "AWS_EC2_METADATA_DISABLED": "true",
-            "AWS_ACCESS_KEY_ID": "dev-s3",
-            "AWS_SECRET_ACCESS_KEY": "dev-s3-secret",
-            "AWS_REGION": "us-east-1",
+            **S3_LOGIN,
             "BRAID_MASTER_KEY": secrets.token_hex(32),
         }
 
@@ -267,21 +71,23 @@ class Cluster:
     ) -> None:
         for process in reversed(self.processes):
             process.kill()
-        if isinstance(error, Exception) or os.environ.get("KEEP") == "1":
+        for reservation in self._reservations:
+            reservation.close()
+        if isinstance(error, Exception) or self.keep_logs:
             print(f"The logs are in {self.folder}.", file=sys.stderr)
         else:
             shutil.rmtree(self.folder)
 
     def address(self, host: str = LOOPBACK) -> str:
-        """Returns HOST:PORT with a port that is free here."""
-        for port in self._ports:
-            with socket.socket() as probe:
-                try:
-                    probe.bind((LOOPBACK, port))
-                except OSError:
-                    continue
-            return f"{host}:{port}"
-        raise Failure("no port is free")
+        """Returns HOST:PORT with a free port, which is reserved until the cluster ends."""
+        self._reservations.append(reserve_port())
+        return f"{host}:{self._reservations[-1].getsockname()[1]}"
+
+    def check_logs(self) -> None:
+        """Fails if a process has logged a panic."""
+        for process in self.processes:
+            if panic := re.search(r"panicked.*\n?.*", process.log.read_text(errors="replace")):
+                raise Failure(f"{process.name} {panic[0]}")
 
     def start(self, name: str, command: Sequence[str], address: str | None = None) -> Process:
         """Starts any program, and waits until it listens on the address."""
@@ -339,12 +145,16 @@ class Cluster:
         grpc: str | None = None,
         http: str | None = None,
         prefix: Sequence[str] = (),
-        variables: Mapping[str, str] | None = None,
+        variables: Mapping[str, str | None] | None = None,
         wait: bool = True,
     ) -> Server:
-        """Starts a role on free ports of `host`, or on `grpc` and `http`, and waits until it is ready."""
+        """Starts a role on free ports of `host`, or on `grpc` and `http`, and waits until it is ready.
+
+        A variable whose value is None is removed from the server's environment.
+        """
         grpc, http = grpc or self.address(host), http or self.address(host)
-        own = self.variables | {"BRAID_GRPC": grpc, "BRAID_HTTP": http} | dict(variables or {})
+        merged = {**self.variables, "BRAID_GRPC": grpc, "BRAID_HTTP": http, **(variables or {})}
+        own = {variable: value for variable, value in merged.items() if value is not None}
         command = [*prefix, braid or self.braid, role, *options]
         server = Server(name or f"{role}{len(self.processes)}", command, own, self.folder)
         server.grpc, server.http = grpc, http
@@ -353,6 +163,34 @@ class Cluster:
         if wait:
             server.wait_until("is ready", lambda: server.ready() and (role == "gateway" or listens(server.grpc)))
         return server
+
+    def up(
+        self,
+        *options: str,
+        like: Server | None = None,
+        http: str | None = None,
+        variables: Mapping[str, str] | None = None,
+    ) -> Server:
+        """Starts `braid up` as a user would: it makes its own master key, and has S3 credentials only if it uses S3.
+
+        Without `--data`, its data is in `folder / server.name`. `like` is a stopped server whose place it takes.
+        """
+        name, grpc, http = (like.name, like.grpc, like.http) if like else (f"up{len(self.processes)}", None, http)
+        unset = dict.fromkeys(["BRAID_MASTER_KEY", *([] if self.s3_address else S3_LOGIN)])
+        own = {**unset, "BRAID_DATA": str(self.folder / name), **(variables or {})}
+        server = self.server("up", *options, name=name, grpc=grpc, http=http, variables=own, wait=False)
+        # The readiness probe may be behind TLS or on another port.
+        server.wait_for(r"HTTP +\S+\n")
+        return server
+
+    def store(self) -> Server:
+        """Starts `braid store`, whose bucket is `braid.local`. Servers that start later keep their objects there."""
+        self.s3_address = self.address()
+        options = ["--data", str(self.folder / "store"), "--http", self.s3_address]
+        store = self.server("store", *options, http=self.s3_address, wait=False)
+        self.variables |= store.exported("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")
+        self.variables |= {"BRAID_S3_ENDPOINT": store.url, "BRAID_STORAGE": "s3://braid.local/braid"}
+        return store
 
     def node(self, *options: str, braid: str | None = None, like: Server | None = None) -> Server:
         """Starts a metadata node, or `braid up` without TiKV. `like` is a stopped node whose place it takes."""
