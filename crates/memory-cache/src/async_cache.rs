@@ -38,11 +38,6 @@ where
         self.backend.contains(&Borrowed::<K, Q>::new(key))
     }
 
-    /// Adds or replaces an entry.
-    pub async fn insert(&self, key: K, value: V) {
-        self.backend.put(Key::new(key), Value::new(value)).await;
-    }
-
     /// Returns the cached value, or loads and caches it.
     ///
     /// Concurrent calls for one key share one load and its result. An error is not cached.

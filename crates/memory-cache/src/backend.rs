@@ -91,7 +91,6 @@ impl Backend for moka::sync::Cache<Key, Value, BuildHasherDefault<Prehashed>> {
 pub(crate) trait AsyncBackend: Send + Sync {
     fn find<'a>(&'a self, key: &'a dyn Lookup) -> BoxFuture<'a, Option<Value>>;
     fn contains(&self, key: &dyn Lookup) -> bool;
-    fn put(&self, key: Key, value: Value) -> BoxFuture<'_, ()>;
     fn load<'a>(&'a self, key: Key, load: BoxFuture<'a, Loaded>) -> BoxFuture<'a, Loaded>;
 }
 
@@ -102,10 +101,6 @@ impl AsyncBackend for moka::future::Cache<Key, Value, BuildHasherDefault<Prehash
 
     fn contains(&self, key: &dyn Lookup) -> bool {
         self.contains_key(key)
-    }
-
-    fn put(&self, key: Key, value: Value) -> BoxFuture<'_, ()> {
-        Box::pin(self.insert(key, value))
     }
 
     fn load<'a>(&'a self, key: Key, load: BoxFuture<'a, Loaded>) -> BoxFuture<'a, Loaded> {

@@ -107,7 +107,7 @@ fn entries_expire() {
 fn only_missing_keys_are_loaded() {
     let cache = async_cache();
     let read = async {
-        cache.insert("a".to_owned(), 1).await;
+        cache.try_get_with("a", ready(Ok(1))).await?;
         let reads = ["a", "b"].map(|key| cache.try_get_with(key, ready(Ok(2))));
         stream::iter(reads).buffered(2).try_collect().await
     };
