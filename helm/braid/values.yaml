@@ -62,7 +62,7 @@ tls:
   enabled: true
   # -- Also encrypt the HTTP and monitoring ports, and use mutual TLS between pods. The certificate must [name the pods](../../docs/operations/kubernetes.md#tls)
   allPorts: false
-  # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` with `tls.allPorts` or if clients do not know the authority
+  # -- Secret with `tls.crt` and `tls.key`, and `ca.crt` with `tls.allPorts` or if clients do not know the CA
   secretName: ""
   certManager:
     # -- Issuer of cert-manager that makes the certificate, instead of `tls.secretName`

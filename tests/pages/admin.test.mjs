@@ -103,11 +103,11 @@ test('settings take effect, the feed is live, and a plan says what a collection 
   assert.match(server.run('check get lake'), /type: frozen/);
   await admin.inspect('settings');
   await admin.follow('Open garbage collection');
-  await admin.press('Start a collection');
-  await admin.press('Start collection');
+  await admin.press('Start a GC run');
+  await admin.press('Start GC run');
   await admin.sees('finished');
   await admin.follow('See what it would free');
-  await admin.sees('Collections would free');
+  await admin.sees('GC would free');
   await admin.inspect('collection');
   await admin.follow('Objects');
   await admin.sees('Protected');

@@ -97,7 +97,7 @@ test('an administrator reviews the pull request of the demonstration, and merges
   await admin.press('Approve');
   await admin.sees('our survey', 'approved');
   await admin.inspect('pull');
-  await admin.press('Try the checks first');
+  await admin.press('Dry-run the checks');
   await admin.sees('Nothing was merged');
   assert.equal(await admin.page.locator('[data-status="failed"]').count(), 0);
   await admin.follow('Back to the changes');

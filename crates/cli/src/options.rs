@@ -33,7 +33,7 @@ pub struct GlobalOptions {
     #[arg(long, global = true, value_name = "FILE")]
     pub client_key: Option<PathBuf>,
 
-    /// PEM file with additional certificate authorities to trust [env: BRAID_CA_FILE]
+    /// PEM file with additional CA certificates to trust [env: BRAID_CA_FILE]
     #[arg(long, global = true, value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
 
@@ -61,6 +61,6 @@ pub enum OutputFormat {
     /// For people
     #[default]
     Text,
-    /// For programs: one JSON document, or one per line for lists
+    /// For scripts: one JSON document, or one per line for lists
     Json,
 }

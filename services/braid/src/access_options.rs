@@ -31,11 +31,11 @@ pub(crate) struct AccessOptions {
     #[arg(long, value_name = "DURATION", env = "BRAID_SESSION_LIFETIME", default_value = "12h", value_parser = lifetime)]
     session_lifetime: Duration,
 
-    /// PEM file with the authorities whose client certificates are accepted as identities, on the ports that have TLS
+    /// PEM file with the CAs whose client certificates are accepted as identities, on the ports that have TLS
     #[arg(long, value_name = "FILE", env = "BRAID_CLIENT_CA")]
     client_ca: Option<PathBuf>,
 
-    /// PEM file with a current revocation list of each of those authorities
+    /// PEM file with a current revocation list of each of those CAs
     #[arg(long, value_name = "FILE", env = "BRAID_CLIENT_CRL", requires = "client_ca")]
     client_crl: Option<PathBuf>,
 
@@ -60,7 +60,7 @@ pub(crate) struct AccessOptions {
 enum DefaultRole {
     /// Full access, until its first role, policy or group
     Admin,
-    /// No right
+    /// No permissions
     None,
 }
 

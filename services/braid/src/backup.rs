@@ -22,7 +22,7 @@ use crate::{logging, server};
 /// Longest wait for the clock of a new store to pass the time of the backup.
 const CLOCK_WAIT: Duration = Duration::from_secs(30);
 
-/// A backup is one state of all records: users, keys, rights, settings, refs, staged changes. It has neither the data in the bucket nor the master key.
+/// A backup is one state of all records: users, keys, permissions, settings, refs, staged changes. It has neither the data in the bucket nor the master key.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  braid backup\n  braid backup list")]
 pub struct Backup {

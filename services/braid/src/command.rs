@@ -39,7 +39,7 @@ pub enum Command {
     Up(up::Up),
     /// Start a metadata node of a cluster
     Metadata(metadata::MetadataNode),
-    /// Start a gateway of a cluster, for lakeFS's REST API and the S3 API
+    /// Start a gateway of a cluster: REST, S3, WebHDFS, Iceberg and the web UI
     Gateway(gateway::GatewayNode),
     /// Start a worker of a cluster, which caches committed trees for all nodes
     Worker(worker::WorkerNode),

@@ -39,7 +39,7 @@ pub struct Demo {
     #[arg(value_name = "DIR")]
     folder: Option<PathBuf>,
 
-    /// Keep the server running at the end, with a repository to look at in its web pages, and show commands to try
+    /// Keep the server running at the end, with a repository to look at in its web UI, and show commands to try
     #[arg(long)]
     keep: bool,
 

@@ -14,8 +14,8 @@ use crate::options::{
 use crate::tls_options::HttpOptions;
 use crate::{logging, serve};
 
-/// Starts a gateway of a cluster, which serves lakeFS's REST API and the S3 API. Gateways are stateless: run any number of
-/// them.
+/// Starts a gateway of a cluster, which serves lakeFS's REST API, the S3 API, WebHDFS, the Iceberg catalog and the web UI.
+/// Gateways are stateless: run any number of them.
 ///
 /// All nodes share the TiKV cluster, the storage and the master key. A gateway includes the metadata service.
 #[derive(Debug, Args)]
@@ -28,7 +28,7 @@ pub struct GatewayNode {
     #[command(flatten)]
     master_key: MasterKeyOptions,
 
-    /// Address of the HTTP port: REST and S3 APIs, health checks and metrics
+    /// Address of the HTTP port: REST, S3, WebHDFS, Iceberg, the web UI, health checks and metrics
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8000", env = "BRAID_HTTP")]
     http: SocketAddr,
 

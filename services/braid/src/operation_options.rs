@@ -55,7 +55,7 @@ pub(crate) struct OperationOptions {
     #[arg(long, value_name = "DURATION", env = "BRAID_GC_INTERVAL", value_parser = interval)]
     gc_interval: Option<Duration>,
 
-    /// Time for which collections keep a new file of an Iceberg table; must exceed the longest write [default: 25h]
+    /// Time for which GC keeps a new file of an Iceberg table; must exceed the longest write [default: 25h]
     #[arg(long, value_name = "DURATION", env = "BRAID_TABLE_GRACE", value_parser = grace)]
     table_grace: Option<Duration>,
 }

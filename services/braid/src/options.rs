@@ -29,7 +29,7 @@ pub(crate) struct Listen {
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8001", env = "BRAID_GRPC")]
     pub(crate) grpc: SocketAddr,
 
-    /// Address of the HTTP port: health checks and metrics; for `braid up` also the REST and S3 APIs, and data that it stores
+    /// Address of the HTTP port: health checks and metrics; for `braid up` also REST, S3, WebHDFS, Iceberg, the web UI, and data that it stores
     /// in its data folder
     #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:8000", env = "BRAID_HTTP")]
     pub(crate) http: SocketAddr,

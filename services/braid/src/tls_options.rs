@@ -71,7 +71,7 @@ pub(crate) struct ClusterTls {
     #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_KEY", requires = "cluster_tls_ca")]
     cluster_tls_key: Option<PathBuf>,
 
-    /// PEM file with the authority that signed the certificates of all processes of the cluster
+    /// PEM file with the CA that signed the certificates of all processes of the cluster
     #[arg(long, value_name = "FILE", env = "BRAID_CLUSTER_TLS_CA", requires = "cluster_tls_cert")]
     cluster_tls_ca: Option<PathBuf>,
 }

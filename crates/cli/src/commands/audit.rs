@@ -37,7 +37,7 @@ pub struct Audit {
     /// Only before this date or time, or until so long ago
     #[arg(long, value_name = "TIME")]
     until: Option<Moment>,
-    /// Only requests that lacked credentials or rights
+    /// Only requests that lacked credentials or permissions
     #[arg(long)]
     refused: bool,
     /// Show at most this many records

@@ -26,7 +26,7 @@ pub enum BackupAction {
     #[command(after_help = "Example:
   braid backup list")]
     List,
-    /// Delete a backup; collections then delete the data that only it needed
+    /// Delete a backup; GC runs then delete the data that only it needed
     #[command(after_help = "Example:
   braid backup delete 20261228T043600Z-5f1c --yes")]
     Delete {
@@ -70,7 +70,7 @@ impl BackupAction {
                 confirm(
                     &mut session,
                     yes,
-                    "take over the storage, where collections will delete what only the original has",
+                    "take over the storage, where GC runs will delete what only the original has",
                 )
                 .await?;
                 session.client.take_over().await?;

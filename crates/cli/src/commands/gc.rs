@@ -54,16 +54,16 @@ Without rules, all commits are kept. Heads of branches, tags and their merge bas
   braid gc run lake
   braid gc run lake --quarantine 7d --rate 500
 
-Run it regularly, such as once a day. The collection runs on the server, and goes on if this command is interrupted.")]
+Run it regularly, such as once a day. GC runs on the server, and goes on if this command is interrupted.")]
     Run(Run),
-    /// Show the running collection, or the last one
+    /// Show the current GC run, or the last one
     #[command(after_help = "Example:
   braid gc status lake")]
     Status {
         /// braid://repository, or just its name
         repository: RepositoryAddress,
     },
-    /// Stop the running collection; the next one resumes from there
+    /// Stop the current GC run; the next one resumes from there
     #[command(after_help = "Example:
   braid gc pause lake")]
     Pause {
@@ -74,7 +74,7 @@ Run it regularly, such as once a day. The collection runs on the server, and goe
     #[command(after_help = "Example:
   braid gc undo lake
 
-Then tag the commits or change the rules: otherwise the next collection expires them again.")]
+Then tag the commits or change the rules: otherwise the next GC run expires them again.")]
     Undo {
         /// braid://repository, or just its name
         repository: RepositoryAddress,
@@ -109,7 +109,7 @@ struct Run {
     /// List the whole storage namespace, to find trees that were never committed
     #[arg(long)]
     full: bool,
-    /// Return without waiting for the collection
+    /// Return without waiting for the GC run
     #[arg(long)]
     no_wait: bool,
     /// Skip the confirmation prompt of --quarantine 0

@@ -43,7 +43,7 @@ enum Action {
         /// Name of the group
         group: String,
     },
-    /// Delete a group; its members lose its rights
+    /// Delete a group; its members lose its permissions
     #[command(after_help = "Example:
   braid group delete ml --yes")]
     Delete {

@@ -27,7 +27,7 @@ pub struct Login {
     /// Name of the issuer, if the server has several
     #[arg(long, value_name = "NAME", conflicts_with = "jwt_file")]
     issuer: Option<String>,
-    /// Trade the issuer's token in this file, without a browser; '-' for standard input
+    /// Exchange the issuer's token in this file for a session, without a browser; '-' for standard input
     #[arg(long, value_name = "FILE")]
     jwt_file: Option<PathBuf>,
     /// Print the session's token, and do not keep it

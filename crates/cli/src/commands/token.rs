@@ -19,7 +19,7 @@ const HADOOP: &str = "hadoop";
 #[derive(Debug, Args)]
 #[command(
     after_help = "Prints a bearer token for Braid and lakeFS's API, and keys for S3 tools. They have only those of \
-your rights that the options allow, and end when your key or your user is deleted. `hadoop` prints a writer's token for \
+your permissions that the options allow, and end when your key or your user is deleted. `hadoop` prints a writer's token for \
 WebHDFS instead, as the value of HADOOP_TOKEN.
 
 Examples:

@@ -79,7 +79,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
         "revoke" => visit.call(Service::remove_grant, RemoveGrant::new(subject, grant(query))),
         "attach" => visit.call(Service::attach_policy, AttachPolicy::new(subject, form.get("policy"))),
         "detach" => visit.call(Service::detach_policy, DetachPolicy::new(subject, form.get("policy"))),
-        other => return Err(invalid(format!("rights have no action '{other}'"))),
+        other => return Err(invalid(format!("permissions have no action '{other}'"))),
     };
     changed.await?;
     done(&back, "saved")

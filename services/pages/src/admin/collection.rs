@@ -101,7 +101,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
         visit.call(Service::start_gc, StartGc { repository, options: GcOptions::default() }).await?;
     } else {
         let text = "Garbage that has been in quarantine for a day is deleted for good. New garbage goes into quarantine.";
-        return Question::new("Start a collection?".to_owned(), text, "Start collection", &back).ask(visit);
+        return Question::new("Start a GC run?".to_owned(), text, "Start GC run", &back).ask(visit);
     }
     Ok(redirect(&back))
 }

@@ -98,7 +98,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
             return done(&Link::top("groups"), "removed");
         }
         "delete" => {
-            let text = "Its members lose the rights that it gives them.";
+            let text = "Its members lose the permissions that it gives them.";
             return Question::new(format!("Delete the group {name}?"), text, "Delete group", &link(name))
                 .ask(visit);
         }

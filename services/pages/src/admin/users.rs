@@ -76,7 +76,7 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         (user.name.clone(), link(&user.name), format!("created {}", visit.when(user.created_at).rough))
     });
     let (hint, may_create) = (
-        "A new user has no rights until you give a role or a group.",
+        "A new user has no permissions until you give a role or a group.",
         visit.may(Action::CreateUser, Resource::User("*")),
     );
     visit.page(
@@ -145,7 +145,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
             visit.page("New access key", &NewKey { issued: issued.await?, back })
         }
         ("delete-key", false) => {
-            let text = "Programs and sessions that use it are refused from now on.";
+            let text = "Clients and sessions that use it are refused from now on.";
             Question::new(format!("Delete the key {id}?"), text, "Delete key", &back).ask(visit)
         }
         ("delete-key", true) => {
@@ -153,7 +153,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
             done(&back, "removed")
         }
         ("delete", false) => {
-            let text = "The user's keys and rights go too. Commits keep the name.";
+            let text = "The user's keys and permissions are deleted too. Commits keep the name.";
             Question::new(format!("Delete the user {user}?"), text, "Delete user", &back).ask(visit)
         }
         ("delete", true) => {

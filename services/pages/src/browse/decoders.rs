@@ -80,7 +80,7 @@ impl Decoders {
             Error::new(Code::Unavailable, "", format!("this server cannot decode Parquet: {cause}"))
         };
         let mut command = Command::new(
-            self.program.as_ref().ok_or_else(|| unable("it does not know its program".to_owned()))?,
+            self.program.as_ref().ok_or_else(|| unable("it cannot find its own binary".to_owned()))?,
         );
         command.arg(PARQUET_ARGUMENT).env_clear().current_dir("/").kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());

@@ -133,7 +133,7 @@ pub(crate) async fn create_tag(visit: &Visit) -> Answer {
 pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
     let (branch, back) = (visit.query.parsed::<BranchName>("name")?, visit.link("branches"));
     if !is_confirmed(visit) {
-        let text = "Its uncommitted changes are lost. Commits that were not merged can be removed by a later collection.";
+        let text = "Its uncommitted changes are lost. Commits that were not merged can be removed by a later GC run.";
         return Question::new(format!("Delete the branch {branch}?"), text, "Delete branch", &back)
             .ask(visit);
     }
@@ -146,7 +146,7 @@ pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
 pub(crate) async fn delete_tag(visit: &Visit) -> Answer {
     let (tag, back) = (visit.query.parsed::<TagName>("name")?, visit.link("tags"));
     if !is_confirmed(visit) {
-        let text = "Programs that read by this name will fail, and a later collection can remove its commit.";
+        let text = "Clients that read by this name will fail, and a later GC run can remove its commit.";
         return Question::new(format!("Delete the tag {tag}?"), text, "Delete tag", &back).ask(visit);
     }
     visit.call(Service::delete_tag, DeleteTag { repository: visit.repository().clone(), tag }).await?;

@@ -108,5 +108,5 @@ pub(crate) async fn trial(visit: &Visit) -> Answer {
         visit.link("compare").with("base", query.get("base")).with("ref", query.get("ref"))
     };
     let run = visit.call(Service::try_checks, asked).await?;
-    visit.page("Trial of checks", &Page { run: Run::new(visit, run), back: Some(back) })
+    visit.page("Dry run of checks", &Page { run: Run::new(visit, run), back: Some(back) })
 }

@@ -197,7 +197,7 @@ fn compare_texts(kind: Kind, texts: [(String, bool); 2]) -> Shown {
     });
     let text = braid_preview::diff(&old, &new);
     let note = match (text.hunks.is_empty(), text.is_cut) {
-        (true, _) => Some("The text is the same: only its encoding or its blanks differ."),
+        (true, _) => Some("The text is the same: only its encoding or its whitespace differs."),
         (_, true) => Some("More lines differ than are shown."),
         _ => None,
     };
