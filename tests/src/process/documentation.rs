@@ -1,4 +1,4 @@
-//! The examples of the documentation, pasted into a shell one after the other on a fresh server.
+//! The examples of the documentation, pasted into a shell. Each page gets a fresh server and an empty folder.
 
 use std::fmt::Write;
 use std::fs;
@@ -10,11 +10,12 @@ use super::binary;
 use super::server::Server;
 use crate::checkout::manifest_dir;
 
-/// The pages, in the order in which they build on each other.
-const PAGES: [&str; 5] = [
+/// The pages whose examples need only a shell and a server.
+const PAGES: [&str; 6] = [
     "README.md",
     "docs/guides/search.md",
     "docs/guides/change-feed.md",
+    "docs/guides/checks.md",
     "docs/guides/cli.md",
     "docs/guides/working-copies.md",
 ];
@@ -41,29 +42,29 @@ fn blocks(page: &str) -> Vec<(usize, String)> {
     blocks
 }
 
-/// Joins all blocks into one script, which writes each block's location to the file `place` before running
-/// it.
-fn script(place: &Path) -> String {
+/// Joins a page's blocks into one script, which writes each block's location to the file `place` before
+/// running it.
+fn script(page: &str, place: &Path) -> String {
     let mut script = BEFORE.to_owned();
-    for page in PAGES {
-        let text = fs::read_to_string(manifest_dir().parent().unwrap().join(page)).unwrap();
-        let blocks = blocks(&text);
-        assert!(blocks.len() > 2, "{page} has {} examples", blocks.len());
-        for (line, text) in blocks {
-            writeln!(script, "echo {page}:{line} > '{}'\n{text}", place.display()).unwrap();
-        }
+    let text = fs::read_to_string(manifest_dir().parent().unwrap().join(page)).unwrap();
+    let blocks = blocks(&text);
+    assert!(blocks.len() > 2, "{page} has {} examples", blocks.len());
+    for (line, text) in blocks {
+        writeln!(script, "echo {page}:{line} > '{}'\n{text}", place.display()).unwrap();
     }
     script
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_examples_of_the_documentation_work_in_their_order() {
+async fn the_examples_of_the_documentation_work_on_their_own() {
+    for page in PAGES {
+        Box::pin(run_examples(page)).await;
+    }
+}
+
+async fn run_examples(page: &str) {
     let (data, home) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (server, key) = Server::first(data.path()).await;
-    fs::create_dir(home.path().join("holiday")).unwrap();
-    for name in ["holiday/beach.png", "holiday/hills.png", "grey.png"] {
-        fs::write(home.path().join(name), name).unwrap();
-    }
 
     let place = home.path().join("place");
     let binaries = home.path().join("bin");
@@ -71,7 +72,7 @@ async fn the_examples_of_the_documentation_work_in_their_order() {
     symlink(binary::path(), binaries.join("braid")).unwrap();
     let path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap());
     let mut shell = tokio::process::Command::new("sh");
-    shell.arg("-c").arg(script(&place)).current_dir(&home).stdin(Stdio::null()).kill_on_drop(true);
+    shell.arg("-c").arg(script(page, &place)).current_dir(&home).stdin(Stdio::null()).kill_on_drop(true);
     shell.env_clear().env("PATH", path).env("HOME", home.path());
     shell.env("BRAID_ENDPOINT", format!("http://{}", server.grpc));
     shell.env("BRAID_ACCESS_KEY_ID", key.id).env("BRAID_SECRET_ACCESS_KEY", key.secret);
