@@ -1,7 +1,7 @@
 """Measures how far the durable bucket lags behind with `--durability express`, and kills the process that copies.
 
 Clients commit to many branches through a gateway. The lag is observed in the durable bucket itself, and compared with
-what the gateway, a node and two workers report. See docs/operations/zones.md.
+what the gateway, a node and two workers report. See docs/internals/load-tests.md.
 
 Variables, besides those of tests/harness/cluster.py:
     BRAID       the program

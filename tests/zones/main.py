@@ -1,6 +1,6 @@
 """Counts the bytes between three zones, then cuts one off and loses it while clients work.
 
-See docs/operations/zones.md.
+See docs/internals/testing.md.
 
 Variables:
     BRAID, TIKV_TEST_SERVER, BRAID_HISTORY  the programs; `make test-zones` builds them
