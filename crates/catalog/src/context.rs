@@ -246,12 +246,13 @@ impl Context {
         Ok(self.parts.kv.snapshot_since(timestamp).await?)
     }
 
-    /// Begins an optimistic transaction.
+    /// Begins an optimistic transaction for the catalog's own upkeep. A user's change needs
+    /// [`begin_write`](Self::begin_write).
     pub(crate) async fn begin(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.parts.kv.begin(Mode::Optimistic).await?)
     }
 
-    /// Begins a transaction that can hold fences.
+    /// Like [`begin`](Self::begin), for a transaction that can hold fences.
     pub(crate) async fn begin_exclusive(&self) -> Result<Box<dyn Transaction>> {
         Ok(self.parts.kv.begin(Mode::Pessimistic).await?)
     }

@@ -48,6 +48,7 @@ mod tails;
 mod tests;
 mod view;
 mod visits;
+mod write;
 
 pub use braid_files::FileStore;
 pub use braid_packs::{Fingerprint, Sizes as PackSizes};

@@ -1,12 +1,13 @@
 //! Writing the log of staged changes.
 
-use braid_kv::{Pass, Transaction};
+use braid_kv::Pass;
 use braid_types::{BranchName, RepositoryId};
 
 use crate::record::moved_change::Origin;
 use crate::record::path_change::{self, PathChange};
 use crate::record::pending_changes::{self, PendingChanges};
 use crate::record::{BranchRecord, Row};
+use crate::write::Write;
 
 /// Number of changes that one pending row covers. The feed sequences them together, and they fit in one
 /// transaction even at maximum size.
@@ -15,7 +16,7 @@ const PENDING_CHANGES: usize = 32;
 /// Logs changes of a branch's open layer under the numbers that its fence assigned, and queues them for the
 /// feed.
 pub(crate) fn log_paths(
-    txn: &mut dyn Transaction,
+    txn: &mut Write,
     repository: &RepositoryId,
     name: &BranchName,
     branch: &BranchRecord,

@@ -1,11 +1,8 @@
 //! Idempotent write requests.
 //!
-//! Every change is a series of [attempts](crate::attempt). Each begins a transaction, checks whether the
-//! request has already completed ([`Request::replay`]), decides, records its result ([`Request::record`]) and
-//! commits. A lost race starts the next attempt. An unknown outcome ends the loop, and is resolved when the
-//! caller retries with the same request id.
+//! A request stores its result in the [write](crate::write) that does its work. A lost race starts the next
+//! attempt. An unknown outcome ends the attempts, and is resolved when the caller retries with the same request id.
 
-use braid_kv::Transaction;
 use braid_types::{Code, Error, IdentityHasher, RepositoryId, Result};
 use bytes::Bytes;
 
@@ -13,6 +10,8 @@ use crate::context::Context;
 use crate::record::ref_change::{self, RefChange, RefMove};
 use crate::record::request::{self, Answer, RequestRecord};
 use crate::request_context::RequestContext;
+use crate::view::Reads;
+use crate::write::Write;
 
 /// A request with the fingerprint of its content.
 #[derive(Debug)]
@@ -48,8 +47,8 @@ impl Request<'_> {
     ///
     /// # Errors
     /// [`Code::RequestIdReused`] if its id was used for another request.
-    pub(crate) async fn replay(&self, context: &Context, txn: &dyn Transaction) -> Result<Option<Answer>> {
-        self.replayed(context, txn.get(&self.key()).await?.as_ref())
+    pub(crate) async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
+        self.replayed(context, reads.get(&self.key()).await?.as_ref())
     }
 
     /// Like `replay`, given the value stored under [`Request::key`].
@@ -70,26 +69,17 @@ impl Request<'_> {
     }
 
     /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
-    /// the same request, so the work is done once.
-    pub(crate) fn record(&self, context: &Context, txn: &mut dyn Transaction, answer: Answer) {
-        txn.put(self.key(), self.answered(context, answer));
-    }
-
-    /// Returns the value that [`Request::record`] stores.
-    pub(crate) fn answered(&self, context: &Context, answer: Answer) -> Bytes {
+    /// the same request, so the work is done once. Returns the row.
+    pub(crate) fn record(&self, context: &Context, txn: &mut Write, answer: Answer) -> Bytes {
         let expires = context.now().plus(context.settings.request_lifetime);
-        RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode()
+        let row = RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode();
+        txn.put(self.key(), row.clone());
+        row
     }
 
     /// Writes the request's ref change to the repository's change log, in the same transaction. Call it after
     /// the transaction's last read.
-    pub(crate) fn log(
-        &self,
-        context: &Context,
-        txn: &mut dyn Transaction,
-        repository: &RepositoryId,
-        what: RefMove,
-    ) {
+    pub(crate) fn log(&self, context: &Context, txn: &mut Write, repository: &RepositoryId, what: RefMove) {
         let change = RefChange { time: context.now(), by: self.by.clone(), what };
         log_ref(context, txn, repository, 0, &change);
     }
@@ -104,7 +94,7 @@ impl Request<'_> {
 /// transaction's last read.
 pub(crate) fn log_ref(
     context: &Context,
-    txn: &mut dyn Transaction,
+    txn: &mut Write,
     repository: &RepositoryId,
     place: u16,
     change: &RefChange,

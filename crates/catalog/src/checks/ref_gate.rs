@@ -1,6 +1,5 @@
 //! Checks of the creation or deletion of a branch or a tag. They run between two attempts, when nothing is held.
 
-use braid_kv::Transaction;
 use braid_types::{CommitId, Result};
 use parking_lot::Mutex;
 
@@ -9,6 +8,7 @@ use crate::checker::{Change, ChangeKind, Checked, write_rows};
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 use crate::request_context::RequestContext;
+use crate::write::Write;
 
 /// The checks of one request.
 pub(crate) struct RefGate<'a> {
@@ -66,7 +66,7 @@ impl<'a> RefGate<'a> {
     /// Adds the verdict on a ref's commits before and after to a transaction. If there is none yet, the attempt must end as lost.
     pub(crate) async fn admit(
         &self,
-        txn: &mut Box<dyn Transaction>,
+        txn: &mut Write,
         repository: &RepositoryRecord,
         commits: [Option<CommitId>; 2],
     ) -> Result<Attempt<()>> {

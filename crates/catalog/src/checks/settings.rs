@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_kv::Mode;
 use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -101,8 +102,11 @@ impl Context {
         request: &Request<'_>,
         has_result: bool,
     ) -> Result<Attempt<RepositoryRecord>> {
-        let (mut txn, key, wait) =
-            (self.begin_exclusive().await?, record::repository::key(name), self.settings.lock_wait);
+        let (mut txn, key, wait) = (
+            self.begin_write(Mode::Pessimistic).await?,
+            record::repository::key(name),
+            self.settings.lock_wait,
+        );
         txn.lock_for_update(&key, wait).await?;
         let mut repository = load_repository(&txn, name).await?;
         // This stops the creations of branches and tags that are under way.
@@ -116,7 +120,7 @@ impl Context {
             .transpose()?;
         let required = load_row(&txn, &setting_key).await?.unwrap_or_default();
         let mut settings = CheckSettings { hooks: repository.checks.hooks, required };
-        if (has_result && request.replay(self, &*txn).await?.is_some()) || !edit(&mut settings)? {
+        if (has_result && request.replay(self, &txn).await?.is_some()) || !edit(&mut settings)? {
             return Ok(Attempt::Done(repository));
         }
         let runs_hooks = settings.hooks == HookMode::On;
@@ -134,14 +138,14 @@ impl Context {
         txn.put(key, repository.encode());
         request.log(
             self,
-            &mut *txn,
+            &mut txn,
             &repository.id,
             RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None),
         );
         if has_result {
-            request.record(self, &mut *txn, Answer::Done);
+            request.record(self, &mut txn, Answer::Done);
         }
-        Ok(finish(txn, name.as_str()).await?.map(|()| {
+        Ok(txn.finish(name.as_str()).await?.map(|()| {
             self.hints().forget(name);
             repository
         }))

@@ -36,6 +36,24 @@ pub(crate) enum Answer {
     },
 }
 
+impl Answer {
+    /// Returns the result of a request that creates or names one commit.
+    pub(crate) fn commit(&self) -> Result<CommitId> {
+        match self {
+            Self::Commit(id) => Ok(*id),
+            _ => Err(value::corrupt(WHAT, "it names no commit")),
+        }
+    }
+
+    /// Returns the result of a request that creates a pull request.
+    pub(crate) fn pull(&self) -> Result<PullId> {
+        match self {
+            Self::Pull(id) => Ok(*id),
+            _ => Err(value::corrupt(WHAT, "it names no pull request")),
+        }
+    }
+}
+
 /// A finished request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RequestRecord {

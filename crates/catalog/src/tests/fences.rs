@@ -29,7 +29,7 @@ pub(super) async fn paused_writer(lake: &Lake, on: &str) -> Box<dyn braid_kv::Tr
     let new = PathState::Put(Value::of(&entry("late")));
     staging.step(&lake.catalog, Step { on: 0, path, old, new }, &lake.by());
     staging.pass(0).await.unwrap();
-    staging.txn
+    staging.txn.into_transaction()
 }
 
 #[tokio::test]

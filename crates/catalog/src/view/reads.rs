@@ -9,6 +9,8 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use futures::stream::BoxStream;
 
+use crate::write::Write;
+
 /// A reader of one state of the store.
 #[async_trait]
 pub(crate) trait Reads: Send + Sync {
@@ -42,6 +44,7 @@ macro_rules! reads {
 
 reads!(Arc<dyn Snapshot>);
 reads!(Box<dyn Transaction>);
+reads!(Write);
 
 /// Number of rows read in one request.
 const PAGE: usize = 1_000;
@@ -78,7 +81,7 @@ pub(crate) async fn scan_all<T>(
 }
 
 /// A transaction that has written nothing, as a snapshot for cursors.
-pub(crate) struct TransactionState(pub(crate) Box<dyn Transaction>);
+pub(crate) struct TransactionState(pub(crate) Write);
 
 #[async_trait]
 impl Snapshot for TransactionState {

@@ -3,9 +3,8 @@
 use braid_types::{Code, Error, PullId, RepositoryName, Result, Time, xid};
 
 use super::reviews::check_room;
-use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
-use crate::load::{load_repository, load_writable};
+use crate::load::load_repository;
 use crate::operation::refs::pulls::load_pull;
 use crate::record::Row;
 use crate::record::check::{CheckKey, Comment};
@@ -32,21 +31,18 @@ impl Context {
         let request = by.of("add comment", &[name.as_str(), &pull.to_string(), text]);
         let now = self.now();
         let id = comment_id(now, self.random().bytes());
-        let comment = Comment { id, user: by.principal.clone(), text: text.to_owned(), time: now.seconds };
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            let repository = load_writable(&txn, name).await?;
-            load_pull(&txn, &repository, pull).await?;
-            let key = CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), comment.id.as_bytes()]);
-            check_room(&txn, CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]), &key).await?;
-            txn.put(key, comment.to_row());
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+        let comment = &Comment { id, user: by.principal.clone(), text: text.to_owned(), time: now.seconds };
+        self.write(&request, name, name.as_str(), &|txn, _, repository| {
+            Box::pin(async move {
+                load_pull(txn, &repository, pull).await?;
+                let key = CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), comment.id.as_bytes()]);
+                check_room(txn, CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]), &key).await?;
+                txn.put(key, comment.to_row());
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Deletes one of the caller's own comments.
@@ -58,23 +54,20 @@ impl Context {
         by: &RequestContext,
     ) -> Result<()> {
         let request = by.of("delete comment", &[name.as_str(), &pull.to_string(), id]);
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            let repository = load_writable(&txn, name).await?;
-            let range = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
-            let comments = scan_all(&txn, range, |_, row| Comment::from_row(row)).await?;
-            if !comments.iter().any(|comment| comment.id == id && comment.user == by.principal) {
-                let message = format!("pull request {pull} has no such comment by '{}'", by.principal);
-                return Err(Error::new(Code::InvalidArgument, "comment", message));
-            }
-            txn.delete(CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), id.as_bytes()]));
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+        self.write(&request, name, name.as_str(), &|txn, _, repository| {
+            Box::pin(async move {
+                let range = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
+                let comments = scan_all(txn, range, |_, row| Comment::from_row(row)).await?;
+                if !comments.iter().any(|comment| comment.id == id && comment.user == by.principal) {
+                    let message = format!("pull request {pull} has no such comment by '{}'", by.principal);
+                    return Err(Error::new(Code::InvalidArgument, "comment", message));
+                }
+                txn.delete(CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), id.as_bytes()]));
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Returns the comments on a pull request, the oldest first.

@@ -4,9 +4,8 @@ use braid_kv::KeyRange;
 use braid_types::{Code, CommitId, Error, PullId, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
 
-use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
-use crate::load::{load_branch, load_repository, load_writable};
+use crate::load::{load_branch, load_repository};
 use crate::operation::refs::pulls::{load_pull, not_open};
 use crate::record::check::{Approval, CheckKey, CommitStatus};
 use crate::record::request::Answer;
@@ -29,46 +28,47 @@ impl Context {
     ) -> Result<()> {
         let request =
             by.of("approve", &[name.as_str(), &id.to_string(), &format!("{expected:?} {withdraws}")]);
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            let repository = load_writable(&txn, name).await?;
-            let pull = load_pull(&txn, &repository, id).await?;
-            if pull.state != PullState::Open {
-                return Err(not_open(&pull));
-            }
-            let key = CheckKey::Approval.key(&repository.id, &[id.as_bytes(), by.principal.as_bytes()]);
-            if withdraws {
-                txn.delete(key);
-            } else {
-                let refused =
-                    |message: String| Err(Error::new(Code::InvalidArgument, id.to_string(), message));
-                let head = load_branch(&txn, &repository, &pull.source).await?.head;
-                if pull.author == by.principal {
-                    return refused(format!(
-                        "'{}' opened pull request {id}, so someone else must approve it",
-                        pull.author
-                    ));
+        self.write(&request, name, name.as_str(), &|txn, _, repository| {
+            Box::pin(async move {
+                let pull = load_pull(txn, &repository, id).await?;
+                if pull.state != PullState::Open {
+                    return Err(not_open(&pull));
                 }
-                if let Some(expected) = expected.filter(|expected| *expected != head) {
-                    return refused(format!(
-                        "branch '{}' has moved from {expected} to {head}: review it again",
-                        pull.source
-                    ));
-                }
-                check_room(&txn, CheckKey::Approval.range(&repository.id, &[id.as_bytes()]), &key).await?;
-                txn.put(
-                    key,
-                    Approval { user: by.principal.clone(), commit: head.to_hex(), time: self.now().seconds }
+                let key = CheckKey::Approval.key(&repository.id, &[id.as_bytes(), by.principal.as_bytes()]);
+                if withdraws {
+                    txn.delete(key);
+                } else {
+                    let refused =
+                        |message: String| Err(Error::new(Code::InvalidArgument, id.to_string(), message));
+                    let head = load_branch(txn, &repository, &pull.source).await?.head;
+                    if pull.author == by.principal {
+                        return refused(format!(
+                            "'{}' opened pull request {id}, so someone else must approve it",
+                            pull.author
+                        ));
+                    }
+                    if let Some(expected) = expected.filter(|expected| *expected != head) {
+                        return refused(format!(
+                            "branch '{}' has moved from {expected} to {head}: review it again",
+                            pull.source
+                        ));
+                    }
+                    check_room(txn, CheckKey::Approval.range(&repository.id, &[id.as_bytes()]), &key).await?;
+                    txn.put(
+                        key,
+                        Approval {
+                            user: by.principal.clone(),
+                            commit: head.to_hex(),
+                            time: self.now().seconds,
+                        }
                         .to_row(),
-                );
-            }
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+                    );
+                }
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Returns the approvals of a pull request by user, also those of earlier commits.
@@ -87,23 +87,23 @@ impl Context {
         by: &RequestContext,
     ) -> Result<CommitId> {
         let request = by.of("report status", &[name.as_str(), reference.text(), status, state, description]);
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if let Some(Answer::Commit(commit)) = request.replay(self, &*txn).await? {
-                return Ok(Attempt::Done(commit));
-            }
-            let repository = load_writable(&txn, name).await?;
-            let commit = resolve(self, &txn, &repository, reference).await?.published(reference)?.commit;
-            let fields = [commit.as_bytes(), status.as_bytes(), &[0], by.principal.as_bytes()];
-            let key = CheckKey::Status.key(&repository.id, &fields);
-            check_room(&txn, CheckKey::Status.range(&repository.id, &fields[..1]), &key).await?;
-            let [name, state, description, user] =
-                [status, state, description, &by.principal].map(str::to_owned);
-            txn.put(key, CommitStatus { name, state, description, user, time: self.now().seconds }.to_row());
-            request.record(self, &mut *txn, Answer::Commit(commit));
-            Ok(finish(txn, status).await?.map(|()| commit))
+        self.write(&request, name, status, &|txn, _, repository| {
+            Box::pin(async move {
+                let commit = resolve(self, txn, &repository, reference).await?.published(reference)?.commit;
+                let fields = [commit.as_bytes(), status.as_bytes(), &[0], by.principal.as_bytes()];
+                let key = CheckKey::Status.key(&repository.id, &fields);
+                check_room(txn, CheckKey::Status.range(&repository.id, &fields[..1]), &key).await?;
+                let [name, state, description, user] =
+                    [status, state, description, &by.principal].map(str::to_owned);
+                txn.put(
+                    key,
+                    CommitStatus { name, state, description, user, time: self.now().seconds }.to_row(),
+                );
+                Ok(Answer::Commit(commit))
+            })
         })
-        .await
+        .await?
+        .commit()
     }
 
     /// Returns the statuses of a commit, by name and user.

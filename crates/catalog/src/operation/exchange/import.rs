@@ -24,13 +24,13 @@ mod publish;
 mod run;
 
 use async_trait::async_trait;
-use braid_kv::ScanOptions;
+use braid_kv::{Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, Time, limits};
 
-use crate::attempt::{Attempt, finish, repeatable, retry};
+use crate::attempt::{Attempt, repeatable, retry};
 use crate::commit_text::CommitText;
 use crate::context::Context;
-use crate::load::{load_branch, load_repository, load_writable};
+use crate::load::{load_branch, load_repository};
 use crate::operation::structure::move_objects::check_directory;
 use crate::page::{Page, PageRequest, PageStart};
 use crate::protection::DirectChange;
@@ -112,23 +112,20 @@ impl Context {
         import.check()?;
         let id = id_of(by);
         let request = by.with(import.identity(repository));
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(id));
-            }
-            let repository = load_writable(&txn, repository).await?;
-            load_branch(&txn, &repository, &import.branch).await?;
-            let touch = if import.commit.is_some() { DirectChange::Commit } else { DirectChange::Write };
-            repository.protection.check(&repository.name, &import.branch, touch)?;
-            for source in &import.sources {
-                store.check(&repository.storage_namespace, source)?;
-            }
-            txn.put(import::key(&repository.id, &id), self.new_import(id, import, by).encode());
-            request.record(self, &mut *txn, Answer::Done);
-            Ok(finish(txn, import.branch.as_str()).await?.map(|()| id))
+        self.write(&request, repository, import.branch.as_str(), &|txn, _, repository| {
+            Box::pin(async move {
+                load_branch(txn, &repository, &import.branch).await?;
+                let touch = if import.commit.is_some() { DirectChange::Commit } else { DirectChange::Write };
+                repository.protection.check(&repository.name, &import.branch, touch)?;
+                for source in &import.sources {
+                    store.check(&repository.storage_namespace, source)?;
+                }
+                txn.put(import::key(&repository.id, &id), self.new_import(id, import, by).encode());
+                Ok(Answer::Done)
+            })
         })
-        .await
+        .await?;
+        Ok(id)
     }
 
     fn new_import(&self, id: ImportId, import: &ImportRequest, by: &RequestContext) -> ImportRecord {
@@ -187,7 +184,7 @@ impl Context {
     /// [`Code::ImportOver`] if it has finished or failed.
     pub async fn cancel_import(&self, repository: &RepositoryName, id: ImportId) -> Result<()> {
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             let repository = load_repository(&txn, repository).await?;
             let key = import::key(&repository.id, &id);
             let mut record = ImportRecord::decode(id, &txn.get(&key).await?.ok_or_else(|| no_import(id))?)?;
@@ -198,7 +195,7 @@ impl Context {
             }
             (record.state, record.updated) = (ImportState::Cancelled, self.now());
             txn.put(key, record.encode());
-            repeatable(finish(txn, &id.to_hex()).await)
+            repeatable(txn.finish(&id.to_hex()).await)
         })
         .await
     }

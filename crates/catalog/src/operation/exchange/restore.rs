@@ -115,7 +115,7 @@ impl Context {
     /// errors of creating a repository, if one is created.
     pub async fn restore(&self, request: RestoreRequest, by: &RequestContext) -> Result<Restore> {
         let txn = self.begin().await?;
-        if asked(&request, by).replay(self, &*txn).await?.is_some() {
+        if asked(&request, by).replay(self, &txn).await?.is_some() {
             return self.restored_before(request, by).await;
         }
         let replaces = match &request.create {

@@ -3,7 +3,6 @@
 use braid_types::{Code, Consumer, ConsumerName, Error, Position, RepositoryName, Result};
 
 use super::read::check_position;
-use crate::attempt::{Attempt, finish, retry};
 use crate::context::Context;
 use crate::load::{load_repository, load_row};
 use crate::record::feed::{ConsumerRecord, FeedKey};
@@ -21,30 +20,28 @@ impl Context {
         position: Option<&Position>,
         by: &RequestContext,
     ) -> Result<()> {
-        let record = ConsumerRecord {
+        let record = &ConsumerRecord {
             name: name.to_string(),
             position: position.map(Position::to_string).unwrap_or_default(),
         };
         let request = by.of("set consumer", &[repository.as_str(), &record.name, &record.position]);
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            let repository = load_repository(&txn, repository).await?;
-            let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
-            match position {
-                Some(position) => {
-                    check_position(&txn, &repository, position).await?;
-                    txn.put(key, record.to_row());
+        self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
+            Box::pin(async move {
+                let repository = load_repository(txn, repository).await?;
+                let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
+                match position {
+                    Some(position) => {
+                        check_position(txn, &repository, position).await?;
+                        txn.put(key, record.to_row());
+                    }
+                    None if txn.get(&key).await?.is_some() => txn.delete(key),
+                    None => return Err(not_found(&repository, "consumer", name)),
                 }
-                None if txn.get(&key).await?.is_some() => txn.delete(key),
-                None => return Err(not_found(&repository, "consumer", name)),
-            }
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Returns the consumers of a repository, ordered by name.

@@ -79,33 +79,37 @@ impl Context {
             .await?
             .map_or(WatchFrom::Snapshot, WatchFrom::After)
             .to_string();
-        retry(self, || async {
-            let (mut txn, key) = (self.begin().await?, webhook::key(&repository.id, &name));
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            reload_repository(&txn, repository).await?;
-            txn.lock(crate::record::repository::key(&repository.name));
-            let others =
-                scan_all(&txn, webhook::range(Some(&repository.id)), |key, _| Ok(key.clone())).await?;
-            let refusal = |code, has: String| {
-                Error::new(code, name.as_str(), format!("repository '{}' already has {has}", repository.name))
-            };
-            if others.contains(&key) {
-                return Err(refusal(Code::PreconditionFailed, format!("a webhook '{name}'"))
-                    .with_reason(Reason::WebhookExists));
-            }
-            if others.len() >= limits::WEBHOOKS {
-                return Err(refusal(
-                    Code::LimitExceeded,
-                    format!("the limit of {} webhooks", limits::WEBHOOKS),
-                ));
-            }
-            txn.put(key, record.to_row());
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+        let (name, record) = (&name, &record);
+        self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
+            Box::pin(async move {
+                let key = webhook::key(&repository.id, name);
+                reload_repository(txn, repository).await?;
+                txn.lock(crate::record::repository::key(&repository.name));
+                let others =
+                    scan_all(txn, webhook::range(Some(&repository.id)), |key, _| Ok(key.clone())).await?;
+                let refusal = |code, has: String| {
+                    Error::new(
+                        code,
+                        name.as_str(),
+                        format!("repository '{}' already has {has}", repository.name),
+                    )
+                };
+                if others.contains(&key) {
+                    return Err(refusal(Code::PreconditionFailed, format!("a webhook '{name}'"))
+                        .with_reason(Reason::WebhookExists));
+                }
+                if others.len() >= limits::WEBHOOKS {
+                    return Err(refusal(
+                        Code::LimitExceeded,
+                        format!("the limit of {} webhooks", limits::WEBHOOKS),
+                    ));
+                }
+                txn.put(key, record.to_row());
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Deletes a webhook and its dead letters.
@@ -116,26 +120,25 @@ impl Context {
         by: &RequestContext,
     ) -> Result<()> {
         let request = by.of("delete webhook", &[repository.name.as_str(), name.as_str()]);
-        retry(self, || async {
-            let (mut txn, key) = (self.begin().await?, webhook::key(&repository.id, name));
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            txn.get(&key).await?.ok_or_else(|| not_found(repository, "webhook", name))?;
-            txn.delete(key);
-            for (key, _) in txn
-                .scan(
-                    &FeedKey::DeadLetter.after(&repository.id, name.as_str(), 0),
-                    ScanOptions::first(limits::DEAD_LETTERS).keys_only(),
-                )
-                .await?
-            {
+        self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
+            Box::pin(async move {
+                let key = webhook::key(&repository.id, name);
+                txn.get(&key).await?.ok_or_else(|| not_found(repository, "webhook", name))?;
                 txn.delete(key);
-            }
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+                for (key, _) in txn
+                    .scan(
+                        &FeedKey::DeadLetter.after(&repository.id, name.as_str(), 0),
+                        ScanOptions::first(limits::DEAD_LETTERS).keys_only(),
+                    )
+                    .await?
+                {
+                    txn.delete(key);
+                }
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Returns the webhooks of a repository, ordered by name.

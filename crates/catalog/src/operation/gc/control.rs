@@ -1,5 +1,6 @@
 //! Starting, watching, pausing and undoing collections.
 
+use braid_kv::Mode;
 use braid_types::{
     Code, Error, Garbage, GcOptions, GcState, GcStatus, IdentityHasher, Reason, RepositoryName, Result, Time,
 };
@@ -8,7 +9,7 @@ use bytes::Bytes;
 use super::job::BATCH_ROWS;
 use super::mark::load_gc;
 use super::roots::{find_returned, load_expired};
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, retry};
 use crate::context::Context;
 use crate::load::{load_repository, load_row, load_writable};
 use crate::record::gc::{Expiry, GcKey};
@@ -44,7 +45,7 @@ impl Context {
             ..GcRun::default()
         };
         let request = by.with(IdentityHasher::new().string("start gc").bytes(&asked.to_row()));
-        self.change_run(name, &request, |found| match found {
+        self.change_run(name, &request, &|found| match found {
             None => Ok(GcRun { started: self.now().seconds, ..asked.clone() }),
             Some(_) => Err(running(name)),
         })
@@ -54,7 +55,7 @@ impl Context {
     /// Asks the running collection to stop after its current step.
     pub async fn pause_gc(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
         let message = format!("no garbage collection is running in repository '{name}'");
-        self.change_run(name, &by.of("pause gc", &[name.as_str()]), |found| match found {
+        self.change_run(name, &by.of("pause gc", &[name.as_str()]), &|found| match found {
             Some(run) => Ok(GcRun { is_pause_requested: true, ..run }),
             None => Err(Error::new(Code::PreconditionFailed, name.as_str(), &message)),
         })
@@ -65,21 +66,19 @@ impl Context {
         &self,
         name: &RepositoryName,
         request: &Request<'_>,
-        change: impl Fn(Option<GcRun>) -> Result<GcRun>,
+        change: &(dyn Fn(Option<GcRun>) -> Result<GcRun> + Sync),
     ) -> Result<()> {
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            let key = gc_run::key(&load_writable(&txn, name).await?.id);
-            let run = change(load_row(&txn, &key).await?)?;
-            txn.put(key, run.to_row());
-            txn.lock(record::repository::key(name));
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+        self.write(request, name, name.as_str(), &|txn, _, repository| {
+            Box::pin(async move {
+                let key = gc_run::key(&repository.id);
+                let run = change(load_row(txn, &key).await?)?;
+                txn.put(key, run.to_row());
+                txn.lock(record::repository::key(name));
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
     /// Returns the state of the running collection, or of the last one.
@@ -124,7 +123,8 @@ impl Context {
     }
 
     async fn try_undo(&self, repository: &RepositoryRecord, keys: &[Bytes]) -> Result<Attempt<u64>> {
-        let (mut txn, run, mut restored) = (self.begin().await?, gc_run::key(&repository.id), 0);
+        let (mut txn, run, mut restored) =
+            (self.begin_write(Mode::Optimistic).await?, gc_run::key(&repository.id), 0);
         if txn.get(&run).await?.is_some() {
             return Err(running(&repository.name));
         }
@@ -141,7 +141,7 @@ impl Context {
         let mut record = load_gc(&txn, repository).await?;
         record.quarantined = record.quarantined.saturating_sub(restored);
         txn.put(GcKey::State.key(&repository.id, &[]), record.to_row());
-        Ok(finish(txn, repository.name.as_str()).await?.map(|()| restored))
+        Ok(txn.finish(repository.name.as_str()).await?.map(|()| restored))
     }
 
     /// Returns the repositories with a collection that no process is running.

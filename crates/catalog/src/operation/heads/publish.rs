@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::{Held, LaneGuard, Prefetch, Transaction};
+use braid_kv::{Held, LaneGuard, Mode, Prefetch, Transaction};
 use braid_types::{Code, Error, MetarangeId, RepositoryId, Result};
 use bytes::Bytes;
 
 use super::plan::{BranchUpdate, Plan, PlannedTag};
 use super::tags;
-use crate::attempt::{Attempt, finish, lost_race};
+use crate::attempt::{Attempt, lost_race};
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, is_clean, take_folded};
 use crate::checker::write_rows;
@@ -22,6 +22,7 @@ use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer, staged};
 use crate::request::{Request, log_ref};
 use crate::view::Reads;
+use crate::write::Write;
 
 /// Outcome of a publish that did not fail.
 #[derive(Debug)]
@@ -122,7 +123,7 @@ impl Plan<'_> {
         let (results, rest) = read.split_at(completions.len());
         let (found_tickets, repositories) = rest.split_at(tickets.len());
         if tickets.iter().zip(found_tickets).any(|(ticket, found)| found.as_ref() != Some(&ticket.row))
-            || (results.iter().any(Option::is_some) && self.is_answered(completions, &*txn).await?)
+            || (results.iter().any(Option::is_some) && self.is_answered(completions, &txn).await?)
         {
             return Ok(PublishOutcome::Outdated(lost_race("the request")));
         }
@@ -138,15 +139,15 @@ impl Plan<'_> {
                 return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str())));
             }
         }
-        self.write(&mut *txn, &records);
+        self.write(&mut txn, &records);
         for (key, row) in rows {
             txn.put(key, row);
         }
         for Completion { request, answer, .. } in completions {
-            request.record(self.context, &mut *txn, answer.clone());
+            request.record(self.context, &mut txn, answer.clone());
         }
         tickets.iter().for_each(|ticket| txn.delete(ticket.key.clone()));
-        let ended = finish(txn, &self.subject()).await?;
+        let ended = txn.finish(&self.subject()).await?;
         self.updates.values().for_each(|update| self.context.tails.wake(&update.repository.id));
         for (update, (record, _)) in self.updates.values().zip(&records).filter(|_| ended.is_done()) {
             self.context.hints().note(&update.repository, &update.name, record);
@@ -157,9 +158,9 @@ impl Plan<'_> {
         })
     }
 
-    async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<Box<dyn Transaction>> {
+    async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<Write> {
         if locks {
-            return self.context.begin_exclusive().await;
+            return self.context.begin_write(Mode::Pessimistic).await;
         }
         let mut reads = Prefetch::keys(requests.iter().chain(self.updates.keys()).cloned());
         for update in self.updates.values() {
@@ -168,7 +169,7 @@ impl Plan<'_> {
                 None => update.foreign.then(|| staged::start(&update.found.open, 1)),
             });
         }
-        Ok(reads.transaction(self.context.begin().await?).await?)
+        self.context.begin_write(Mode::Optimistic).await?.prefetch(reads).await
     }
 
     /// A single branch is only compared, unless flattening or writers compete for it.
@@ -184,7 +185,7 @@ impl Plan<'_> {
     }
 
     /// Returns whether any of the requests has a stored result that has not expired.
-    async fn is_answered(&self, completions: &[Completion<'_>], txn: &dyn Transaction) -> Result<bool> {
+    async fn is_answered(&self, completions: &[Completion<'_>], txn: &Write) -> Result<bool> {
         for Completion { request, .. } in completions {
             // A request id reused by another request is detected during replanning.
             match request.replay(self.context, txn).await {
@@ -197,21 +198,19 @@ impl Plan<'_> {
         Ok(false)
     }
 
-    fn write(&self, txn: &mut dyn Transaction, records: &[(BranchRecord, Vec<SealedLayer>)]) {
+    fn write(&self, txn: &mut Write, records: &[(BranchRecord, Vec<SealedLayer>)]) {
         let now = self.context.now();
         for (key, commit) in &self.commits {
             txn.put(key.clone(), commit.clone());
         }
         for (key, (record, folded)) in self.updates.keys().zip(records) {
             txn.put(key.clone(), record.encode());
-            drop_layers(txn, key, folded, now);
+            drop_layers(&mut **txn, key, folded, now);
         }
-        write_rows(txn, &self.verdicts);
+        write_rows(&mut **txn, &self.verdicts);
         for pending in self.pending_copies() {
-            txn.put(
-                record::pending_copy::queue_key(txn.timestamp(), self.context.random().bytes()),
-                pending.encode(),
-            );
+            let key = record::pending_copy::queue_key(txn.timestamp(), self.context.random().bytes());
+            txn.put(key, pending.encode());
         }
         for tag in &self.tags {
             txn.insert(record::tag::key(&tag.repository.id, &tag.name), record::tag::encode(&tag.commit));
@@ -235,7 +234,7 @@ impl BranchUpdate {
     async fn enter(
         &self,
         context: &Context,
-        txn: &mut Box<dyn Transaction>,
+        txn: &mut Write,
         locks: bool,
         seal: Option<&DeferredSeal>,
     ) -> Result<BranchCheck> {
@@ -304,12 +303,7 @@ impl BranchUpdate {
 }
 
 /// Takes the fence of a branch's open layer exclusively.
-async fn hold(
-    context: &Context,
-    txn: &mut Box<dyn Transaction>,
-    branch: &BranchRecord,
-    locks: bool,
-) -> Result<Held> {
+async fn hold(context: &Context, txn: &mut Write, branch: &BranchRecord, locks: bool) -> Result<Held> {
     let fence = branch.open.fence();
     Ok(match locks {
         true => fence.exclusive(&mut **txn, context.settings.lock_wait).await?,
@@ -329,7 +323,7 @@ enum BranchCheck {
 
 impl PlannedTag {
     /// Returns whether the tag can still be created, and ensures that this holds at commit time.
-    async fn enter(&self, lanes: &Lanes, txn: &mut Box<dyn Transaction>) -> Result<bool> {
+    async fn enter(&self, lanes: &Lanes, txn: &mut Write) -> Result<bool> {
         let repository = match load_writable(txn, &self.repository.name).await {
             Ok(repository)
                 if (repository.id, repository.gc_epoch, repository.checks)

@@ -1,19 +1,19 @@
 //! Creating, reading, listing and deleting tags.
 
 use async_trait::async_trait;
-use braid_kv::{ScanOptions, Transaction};
+use braid_kv::{Mode, ScanOptions, Transaction};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName,
 };
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
-use crate::attempt::{Attempt, finish, lost_race};
+use crate::attempt::{Attempt, lost_race};
 use crate::checker::ChangeKind;
 use crate::checks::RefGate;
 use crate::context::Context;
 use crate::gc_guards::refuse_expired;
-use crate::load::{load_repository, load_writable};
+use crate::load::load_repository;
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
@@ -23,6 +23,7 @@ use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::Reads;
+use crate::write::Opened;
 
 /// A tag as a caller sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,11 +59,11 @@ impl Context {
     ) -> Result<Attempt<CommitId>> {
         let expected = load_repository(&self.snapshot().await?, repository).await?;
         let lane = self.lanes(expected.id.as_bytes(), expected.fence_lanes).acquire().await;
-        let mut txn = self.begin().await?;
-        if let Some(Answer::Commit(commit)) = request.replay(self, &*txn).await? {
-            return Ok(Attempt::Done(commit));
-        }
-        let repository = load_writable(&txn, repository).await?;
+        let mut txn = self.begin_write(Mode::Optimistic).await?;
+        let repository = match request.open(self, &txn, repository).await? {
+            Opened::Completed(answer) => return answer.commit().map(Attempt::Done),
+            Opened::Writable(repository) => repository,
+        };
         if repository.id != expected.id {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
@@ -77,9 +78,8 @@ impl Context {
         keep_from_branches(&mut *txn, &repository, name);
         txn.insert(record::tag::key(&repository.id, name), record::tag::encode(&commit));
         let what = RefMove::new(RefEvent::TagCreated, name.as_str(), None, Some(commit));
-        request.log(self, &mut *txn, &repository.id, what);
-        request.record(self, &mut *txn, Answer::Commit(commit));
-        Ok(finish(txn, name.as_str()).await?.map(|()| commit))
+        request.log(self, &mut txn, &repository.id, what);
+        Ok(request.finish(self, txn, Answer::Commit(commit), name.as_str()).await?.map(|()| commit))
     }
 
     /// Returns the tag of this name.
@@ -120,11 +120,10 @@ impl Context {
         let request = by.of("delete tag", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteTag, [name.as_str(), ""], by);
         gate.retry(|| async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
                 return Ok(Attempt::Done(()));
-            }
-            let repository = load_writable(&txn, repository).await?;
+            };
             let key = record::tag::key(&repository.id, name);
             let found = txn.get(&key).await?.ok_or_else(|| no_tag(&repository, name))?;
             txn.delete(key);
@@ -135,9 +134,8 @@ impl Context {
                 return Ok(Attempt::LostRace(unchecked));
             }
             let what = RefMove::new(RefEvent::TagDeleted, name.as_str(), Some(commit), None);
-            request.log(self, &mut *txn, &repository.id, what);
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+            request.log(self, &mut txn, &repository.id, what);
+            request.finish(self, txn, Answer::Done, name.as_str()).await
         })
         .await
     }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use braid_kv::Mode;
 use braid_types::{
     AttributeEdit, IdentityHasher, RefExpression, RepositoryName, Result, View, check_metadata,
 };
 use bytes::Bytes;
 
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, retry};
 use crate::context::Context;
 use crate::load::{load_repository, load_row, load_writable};
 use crate::record::attributes::{self, AttributesRecord};
@@ -57,10 +58,10 @@ impl Context {
                 .strings(&edit.remove),
         );
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             let repository = load_writable(&txn, repository).await?;
             let Subject { key, mut change } = self.subject(&txn, &repository, reference).await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            if request.replay(self, &txn).await?.is_some() {
                 return Ok(Attempt::Done(change.attributes));
             }
             edit.apply(&mut change.attributes);
@@ -68,9 +69,8 @@ impl Context {
             let record = AttributesRecord { values: change.attributes.clone() };
             // A concurrent deletion of the branch deletes this key, and so conflicts.
             txn.put(key, record.to_row());
-            request.log(self, &mut *txn, &repository.id, change);
-            request.record(self, &mut *txn, Answer::Done);
-            Ok(finish(txn, reference.text()).await?.map(|()| record.values))
+            request.log(self, &mut txn, &repository.id, change);
+            Ok(request.finish(self, txn, Answer::Done, reference.text()).await?.map(|()| record.values))
         })
         .await
     }

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use braid_kv::{KeyRange, Prefetch, ScanOptions};
+use braid_kv::{KeyRange, Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, Code, CommitId, Error, Incarnation, RefExpression, RepositoryName, Result, TagName,
 };
 use bytes::Bytes;
 
 use super::repositories::refuse_default_branch;
-use crate::attempt::{Attempt, finish, lost_race};
+use crate::attempt::{Attempt, lost_race};
 use crate::branch_state::drop_tokens;
 use crate::branch_state::lock_branch;
 use crate::checker::ChangeKind;
@@ -27,6 +27,7 @@ use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::Reads;
+use crate::write::Opened;
 
 /// A branch as a caller sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -88,11 +89,11 @@ impl Context {
         ];
         keys.extend(BranchName::new(source.base()).map(|source| record::branch::key(&expected.id, &source)));
         keys.extend(TagName::new(name.as_str()).map(|tag| record::tag::key(&expected.id, &tag)));
-        let mut txn = Prefetch::keys(keys).transaction(self.begin().await?).await?;
-        if let Some(Answer::Commit(head)) = request.replay(self, &*txn).await? {
-            return Ok(Attempt::Done(head));
-        }
-        let repository = load_writable(&txn, repository).await?;
+        let mut txn = self.begin_write(Mode::Optimistic).await?.prefetch(Prefetch::keys(keys)).await?;
+        let repository = match request.open(self, &txn, repository).await? {
+            Opened::Completed(answer) => return answer.commit().map(Attempt::Done),
+            Opened::Writable(repository) => repository,
+        };
         if repository.id != expected.id {
             self.hints().forget(&repository.name);
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
@@ -112,9 +113,8 @@ impl Context {
         }
         txn.insert(record::branch::key(&repository.id, name), record.encode());
         let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
-        request.log(self, &mut *txn, &repository.id, what);
-        request.record(self, &mut *txn, Answer::Commit(head));
-        Ok(finish(txn, name.as_str()).await?.map(|()| {
+        request.log(self, &mut txn, &repository.id, what);
+        Ok(request.finish(self, txn, Answer::Commit(head), name.as_str()).await?.map(|()| {
             self.hints().note(&repository, name, &record);
             head
         }))
@@ -175,11 +175,10 @@ impl Context {
         let request = by.of("delete branch", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteBranch, [name.as_str(), ""], by);
         gate.retry(|| async {
-            let mut txn = self.begin_exclusive().await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            let mut txn = self.begin_write(Mode::Pessimistic).await?;
+            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
                 return Ok(Attempt::Done(()));
-            }
-            let repository = load_writable(&txn, repository).await?;
+            };
             refuse_default_branch(&repository, name)?;
             let branch = lock_branch(self, &mut *txn, &repository, name).await?;
             let held = branch.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
@@ -197,9 +196,8 @@ impl Context {
             txn.delete(key);
             txn.delete(record::attributes::branch_key(&repository.id, name));
             let what = RefMove::new(RefEvent::BranchDeleted, name.as_str(), Some(branch.head), None);
-            request.log(self, &mut *txn, &repository.id, what);
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+            request.log(self, &mut txn, &repository.id, what);
+            request.finish(self, txn, Answer::Done, name.as_str()).await
         })
         .await
     }

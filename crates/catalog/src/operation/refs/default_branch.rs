@@ -3,9 +3,10 @@
 //! It cannot be deleted. Setting it passes the branch's fence, and deleting a branch holds that fence, so the
 //! later operation sees the earlier one.
 
+use braid_kv::Mode;
 use braid_types::{BranchName, RepositoryName, Result};
 
-use crate::attempt::{Attempt, finish, lost_race, retry};
+use crate::attempt::{Attempt, lost_race, retry};
 use crate::context::Context;
 use crate::load::{load_branch, load_repository, load_writable};
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -36,13 +37,13 @@ impl Context {
         request: &Request<'_>,
     ) -> Result<Attempt<RepositoryRecord>> {
         let snapshot = self.snapshot().await?;
-        if request.replay(self, &*self.begin().await?).await?.is_some() {
+        if request.replay(self, &self.begin().await?).await?.is_some() {
             return load_repository(&snapshot, name).await.map(Attempt::Done);
         }
         let expected = load_writable(&snapshot, name).await?;
         let OpenLayer { token, lanes } = load_branch(&snapshot, &expected, branch).await?.open;
         let lane = self.lanes(token.as_bytes(), lanes).acquire().await;
-        let mut txn = self.begin().await?;
+        let mut txn = self.begin_write(Mode::Optimistic).await?;
         let mut repository = load_writable(&txn, name).await?;
         let open = load_branch(&txn, &repository, branch).await?.open;
         if open.token != token {
@@ -53,8 +54,7 @@ impl Context {
         repository.default_branch = branch.clone();
         txn.put(record::repository::key(name), repository.encode());
         let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);
-        request.log(self, &mut *txn, &repository.id, what);
-        request.record(self, &mut *txn, Answer::Done);
-        Ok(finish(txn, name.as_str()).await?.map(|()| repository))
+        request.log(self, &mut txn, &repository.id, what);
+        Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| repository))
     }
 }

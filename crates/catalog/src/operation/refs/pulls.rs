@@ -6,16 +6,16 @@
 
 mod merge;
 
-use braid_kv::{ScanOptions, Transaction};
+use braid_kv::{Mode, ScanOptions};
 use braid_types::{
     BranchName, Code, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
 };
 
 pub use merge::MergePull;
 
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, retry};
 use crate::context::Context;
-use crate::load::{load_branch, load_repository, load_writable};
+use crate::load::{load_branch, load_repository};
 use crate::operation::heads::merge::refuse_same_branch;
 use crate::page::{Names, Page, PageRequest, PageStart};
 use crate::record::request::Answer;
@@ -23,6 +23,7 @@ use crate::record::{self, PullRecord, PullState, RepositoryRecord, pull};
 use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::Reads;
+use crate::write::{Opened, Write};
 
 /// Number of pull requests read in one scan; each may have a long description.
 const BATCH: usize = 100;
@@ -80,12 +81,14 @@ impl Context {
         let request = by.with(create.identity(repository));
         let made = create.record(self);
         retry(self, || async {
-            let mut txn = self.begin().await?;
-            if let Some(Answer::Pull(id)) = request.replay(self, &*txn).await? {
-                let repository = load_repository(&txn, repository).await?;
-                return load_pull(&txn, &repository, id).await.map(Attempt::Done);
-            }
-            let repository = load_writable(&txn, repository).await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let repository = match request.open(self, &txn, repository).await? {
+                Opened::Completed(answer) => {
+                    let repository = load_repository(&txn, repository).await?;
+                    return load_pull(&txn, &repository, answer.pull()?).await.map(Attempt::Done);
+                }
+                Opened::Writable(repository) => repository,
+            };
             load_branch(&txn, &repository, &create.source).await?;
             load_branch(&txn, &repository, &create.destination).await?;
             txn.insert(pull::key(&repository.id, made.id), made.encode());
@@ -160,12 +163,11 @@ impl Context {
         )?;
         let request = by.with(update.identity(repository, id));
         retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
                 let repository = load_repository(&txn, repository).await?;
                 return load_pull(&txn, &repository, id).await.map(Attempt::Done);
-            }
-            let repository = load_writable(&txn, repository).await?;
+            };
             let changed = update.apply(load_pull(&txn, &repository, id).await?, self)?;
             txn.put(pull::key(&repository.id, id), changed.encode());
             Ok(self.finish_pull(txn, &repository, &request, Answer::Done).await?.map(|()| changed))
@@ -177,14 +179,13 @@ impl Context {
     /// it.
     async fn finish_pull(
         &self,
-        mut txn: Box<dyn Transaction>,
+        mut txn: Write,
         repository: &RepositoryRecord,
         request: &Request<'_>,
         answer: Answer,
     ) -> Result<Attempt<()>> {
         txn.lock(record::repository::key(&repository.name));
-        request.record(self, &mut *txn, answer);
-        finish(txn, repository.name.as_str()).await
+        request.finish(self, txn, answer, repository.name.as_str()).await
     }
 }
 

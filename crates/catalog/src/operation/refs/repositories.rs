@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::{Prefetch, ScanOptions, Transaction};
+use braid_kv::{Mode, Prefetch, ScanOptions, Transaction};
 use braid_types::{
     BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
     RepositoryOptions, Result, limits,
 };
 use bytes::Bytes;
 
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, retry};
 use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_any_repository, load_branch, load_repository, load_writable};
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
@@ -46,8 +46,8 @@ impl Context {
             &[create.name.as_str(), &create.storage_namespace, create.default_branch.as_str()],
         );
         retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            if request.replay(self, &txn).await?.is_some() {
                 return load_repository(&txn, &create.name).await.map(Attempt::Done);
             }
             refuse_taken(&txn, &create.name, &create.storage_namespace).await?;
@@ -62,9 +62,8 @@ impl Context {
                 txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
             }
             let what = RefMove::new(RefEvent::RepositoryCreated, create.name.as_str(), None, None);
-            request.log(self, &mut *txn, &repository.id, what);
-            request.record(self, &mut *txn, Answer::Done);
-            Ok(finish(txn, create.name.as_str()).await?.map(|()| repository))
+            request.log(self, &mut txn, &repository.id, what);
+            Ok(request.finish(self, txn, Answer::Done, create.name.as_str()).await?.map(|()| repository))
         })
         .await
     }
@@ -181,8 +180,8 @@ impl Context {
     pub async fn delete_repository(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
         let request = by.of("delete repository", &[name.as_str()]);
         retry(self, || async {
-            let mut txn = self.begin_exclusive().await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            let mut txn = self.begin_write(Mode::Pessimistic).await?;
+            if request.replay(self, &txn).await?.is_some() {
                 return Ok(Attempt::Done(()));
             }
             txn.lock_for_update(&record::repository::key(name), self.settings.lock_wait).await?;
@@ -196,9 +195,8 @@ impl Context {
             txn.put(PendingDeletion::Repository(repository.id).key(), pending_deletion::encode(self.now()));
             self.hints().forget(name);
             let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
-            request.log(self, &mut *txn, &repository.id, what);
-            request.record(self, &mut *txn, Answer::Done);
-            finish(txn, name.as_str()).await
+            request.log(self, &mut txn, &repository.id, what);
+            request.finish(self, txn, Answer::Done, name.as_str()).await
         })
         .await
     }

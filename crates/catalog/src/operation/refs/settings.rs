@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::Transaction;
+use braid_kv::Mode;
 use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, RepositoryOptions, Result, limits};
 use bytes::Bytes;
 
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, retry};
 use crate::context::Context;
 use crate::load::{load_metadata, load_repository, load_writable};
 use crate::operation::heads::combining::asks_to_combine;
@@ -17,6 +17,7 @@ use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::request::Request;
 use crate::request_context::RequestContext;
+use crate::write::Write;
 
 impl Context {
     /// Sets whether a repository is read-only. An in-flight change may still commit.
@@ -28,7 +29,7 @@ impl Context {
     ) -> Result<RepositoryRecord> {
         let state = if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active };
         let request = by.of("set read only", &[name.as_str(), if read_only { "on" } else { "off" }]);
-        self.change_repository(name, &request, |record| {
+        self.change_repository(name, &request, &|record| {
             record.state = state;
             Ok(())
         })
@@ -55,7 +56,7 @@ impl Context {
             record.protection = protection.clone();
             Ok(())
         };
-        self.change_repository(name, &request, change).await.map(drop)
+        self.change_repository(name, &request, &change).await.map(drop)
     }
 
     /// Sets the given options, and returns all options.
@@ -81,24 +82,25 @@ impl Context {
             options.event_retention_days = given.event_retention_days.or(options.event_retention_days);
             Ok(())
         };
-        Ok(self.change_repository(name, &request, change).await?.options)
+        Ok(self.change_repository(name, &request, &change).await?.options)
     }
 
     async fn change_repository(
         &self,
         name: &RepositoryName,
         request: &Request<'_>,
-        change: impl Fn(&mut RepositoryRecord) -> Result<()> + Send + Sync,
+        change: &(dyn Fn(&mut RepositoryRecord) -> Result<()> + Sync),
     ) -> Result<RepositoryRecord> {
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             let mut record = load_repository(&txn, name).await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            if request.replay(self, &txn).await?.is_some() {
                 return Ok(Attempt::Done(record));
             }
             change(&mut record)?;
             txn.put(record::repository::key(name), record.encode());
-            Ok(self.finish_change(txn, &record, request).await?.map(|()| record))
+            self.log_change(&mut txn, &record, request);
+            Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| record))
         })
         .await
     }
@@ -126,17 +128,18 @@ impl Context {
         let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
         let request = by.with(hasher.map(set).strings(&removed));
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             let repository = load_writable(&txn, name).await?;
             let mut metadata = load_metadata(&txn, &repository).await?;
-            if request.replay(self, &*txn).await?.is_some() {
+            if request.replay(self, &txn).await?.is_some() {
                 return Ok(Attempt::Done(metadata));
             }
             metadata.extend(set.clone());
             metadata.retain(|key, _| !removed.contains(&key.as_str()));
             check_metadata(name, &metadata)?;
             txn.put(setting::key(&repository.id, Setting::Metadata), setting::encode_metadata(&metadata));
-            Ok(self.finish_setting(txn, &repository, &request).await?.map(|()| metadata))
+            self.log_setting(&mut txn, &repository, &request);
+            Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| metadata))
         })
         .await
     }
@@ -163,46 +166,33 @@ impl Context {
         by: &RequestContext,
     ) -> Result<()> {
         rules.map_or(Ok(()), check_retention)?;
-        let value: Option<Bytes> = rules.map(RetentionRules::encode);
+        let value: &Option<Bytes> = &rules.map(RetentionRules::encode);
         let digest = hex::encode(value.as_deref().unwrap_or_default());
         let request = by.of("set retention", &[name.as_str(), &digest]);
-        retry(self, || async {
-            let mut txn = self.begin().await?;
-            if request.replay(self, &*txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
-            }
-            let repository = load_writable(&txn, name).await?;
-            let key = setting::key(&repository.id, Setting::Retention);
-            match &value {
-                Some(value) => txn.put(key, value.clone()),
-                None => txn.delete(key),
-            }
-            self.finish_setting(txn, &repository, &request).await
+        self.write(&request, name, name.as_str(), &|txn, request, repository| {
+            Box::pin(async move {
+                let key = setting::key(&repository.id, Setting::Retention);
+                match value {
+                    Some(value) => txn.put(key, value.clone()),
+                    None => txn.delete(key),
+                }
+                self.log_setting(txn, &repository, request);
+                Ok(Answer::Done)
+            })
         })
         .await
+        .map(drop)
     }
 
-    /// Commits a transaction that wrote a setting. Locks the repository, so that the row cannot outlive it.
-    async fn finish_setting(
-        &self,
-        mut txn: Box<dyn Transaction>,
-        repository: &RepositoryRecord,
-        request: &Request<'_>,
-    ) -> Result<Attempt<()>> {
+    /// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
+    fn log_setting(&self, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
         txn.lock(record::repository::key(&repository.name));
-        self.finish_change(txn, repository, request).await
+        self.log_change(txn, repository, request);
     }
 
-    async fn finish_change(
-        &self,
-        mut txn: Box<dyn Transaction>,
-        repository: &RepositoryRecord,
-        request: &Request<'_>,
-    ) -> Result<Attempt<()>> {
+    fn log_change(&self, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
         let what = RefMove::new(RefEvent::RepositoryChanged, repository.name.as_str(), None, None);
-        request.log(self, &mut *txn, &repository.id, what);
-        request.record(self, &mut *txn, Answer::Done);
-        finish(txn, repository.name.as_str()).await
+        request.log(self, txn, &repository.id, what);
     }
 }
 

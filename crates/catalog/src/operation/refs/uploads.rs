@@ -1,6 +1,6 @@
 //! Records of multipart uploads, and notes on uploads. The parts are in the object store, which this module does not access.
 
-use braid_kv::{KeyRange, ScanOptions};
+use braid_kv::{KeyRange, Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, RepositoryId, Result, Time};
 use bytes::Bytes;
 
@@ -47,9 +47,9 @@ impl Context {
     /// Creates or updates the record of an upload.
     pub async fn put_upload(&self, place: &UploadPlace, record: &UploadRecord) -> Result<()> {
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             txn.put(place.key(), record.encode());
-            finish(txn, place.path.as_str()).await
+            txn.finish(place.path.as_str()).await
         })
         .await
     }
@@ -113,9 +113,9 @@ impl Context {
         checksums: &[u8],
     ) -> Result<()> {
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             txn.put(note::part_key(expires, repository, address, part), note::encode(checksums));
-            repeatable(finish(txn, address).await)
+            repeatable(txn.finish(address).await)
         })
         .await
     }
@@ -155,9 +155,9 @@ impl Context {
     /// Removes the record of an upload.
     pub async fn remove_upload(&self, place: &UploadPlace) -> Result<()> {
         retry(self, || async {
-            let mut txn = self.begin().await?;
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
             txn.delete(place.key());
-            finish(txn, place.path.as_str()).await
+            txn.finish(place.path.as_str()).await
         })
         .await
     }

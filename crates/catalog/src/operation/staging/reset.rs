@@ -1,15 +1,15 @@
 //! Resets, which drop all uncommitted changes or those of a path or prefix.
 
+use braid_kv::Mode;
 use braid_types::{BranchName, ObjectPath, RepositoryName, ResetScope, Result};
 use bytes::Bytes;
 
 use super::stage::{Ahead, StagingBranch, Step, staged_states};
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, retry};
 use crate::branch_address::BranchAddress;
 use crate::branch_state::drop_tokens;
 use crate::branch_state::lock_branch;
 use crate::context::Context;
-use crate::load::load_writable;
 use crate::operation::read::differences::{Changed, DiffQuery};
 use crate::protection::DirectChange;
 use crate::record::path_change::PathState;
@@ -20,6 +20,7 @@ use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::restriction::ChangeCheck;
 use crate::view::View;
+use crate::write::Opened;
 
 impl Context {
     /// Drops uncommitted changes of a branch.
@@ -55,11 +56,10 @@ impl Context {
         branch: &BranchName,
         request: &Request<'_>,
     ) -> Result<Attempt<()>> {
-        let mut txn = self.begin_exclusive().await?;
-        if request.replay(self, &*txn).await?.is_some() {
+        let mut txn = self.begin_write(Mode::Pessimistic).await?;
+        let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
             return Ok(Attempt::Done(()));
-        }
-        let repository = load_writable(&txn, repository).await?;
+        };
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let current = lock_branch(self, &mut *txn, &repository, branch).await?;
         let held = current.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
@@ -71,9 +71,8 @@ impl Context {
         txn.put(key, record.encode());
         let head = Some(record.head);
         let what = RefMove::new(RefEvent::BranchReset, branch.as_str(), head, head);
-        request.log(self, &mut *txn, &repository.id, what);
-        request.record(self, &mut *txn, Answer::Done);
-        finish(txn, branch.as_str()).await
+        request.log(self, &mut txn, &repository.id, what);
+        request.finish(self, txn, Answer::Done, branch.as_str()).await
     }
 
     /// Refuses to discard changes of paths that the caller may not change. Call it under the branch's fence.
@@ -104,7 +103,7 @@ impl Context {
             Attempt::Done(staging) => staging,
             Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
         };
-        if request.replay(self, &*staging.txn).await?.is_some() {
+        if request.replay(self, &staging.txn).await?.is_some() {
             return Ok(Attempt::Done(()));
         }
         let StagingBranch { repository, record, .. } = &staging.branches[0];
@@ -121,7 +120,7 @@ impl Context {
             };
             staging.step(self, Step { on: 0, path, old, new }, request.by());
         }
-        request.record(self, &mut *staging.txn, Answer::Done);
+        request.record(self, &mut staging.txn, Answer::Done);
         staging.finish(branch.as_str()).await
     }
 }

@@ -14,13 +14,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use braid_kv::{Held, Prefetch, Snapshot, Transaction};
+use braid_kv::{Held, Mode, Prefetch, Snapshot, Transaction};
 use braid_tree::Value;
-use braid_types::{BranchName, Code, Error, Reason, RepositoryId, RepositoryName, Result, limits};
+use braid_types::{BranchName, Code, Error, Reason, RepositoryId, RepositoryName, Result, Time, limits};
 use bytes::Bytes;
 use futures::join;
 
-use crate::attempt::{Attempt, finish, lost_race, retry};
+use crate::attempt::{Attempt, lost_race, retry};
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{is_empty, lock_branch};
 use crate::context::Context;
@@ -33,7 +33,8 @@ use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, staged};
 use crate::request::{Request, log_ref};
-use crate::view::View;
+use crate::view::{Reads, View};
+use crate::write::Write;
 
 /// The lane from which a transaction that holds all lanes takes its numbers.
 const LANE: u16 = 0;
@@ -74,15 +75,34 @@ pub(crate) trait StructuralChange: Send + Sync {
         None
     }
 
-    /// Writes further rows in the transaction of the change. Called after the branch was locked and before it is read.
+    /// Writes further rows in the transaction of the change. Called before the branch is read. A change that
+    /// takes locks here must return no [`directories`](Self::directories).
     async fn write_alongside(&self, _catalog: &Context, _txn: &mut dyn Transaction) -> Result<()> {
         Ok(())
     }
 }
 
+/// How an attempt keeps other changes away from the branch.
+enum Locking {
+    /// It reads everything from this snapshot, and loses to any other change of the branch.
+    Optimistic { snapshot: Arc<dyn Snapshot>, began: Time },
+    /// It waits for the locks of the branch and of its fence.
+    Pessimistic,
+}
+
+impl Locking {
+    /// Returns the reader that has the prefetched rows.
+    fn reads<'a>(&'a self, txn: &'a Write) -> &'a dyn Reads {
+        match self {
+            Self::Optimistic { snapshot, .. } => snapshot,
+            Self::Pessimistic => txn,
+        }
+    }
+}
+
 /// A branch whose fence a transaction holds exclusively.
 struct ExclusiveBranch<'a> {
-    txn: Box<dyn Transaction>,
+    txn: Write,
     fence: Held,
     repository: RepositoryId,
     name: &'a BranchName,
@@ -100,7 +120,8 @@ impl Context {
     ) -> Result<bool> {
         let at = BranchAddress::new(repository, branch);
         if let Some(directories) = plan.directories().filter(|_| self.is_optimistic(&at)) {
-            match Box::pin(self.try_without_locks(&at, &directories, request, plan)).await? {
+            let (txn, locking) = self.begin_without_locks(&at, &directories, request).await?;
+            match Box::pin(self.try_restructure(txn, locking, &at, request, plan)).await? {
                 Attempt::Done(changed) => return Ok(changed),
                 Attempt::LostRace(_) => self.hints().note_lost(&at, self.now()),
             }
@@ -118,19 +139,15 @@ impl Context {
             if self.now().since(began) > OLD {
                 txn = self.begin_reading(repository, request).await?;
             }
-            self.try_restructure(txn, repository, branch, request, plan).await
+            Box::pin(self.try_restructure(txn, Locking::Pessimistic, &at, request, plan)).await
         })
         .await
     }
 
     /// Begins a transaction and reads the request's stored result and the repository.
-    async fn begin_reading(
-        &self,
-        repository: &RepositoryName,
-        request: &Request<'_>,
-    ) -> Result<Box<dyn Transaction>> {
+    async fn begin_reading(&self, repository: &RepositoryName, request: &Request<'_>) -> Result<Write> {
         let keys = [request.key(), record::repository::key(repository)];
-        Ok(Prefetch::keys(keys).transaction(self.begin_exclusive().await?).await?)
+        self.begin_write(Mode::Pessimistic).await?.prefetch(Prefetch::keys(keys)).await
     }
 
     /// Makes a trial decision, so that its object store reads are cached before writers are blocked. Errors
@@ -160,33 +177,18 @@ impl Context {
         self.scene(repository, record, snapshot).await
     }
 
-    /// Makes an attempt that reads everything at once, and loses to any other change of the branch.
-    async fn try_without_locks(
+    /// Begins an optimistic attempt, and reads at once everything that it is expected to need.
+    async fn begin_without_locks(
         &self,
         at: &BranchAddress,
         directories: &[&[u8]],
         request: &Request<'_>,
-        plan: &dyn StructuralChange,
-    ) -> Result<Attempt<bool>> {
-        let (began, txn) = (self.now(), self.begin().await?);
+    ) -> Result<(Write, Locking)> {
+        let (began, txn) = (self.now(), self.begin_write(Mode::Optimistic).await?);
         let snapshot = self.snapshot_since(txn.timestamp()).await?;
-        let (snapshot, mut txn) = self.expected_reads(at, directories, request).shared(snapshot, txn).await?;
-        if let Some(answer) = request.replayed(self, snapshot.get(&request.key()).await?.as_ref())? {
-            return Ok(Attempt::Done(changed_anything(&answer)));
-        }
-        let repository = load_writable(&snapshot, &at.repository).await?;
-        repository.protection.check(&repository.name, &at.branch, DirectChange::Write)?;
-        let record = load_branch(&snapshot, &repository, &at.branch).await?;
-        txn.lock(record::branch::key(&repository.id, &at.branch));
-        let (fence, scene) = (record.open.fence(), self.scene(repository, record, snapshot).await?);
-        let (fence, decision) = join!(fence.exclusive_optimistic(&*txn), plan.decide(&scene));
-        let (fence, decision) = (fence?, decision?);
-        if self.now().since(began) > OLD {
-            return Ok(Attempt::LostRace(lost_race(at.branch.as_str())));
-        }
-        let exclusive =
-            ExclusiveBranch { txn, fence, repository: scene.repository.id, name: &at.branch, request };
-        exclusive.commit(scene, decision).await
+        let (txn, snapshot) =
+            txn.prefetch_shared(self.expected_reads(at, directories, request), snapshot).await?;
+        Ok((txn, Locking::Optimistic { snapshot, began }))
     }
 
     fn expected_reads(&self, at: &BranchAddress, directories: &[&[u8]], request: &Request<'_>) -> Prefetch {
@@ -198,44 +200,58 @@ impl Context {
             .scans(directories.iter().flat_map(|directory| hint.first_pages(directory)))
     }
 
-    /// Makes an attempt with locks, which may lose a race.
+    /// Makes one attempt, which may lose a race.
     async fn try_restructure(
         &self,
-        mut txn: Box<dyn Transaction>,
-        repository: &RepositoryName,
-        branch: &BranchName,
+        mut txn: Write,
+        locking: Locking,
+        at: &BranchAddress,
         request: &Request<'_>,
         plan: &dyn StructuralChange,
     ) -> Result<Attempt<bool>> {
-        if let Some(answer) = request.replay(self, &*txn).await? {
+        let branch = &at.branch;
+        if let Some(answer) = request.replay(self, locking.reads(&txn)).await? {
             return Ok(Attempt::Done(changed_anything(&answer)));
         }
         plan.write_alongside(self, &mut *txn).await?;
-        let repository = load_writable(&txn, repository).await?;
+        let repository = load_writable(locking.reads(&txn), &at.repository).await?;
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
-        let record = lock_branch(self, &mut *txn, &repository, branch).await?;
-        let fence = record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-        // The branch is locked, so this snapshot has all writes to it.
-        let snapshot = self.snapshot_since(txn.timestamp()).await?;
-        let scene = self.scene(repository, record, snapshot).await?;
-        let (answer, repository, decision) = join!(
-            request.replay(self, &*txn),
-            load_writable(&txn, &scene.repository.name),
-            plan.decide(&scene)
-        );
-        // Another attempt of the same request may have held the branch until now.
-        if let Some(answer) = answer? {
-            return Ok(Attempt::Done(changed_anything(&answer)));
-        }
-        // It may have been protected or recreated before the branch was locked.
-        let repository = repository?;
-        if repository.id != scene.repository.id {
-            return Ok(Attempt::LostRace(lost_race(branch.as_str())));
-        }
-        repository.protection.check(&repository.name, branch, DirectChange::Write)?;
+        let (fence, scene, decision) = if let Locking::Optimistic { snapshot, began } = locking {
+            let record = load_branch(&snapshot, &repository, branch).await?;
+            txn.lock(record::branch::key(&repository.id, branch));
+            let (fence, scene) = (record.open.fence(), self.scene(repository, record, snapshot).await?);
+            let (fence, decision) = join!(fence.exclusive_optimistic(&*txn), plan.decide(&scene));
+            let (fence, decision) = (fence?, decision?);
+            if self.now().since(began) > OLD {
+                return Ok(Attempt::LostRace(lost_race(branch.as_str())));
+            }
+            (fence, scene, decision)
+        } else {
+            let record = lock_branch(self, &mut *txn, &repository, branch).await?;
+            let fence = record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
+            // The branch is locked, so this snapshot has all writes to it.
+            let snapshot = self.snapshot_since(txn.timestamp()).await?;
+            let scene = self.scene(repository, record, snapshot).await?;
+            let (answer, repository, decision) = join!(
+                request.replay(self, &txn),
+                load_writable(&txn, &scene.repository.name),
+                plan.decide(&scene)
+            );
+            // Another attempt of the same request may have held the branch until now.
+            if let Some(answer) = answer? {
+                return Ok(Attempt::Done(changed_anything(&answer)));
+            }
+            // It may have been protected or recreated before the branch was locked.
+            let repository = repository?;
+            if repository.id != scene.repository.id {
+                return Ok(Attempt::LostRace(lost_race(branch.as_str())));
+            }
+            repository.protection.check(&repository.name, branch, DirectChange::Write)?;
+            (fence, scene, decision?)
+        };
         let exclusive =
             ExclusiveBranch { txn, fence, repository: scene.repository.id, name: branch, request };
-        exclusive.commit(scene, decision?).await
+        exclusive.commit(scene, decision).await
     }
 
     async fn scene(
@@ -251,7 +267,7 @@ impl Context {
 
 /// A transaction that is ready to be committed, and the branch after it.
 struct Ready {
-    txn: Box<dyn Transaction>,
+    txn: Write,
     branch: BranchRecord,
 }
 
@@ -260,7 +276,7 @@ impl ExclusiveBranch<'_> {
     async fn commit(mut self, scene: BranchSnapshot<'_>, decision: Decision) -> Result<Attempt<bool>> {
         let BranchSnapshot { context, repository, branch, .. } = scene;
         let (name, changed) = (self.name, !matches!(decision, Decision::Nothing));
-        self.request.record(context, &mut *self.txn, Answer::Existed(vec![changed]));
+        self.request.record(context, &mut self.txn, Answer::Existed(vec![changed]));
         let ready = match decision {
             Decision::Nothing => self.leave(branch),
             Decision::Rewrite(entries) => self.rewrite(context, branch, entries).await?,
@@ -271,7 +287,7 @@ impl ExclusiveBranch<'_> {
                 self.push(context, &repository, branch, layers).await?
             }
         };
-        let done = finish(ready.txn, name.as_str()).await?;
+        let done = ready.txn.finish(name.as_str()).await?;
         if done.is_done() {
             context.hints().note(&repository, name, &ready.branch);
             context.tails.wake(&repository.id);
@@ -313,7 +329,7 @@ impl ExclusiveBranch<'_> {
             let (stamp, by) = (self.txn.timestamp(), self.request.by().clone());
             changes.push(PathChange { stamp, time: context.now(), by, path, old, new, pending: None });
         }
-        log_paths(&mut *self.txn, &self.repository, self.name, branch, pass, changes);
+        log_paths(&mut self.txn, &self.repository, self.name, branch, pass, changes);
         Ok(())
     }
 
@@ -346,7 +362,7 @@ impl ExclusiveBranch<'_> {
                 ..RefMove::restructured(self.name, branch.head, layer)
             };
             let change = RefChange { time: context.now(), by: self.request.by().clone(), what };
-            log_ref(context, &mut *self.txn, &repository.id, place, &change);
+            log_ref(context, &mut self.txn, &repository.id, place, &change);
         }
         self.txn.put(record::branch::key(&repository.id, self.name), branch.encode());
         Ok(Ready { txn: self.txn, branch })

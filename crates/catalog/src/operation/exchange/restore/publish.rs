@@ -1,16 +1,17 @@
 //! Publishing of a restored repository, in one transaction of constant size.
 
+use braid_kv::Mode;
 use braid_types::{Code, Result};
 
 use super::Restore;
 use super::empty::refuse_content;
-use crate::attempt::{Attempt, Attempts, finish, lost_race};
+use crate::attempt::{Attempt, Attempts, lost_race};
 use crate::branch_state::lock_branch;
-use crate::load::load_writable;
 use crate::operation::refs::repositories::refuse_taken;
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
+use crate::write::Opened;
 
 impl Restore {
     /// Points the repository's name at the restored data. A lost response is resolved here, from the
@@ -48,8 +49,8 @@ impl Restore {
     /// Makes one attempt to create the repository.
     async fn make(&self) -> Result<Attempt<()>> {
         let (context, made) = (&self.hidden.context, &self.hidden.repository);
-        let mut txn = context.begin().await?;
-        if self.asked().replay(context, &*txn).await?.is_some() {
+        let mut txn = context.begin_write(Mode::Optimistic).await?;
+        if self.asked().replay(context, &txn).await?.is_some() {
             return Ok(Attempt::Done(()));
         }
         refuse_taken(&txn, &made.name, &made.storage_namespace).await?;
@@ -57,8 +58,7 @@ impl Restore {
         txn.insert(record::repository::key(&made.name), made.encode());
         let namespace = record::repository::namespace_key(&made.storage_namespace);
         txn.insert(namespace, made.id.as_bytes().to_vec().into());
-        self.asked().record(context, &mut *txn, Answer::Done);
-        finish(txn, made.name.as_str()).await
+        self.asked().finish(context, txn, Answer::Done, made.name.as_str()).await
     }
 
     /// Makes one attempt to replace the empty repository with the restored one. The empty one then accepts no
@@ -66,12 +66,12 @@ impl Restore {
     async fn replace(&self, empty: &RepositoryRecord) -> Result<Attempt<()>> {
         let (context, restored) = (&self.hidden.context, &self.hidden.repository);
         let wait = context.settings.lock_wait;
-        let mut txn = context.begin_exclusive().await?;
+        let mut txn = context.begin_write(Mode::Pessimistic).await?;
         txn.lock_for_update(&record::repository::key(&empty.name), wait).await?;
-        if self.asked().replay(context, &*txn).await?.is_some() {
+        let Opened::Writable(current) = self.asked().open(context, &txn, &empty.name).await? else {
             return Ok(Attempt::Done(()));
-        }
-        if load_writable(&txn, &empty.name).await?.id != empty.id {
+        };
+        if current.id != empty.id {
             return Ok(Attempt::LostRace(lost_race(empty.name.as_str())));
         }
         let repository_held = empty.fence().exclusive(&mut *txn, wait).await?;
@@ -87,7 +87,6 @@ impl Restore {
         txn.put(record::repository::key(&empty.name), restored.encode());
         let namespace = record::repository::namespace_key(&empty.storage_namespace);
         txn.put(namespace, restored.id.as_bytes().to_vec().into());
-        self.asked().record(context, &mut *txn, Answer::Done);
-        finish(txn, empty.name.as_str()).await
+        self.asked().finish(context, txn, Answer::Done, empty.name.as_str()).await
     }
 }

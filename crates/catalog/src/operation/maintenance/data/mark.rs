@@ -3,16 +3,17 @@
 //! A mark is revoked if the data turns out to be in use. Until it is confirmed, the repository therefore counts as a
 //! user of the data that it borrows.
 
-use braid_kv::Transaction;
+use braid_kv::Mode;
 use braid_types::{Code, Error, Result};
 
-use crate::attempt::{finish, repeatable, retry};
+use crate::attempt::{repeatable, retry};
 use crate::context::Context;
 use crate::load::{load_any_repository, load_row, no_repository};
 use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
 use crate::request_context::RequestContext;
+use crate::write::Write;
 
 pub(super) struct Mark<'a> {
     context: &'a Context,
@@ -90,7 +91,7 @@ impl<'a> Mark<'a> {
     ) -> Result<Option<GcRun>> {
         let (name, key) = (&self.repository.name, gc_run::deletion_key(&self.repository.id));
         retry(self.context, || async {
-            let mut txn = self.context.begin().await?;
+            let mut txn = self.context.begin_write(Mode::Optimistic).await?;
             let current = load_any_repository(&txn, name).await?;
             if current.id != self.repository.id {
                 return Err(no_repository(name));
@@ -100,13 +101,13 @@ impl<'a> Mark<'a> {
                 Some(row) => txn.put(key.clone(), row.to_row()),
                 None => txn.delete(key.clone()),
             }
-            self.set_state(&mut *txn, current, state);
-            Ok(repeatable(finish(txn, name.as_str()).await)?.map(|()| row))
+            self.set_state(&mut txn, current, state);
+            Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| row))
         })
         .await
     }
 
-    fn set_state(&self, txn: &mut dyn Transaction, current: RepositoryRecord, state: RepositoryState) {
+    fn set_state(&self, txn: &mut Write, current: RepositoryRecord, state: RepositoryState) {
         let name = &self.repository.name;
         if current.state != state {
             let what = RefMove::new(RefEvent::RepositoryChanged, name.as_str(), None, None);

@@ -74,7 +74,7 @@ impl Context {
             return None;
         }
         let txn = self.begin().await.ok()?;
-        let answer = job.request().replay(self, &*txn).await.ok()??;
+        let answer = job.request().replay(self, &txn).await.ok()??;
         Some(job.replayed(&answer))
     }
 
@@ -153,11 +153,12 @@ impl Running<'_> {
         for key in committed.refs() {
             self.staging.txn.lock(key.clone());
         }
-        let result = request.answered(self.context, Job::answer(&decision.applied));
-        for (key, row) in decision.notes.into_iter().chain([(key, result)]) {
+        for (key, row) in decision.notes {
             self.staging.txn.put(key.clone(), row.clone());
             self.rows.insert(key, row);
         }
+        let result = request.record(self.context, &mut self.staging.txn, Job::answer(&decision.applied));
+        self.rows.insert(key, result);
         self.writes = true;
         Ok(decision.applied)
     }

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_kv::{LaneGuard, Prefetch, Transaction};
+use braid_kv::{LaneGuard, Mode, Prefetch};
 use braid_types::{RepositoryName, Result};
 use bytes::Bytes;
 
 use super::decide::Step;
-use crate::attempt::{Attempt, finish, lost_race};
+use crate::attempt::{Attempt, lost_race};
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::fold_queue::FoldQueue;
@@ -21,11 +21,12 @@ use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::request_context::RequestContext;
 use crate::tails::Tails;
 use crate::view::Reads;
+use crate::write::Write;
 
 /// A transaction that may write to the open layers of some branches. It commits only through
 /// [`Staging::finish`], which passes every fence.
 pub(crate) struct Staging {
-    pub(crate) txn: Box<dyn Transaction>,
+    pub(crate) txn: Write,
     pub(crate) branches: Vec<StagingBranch>,
     /// The change log rows of each branch.
     log: Vec<Vec<PathChange>>,
@@ -56,7 +57,8 @@ impl Context {
         let hints = self.branch_hints(at).await?;
         // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
         let mut lanes = self.acquire_lanes(&hints).await;
-        let txn = Prefetch::keys(ahead.keys(at, &hints, &lanes)).transaction(self.begin().await?).await?;
+        let rows = Prefetch::keys(ahead.keys(at, &hints, &lanes));
+        let txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
         let seen = load_branches(&txn, at).await?;
         for (at, (repository, record)) in at.iter().zip(&seen) {
             self.hints().note(repository, &at.branch, record);
@@ -158,7 +160,7 @@ impl Staging {
         for index in order {
             self.pass(index).await?;
         }
-        let ended = finish(self.txn, subject).await;
+        let ended = self.txn.finish(subject).await;
         if matches!(ended, Ok(Attempt::LostRace(_))) {
             self.branches.iter_mut().for_each(|branch| branch.lane.move_on());
         }
@@ -178,7 +180,7 @@ impl Staging {
         if (pass.number + count) / share > pass.number / share {
             self.fold_queue.note(at);
         }
-        log_paths(&mut *self.txn, &repository.id, &at.branch, record, pass, rows);
+        log_paths(&mut self.txn, &repository.id, &at.branch, record, pass, rows);
         Ok(())
     }
 }

@@ -1,0 +1,158 @@
+//! The transactions in which users' requests change something.
+//!
+//! Each [attempt](crate::attempt) of a request takes the same steps:
+//!
+//! 1. [`Context::begin_write`] begins a [`Write`].
+//! 2. [`Request::open`] finds the result of an earlier attempt, or else loads the repository for writing.
+//! 3. The operation decides and writes.
+//! 4. [`Request::finish`] stores the result and commits.
+//!
+//! [`Context::write`] takes all of these steps. An operation that holds fences, prefetches rows or batches
+//! requests takes them itself. Request results, ref changes and path changes can be logged only in a `Write`,
+//! and only this module can begin or commit one. A rule for all writes therefore belongs here.
+
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+
+use braid_kv::{Mode, Prefetch, Snapshot, Transaction};
+use braid_types::{RepositoryName, Result};
+use futures::future::BoxFuture;
+
+use crate::attempt::{Attempt, finish, retry};
+use crate::context::Context;
+use crate::load::load_writable;
+use crate::record::RepositoryRecord;
+use crate::record::request::Answer;
+use crate::request::Request;
+
+/// A transaction on behalf of one or more requests. Dropping it rolls it back.
+pub(crate) struct Write(Box<dyn Transaction>);
+
+/// What an attempt finds when it begins.
+pub(crate) enum Opened {
+    /// The request has already completed with this result.
+    Completed(Answer),
+    /// The request has not completed, and this repository accepts writes.
+    Writable(RepositoryRecord),
+}
+
+/// Decides and writes in one attempt, and returns the result to store. The request is a parameter because its
+/// type tells the compiler that the future may borrow anything that lives for `'a`.
+type Change<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>) -> BoxFuture<'w, Result<Answer>> + Sync + 'a;
+
+/// A [`Change`] of a repository that accepts writes.
+type RepositoryChange<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>, RepositoryRecord) -> BoxFuture<'w, Result<Answer>>
+    + Sync
+    + 'a;
+
+impl Context {
+    /// Begins a write. Only a pessimistic one can wait for locks.
+    pub(crate) async fn begin_write(&self, mode: Mode) -> Result<Write> {
+        Ok(Write(self.parts.kv.begin(mode).await?))
+    }
+
+    /// Applies a request to a repository at most once, retrying lost races, and returns its result. An error
+    /// about an unknown outcome names `subject`.
+    pub(crate) fn write<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        repository: &'a RepositoryName,
+        subject: &'a str,
+        change: &'a RepositoryChange<'a>,
+    ) -> BoxFuture<'a, Result<Answer>> {
+        Box::pin(retry(self, move || async move {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let answer = match request.open(self, &txn, repository).await? {
+                Opened::Completed(answer) => return Ok(Attempt::Done(answer)),
+                Opened::Writable(repository) => change(&mut txn, request, repository).await?,
+            };
+            Ok(request.finish(self, txn, answer.clone(), subject).await?.map(|()| answer))
+        }))
+    }
+
+    /// Like [`write`](Self::write), for the changes that a read-only repository allows. Loads no repository.
+    pub(crate) fn write_even_if_read_only<'a>(
+        &'a self,
+        request: &'a Request<'a>,
+        subject: &'a str,
+        change: &'a Change<'a>,
+    ) -> BoxFuture<'a, Result<Answer>> {
+        Box::pin(retry(self, move || async move {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            if let Some(answer) = request.replay(self, &txn).await? {
+                return Ok(Attempt::Done(answer));
+            }
+            let answer = change(&mut txn, request).await?;
+            Ok(request.finish(self, txn, answer.clone(), subject).await?.map(|()| answer))
+        }))
+    }
+}
+
+impl Request<'_> {
+    /// Returns the stored result, or else the repository. The result comes first, so that a retry succeeds even
+    /// if the repository has since become read-only.
+    pub(crate) async fn open(
+        &self,
+        context: &Context,
+        txn: &Write,
+        repository: &RepositoryName,
+    ) -> Result<Opened> {
+        Ok(match self.replay(context, txn).await? {
+            Some(answer) => Opened::Completed(answer),
+            None => Opened::Writable(load_writable(txn, repository).await?),
+        })
+    }
+
+    /// Stores the result and commits.
+    pub(crate) async fn finish(
+        &self,
+        context: &Context,
+        mut txn: Write,
+        answer: Answer,
+        subject: &str,
+    ) -> Result<Attempt<()>> {
+        self.record(context, &mut txn, answer);
+        txn.finish(subject).await
+    }
+}
+
+impl Write {
+    /// Reads rows ahead, in one round trip.
+    pub(crate) async fn prefetch(self, rows: Prefetch) -> Result<Self> {
+        Ok(Self(rows.transaction(self.0).await?))
+    }
+
+    /// Like [`prefetch`](Self::prefetch), and shares the rows with a snapshot.
+    pub(crate) async fn prefetch_shared(
+        self,
+        rows: Prefetch,
+        snapshot: Arc<dyn Snapshot>,
+    ) -> Result<(Self, Arc<dyn Snapshot>)> {
+        let (snapshot, txn) = rows.shared(snapshot, self.0).await?;
+        Ok((Self(txn), snapshot))
+    }
+
+    /// Commits, with the errors of [`finish`].
+    pub(crate) async fn finish(self, subject: &str) -> Result<Attempt<()>> {
+        finish(self.0, subject).await
+    }
+
+    #[cfg(test)]
+    pub(crate) fn into_transaction(self) -> Box<dyn Transaction> {
+        self.0
+    }
+}
+
+impl Deref for Write {
+    type Target = dyn Transaction;
+
+    fn deref(&self) -> &Self::Target {
+        &*self.0
+    }
+}
+
+impl DerefMut for Write {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        &mut *self.0
+    }
+}
