@@ -196,11 +196,7 @@ impl Service {
         route: Route,
     ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
         let (record, mut checked) = self.check_links(&repository, &branch, vec![link]).await?;
-        let operation = match (route, checked.remove(0)) {
-            (Route::Direct, checked) => Checked { expires: None, ..checked }.into_put(self.clock.now())?,
-            (_, checked) => uploaded(checked).await?,
-        };
-        Ok((record, operation))
+        Ok((record, checked.remove(0).into_operation(route, self.clock.now()).await?))
     }
 
     async fn stage_links(
@@ -211,16 +207,9 @@ impl Service {
         route: Route,
         by: &RequestContext,
     ) -> Result<Vec<Object>, Error> {
-        let operations: Vec<StagedOperation> = if route == Route::Direct {
-            let now = self.clock.now().whole_seconds();
-            // The intent stays in this process, which links it under one request id.
-            checked
-                .into_iter()
-                .map(|checked| Checked { expires: None, ..checked }.into_put(now))
-                .collect::<Result<_, _>>()?
-        } else {
-            stream::iter(checked).map(uploaded).buffered(PARALLEL_HEADS).try_collect().await?
-        };
+        let now = self.clock.now().whole_seconds();
+        let operations = stream::iter(checked).map(move |checked| checked.into_operation(route, now));
+        let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
         self.catalog.stage_in(record, branch, &operations, by).await?;
         Ok(operations
             .into_iter()
@@ -323,6 +312,16 @@ impl Service {
 }
 
 impl Checked {
+    /// Returns the operation that stages the upload. Data that this process wrote gets the time `now`; any other
+    /// data is verified in the object store.
+    async fn into_operation(self, route: Route, now: Time) -> Result<StagedOperation, Error> {
+        match route {
+            // The intent stays in this process, which links it under one request id.
+            Route::Direct => Self { expires: None, ..self }.into_put(now),
+            Route::Url | Route::BareUrl => uploaded(self).await,
+        }
+    }
+
     fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
         let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
         let Self { link, checksums, expires, .. } = self;

@@ -118,7 +118,7 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let made = merge.plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
     let done = Completion { request: by.of("merge", &[]), answer: Answer::Commit(made), ticket: None };
-    plan.publish(&[done], false).await.unwrap()
+    plan.try_publish(&[done], false).await.unwrap().into_result().unwrap()
 }
 
 /// Like `published_after`, for a commit of the staged changes of `on`.
@@ -135,7 +135,7 @@ pub(super) async fn committed_after(
     let made = lake.commit_request(on, "late").plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
     let done = Completion { request: by.of("commit", &[]), answer: Answer::Commit(made), ticket: None };
-    plan.publish(&[done], false).await.unwrap()
+    plan.try_publish(&[done], false).await.unwrap().into_result().unwrap()
 }
 
 /// A lake whose branch `side` has one commit more than `main` and `other`.

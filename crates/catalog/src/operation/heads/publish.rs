@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use super::plan::{BranchUpdate, Plan, PlannedTag};
 use super::tags;
-use crate::attempt::{Attempt, lost_race};
+use crate::attempt::{Attempt, Attempts, lost_race};
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, is_clean, take_folded};
 use crate::checker::write_rows;
@@ -29,13 +29,24 @@ use crate::write::Write;
 pub(crate) enum PublishOutcome {
     /// The whole plan was published.
     Published,
-    /// No effect: another transaction committed first. The same plan may be retried.
-    Lost(Error),
     /// No effect: a branch whose content would change has uncommitted changes.
     Dirty(BranchAddress),
     /// No effect, and the plan is obsolete: a branch has changed since planning, or one of the requests has
     /// already completed.
     Outdated(Error),
+}
+
+fn outdated(subject: &str) -> Attempt<PublishOutcome> {
+    Attempt::Done(PublishOutcome::Outdated(lost_race(subject)))
+}
+
+/// How a publish is retried.
+pub(crate) struct Retries<'a> {
+    pub(crate) attempts: &'a mut Attempts,
+    /// Set when an attempt has an unknown outcome.
+    pub(crate) in_doubt: &'a mut bool,
+    /// Whether the branches are locked after an unknown outcome, as they are after a lost race.
+    pub(crate) locks_in_doubt: bool,
 }
 
 /// A request that a publish completes.
@@ -75,18 +86,53 @@ pub(super) async fn acquire_lanes(context: &Context, repositories: Vec<&Reposito
 }
 
 impl Plan<'_> {
-    /// Publishes the plan atomically with the results of its requests.
+    /// Publishes the plan, retrying lost races while it is still valid. The next attempt resolves an unknown
+    /// outcome: all attempts write the results of the same requests, so at most one commits, and later ones find
+    /// its results.
+    pub(crate) async fn publish(
+        &self,
+        completions: &[Completion<'_>],
+        retries: Retries<'_>,
+    ) -> Result<PublishOutcome> {
+        let (context, mut has_lost) = (self.context, false);
+        loop {
+            let attempt = self.try_publish(completions, has_lost).await;
+            if self.deferred_seal.is_some()
+                && matches!(attempt, Ok(Attempt::LostRace(_) | Attempt::Done(PublishOutcome::Outdated(_))))
+            {
+                self.updates
+                    .values()
+                    .for_each(|update| context.hints().note_lost(&update.address(), context.now()));
+            }
+            let lost = match attempt {
+                Ok(Attempt::Done(outcome)) => return Ok(outcome),
+                Ok(Attempt::LostRace(lost)) => {
+                    has_lost = true;
+                    lost
+                }
+                Err(unknown) if unknown.code() == Code::OutcomeUnknown => {
+                    *retries.in_doubt = true;
+                    has_lost |= retries.locks_in_doubt;
+                    unknown
+                }
+                Err(error) => return Err(error),
+            };
+            retries.attempts.again(context, lost).await?;
+        }
+    }
+
+    /// Makes one attempt to publish the plan atomically with the results of its requests.
     ///
     /// A branch whose own layers were committed looks unchanged to readers, so it needs no fence, and layers
     /// sealed since then stay. For every other branch the fence is taken once, however many steps there are.
     ///
     /// A plan that `has_lost` a race always locks its branches: structural changes queue for that lock, and would win
     /// every time.
-    pub(crate) async fn publish(
+    pub(crate) async fn try_publish(
         &self,
         completions: &[Completion<'_>],
         has_lost: bool,
-    ) -> Result<PublishOutcome> {
+    ) -> Result<Attempt<PublishOutcome>> {
         self.finish_uploads().await?;
         let lanes = acquire_lanes(self.context, self.tags.iter().map(|tag| &tag.repository).collect()).await;
         let mut keys: Vec<Bytes> = completions.iter().map(|done| done.request.key()).collect();
@@ -102,20 +148,20 @@ impl Plan<'_> {
             let found = txn.lock_for_update(key, self.context.settings.lock_wait).await?;
             match row.changed(found.as_ref()) {
                 Some(changed) => rows.push((key.clone(), changed)),
-                None => return Ok(PublishOutcome::Outdated(lost_race(&row.subject))),
+                None => return Ok(outdated(&row.subject)),
             }
         }
         let mut records = Vec::with_capacity(self.updates.len());
         for update in self.updates.values() {
             match update.enter(self.context, &mut txn, locks, self.deferred_seal.as_ref()).await? {
                 BranchCheck::As(record, folded) => records.push((record, folded)),
-                BranchCheck::Another => return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str()))),
-                BranchCheck::Dirty => return Ok(PublishOutcome::Dirty(update.address())),
+                BranchCheck::Another => return Ok(outdated(update.name.as_str())),
+                BranchCheck::Dirty => return Ok(Attempt::Done(PublishOutcome::Dirty(update.address()))),
             }
         }
         for tag in &self.tags {
             if !tag.enter(&lanes, &mut txn).await? {
-                return Ok(PublishOutcome::Outdated(lost_race(tag.name.as_str())));
+                return Ok(outdated(tag.name.as_str()));
             }
         }
         // Read last: the locks have advanced the read timestamp, and all earlier commits must be visible.
@@ -125,18 +171,18 @@ impl Plan<'_> {
         if tickets.iter().zip(found_tickets).any(|(ticket, found)| found.as_ref() != Some(&ticket.row))
             || (results.iter().any(Option::is_some) && self.is_answered(completions, &txn).await?)
         {
-            return Ok(PublishOutcome::Outdated(lost_race("the request")));
+            return Ok(outdated("the request"));
         }
         for (update, repository) in self.updates.values().zip(repositories) {
             if !update.has_rules_of(repository.as_ref())? {
-                return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str())));
+                return Ok(outdated(update.name.as_str()));
             }
             if let Admission::Outdated(deleted) =
                 update.admit(self.context, &mut *txn, repository.as_ref()).await?
             {
                 drop(txn);
                 self.context.release_deleted(&update.repository, deleted).await?;
-                return Ok(PublishOutcome::Outdated(lost_race(update.name.as_str())));
+                return Ok(outdated(update.name.as_str()));
             }
         }
         self.write(&mut txn, &records);
@@ -152,10 +198,7 @@ impl Plan<'_> {
         for (update, (record, _)) in self.updates.values().zip(&records).filter(|_| ended.is_done()) {
             self.context.hints().note(&update.repository, &update.name, record);
         }
-        Ok(match ended {
-            Attempt::Done(()) => PublishOutcome::Published,
-            Attempt::LostRace(lost) => PublishOutcome::Lost(lost),
-        })
+        Ok(ended.map(|()| PublishOutcome::Published))
     }
 
     async fn begin(&self, requests: &[Bytes], locks: bool) -> Result<Write> {

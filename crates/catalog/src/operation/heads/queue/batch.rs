@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use braid_kv::Snapshot;
-use braid_types::{Code, CommitId, Error, Result};
+use braid_types::{CommitId, Error, Result};
 use bytes::Bytes;
 
 use super::branch_queue::BranchQueue;
@@ -20,7 +20,7 @@ use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::load::load_row;
 use crate::operation::heads::plan::Plan;
-use crate::operation::heads::publish::PublishOutcome;
+use crate::operation::heads::publish::{PublishOutcome, Retries};
 use crate::operation::heads::tree_files::Uploads;
 use crate::record::turn::{self, OwnerRecord};
 
@@ -149,10 +149,6 @@ impl Batch<'_> {
         Ok(gate)
     }
 
-    fn steps(&self) -> impl Iterator<Item = &Step> {
-        self.requests.iter().flat_map(|request| &request.steps)
-    }
-
     /// Completes the requests that were already applied, those whose id belongs to another request, and those whose ticket
     /// was taken back.
     async fn answer_done(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
@@ -202,9 +198,7 @@ impl Batch<'_> {
         Some(all)
     }
 
-    /// Publishes the plan, retrying lost races while the plan is still valid. Returns whether it was
-    /// published; otherwise it must be replanned. The next attempt resolves an unknown outcome: all attempts
-    /// write the results of the same requests, so at most one commits, and later ones find its results.
+    /// Returns whether the plan was published; otherwise it must be replanned.
     async fn publish(
         &mut self,
         plan: &Plan<'_>,
@@ -213,37 +207,18 @@ impl Batch<'_> {
     ) -> Result<bool> {
         let completions: Vec<_> =
             self.requests.iter().zip(made).map(|(request, made)| request.completion(made)).collect();
-        let mut has_lost = false;
-        loop {
-            let outcome = plan.publish(&completions, has_lost).await;
-            if let (Ok(PublishOutcome::Outdated(_) | PublishOutcome::Lost(_)), Some(_)) =
-                (&outcome, self.sealing.deferred())
-            {
-                let branches = self.steps().filter_map(Step::address);
-                branches.for_each(|at| self.context.hints().note_lost(&at, self.context.now()));
+        let retries = Retries { attempts, in_doubt: &mut self.in_doubt, locks_in_doubt: false };
+        match plan.publish(&completions, retries).await? {
+            PublishOutcome::Published => Ok(true),
+            PublishOutcome::Dirty(at) => Err(self.requests[0].dirty(&at)),
+            PublishOutcome::Outdated(_) if self.sealing.deferred().is_some() => Ok(false),
+            PublishOutcome::Outdated(lost) => {
+                if let Some(at) = &self.shared {
+                    self.queues.claim(at, None).await?;
+                }
+                attempts.again(self.context, lost).await?;
+                Ok(false)
             }
-            let lost = match outcome {
-                Ok(PublishOutcome::Published) => return Ok(true),
-                Ok(PublishOutcome::Dirty(at)) => return Err(self.requests[0].dirty(&at)),
-                Ok(PublishOutcome::Outdated(_)) if self.sealing.deferred().is_some() => return Ok(false),
-                Ok(PublishOutcome::Outdated(lost)) => {
-                    if let Some(at) = &self.shared {
-                        self.queues.claim(at, None).await?;
-                    }
-                    attempts.again(self.context, lost).await?;
-                    return Ok(false);
-                }
-                Ok(PublishOutcome::Lost(lost)) => {
-                    has_lost = true;
-                    lost
-                }
-                Err(unknown) if unknown.code() == Code::OutcomeUnknown => {
-                    self.in_doubt = true;
-                    unknown
-                }
-                Err(error) => return Err(error),
-            };
-            attempts.again(self.context, lost).await?;
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_kv::Snapshot;
-use braid_types::{Code, CommitId, Error, Result};
+use braid_types::{CommitId, Error, Result};
 use futures::future::try_join_all;
 use tokio::time::{Instant, timeout};
 
@@ -18,7 +18,7 @@ use crate::checker::Checked;
 use crate::context::Context;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::prepared::store_prepared;
-use crate::operation::heads::publish::PublishOutcome;
+use crate::operation::heads::publish::{PublishOutcome, Retries};
 use crate::operation::heads::queue::{BranchQueues, prefetch};
 use crate::operation::heads::tree_files::Uploads;
 
@@ -215,7 +215,7 @@ impl<'a> Line<'a> {
                     let error = candidate.waiting.request.dirty(at);
                     candidate.waiting.fail(error);
                 }
-                Ok(PublishOutcome::Outdated(lost) | PublishOutcome::Lost(lost)) => {
+                Ok(PublishOutcome::Outdated(lost)) => {
                     self.turns.has_lost = true;
                     self.try_again(candidate.into_waiting(), lost);
                 }
@@ -225,7 +225,7 @@ impl<'a> Line<'a> {
         matches!(outcome, Ok(PublishOutcome::Published))
     }
 
-    /// Retries lost races. All attempts write the results of the same requests, so at most one commits.
+    /// Publishes the plan, provided that the verdicts of its candidates still hold.
     async fn publish_plan(
         &self,
         plan: &Plan<'_>,
@@ -241,19 +241,8 @@ impl<'a> Line<'a> {
         }
         let completions: Vec<_> =
             passed.iter().map(|one| one.waiting.request.completion(&one.made)).collect();
-        let (mut attempts, mut has_lost) = (Attempts::new(self.context), false);
-        loop {
-            let lost = match plan.publish(&completions, has_lost).await {
-                Ok(PublishOutcome::Lost(lost)) => lost,
-                Err(unknown) if unknown.code() == Code::OutcomeUnknown => {
-                    *in_doubt = true;
-                    unknown
-                }
-                ended => return ended,
-            };
-            has_lost = true;
-            attempts.again(self.context, lost).await?;
-        }
+        let attempts = &mut Attempts::new(self.context);
+        plan.publish(&completions, Retries { attempts, in_doubt, locks_in_doubt: true }).await
     }
 
     fn try_again(&mut self, mut waiting: Waiting, lost: &Error) {
