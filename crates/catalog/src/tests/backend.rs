@@ -1,7 +1,6 @@
-//! The key-value stores that the tests run on: in memory, unless `BRAID_TEST_KV` names another. Three tests here run all the
-//! others again on those.
+//! The key-value stores that the tests run on: in memory, unless `BRAID_TEST_KV` names another.
+//! `make test-stores` runs them on each of the others.
 
-use std::process::Command;
 use std::sync::Arc;
 
 use braid_kv::{Embedded, EmbeddedSettings, Kv, Memory, MemorySettings, TestPlace, TikvSettings};
@@ -69,37 +68,4 @@ impl Backend {
             Self::Spread | Self::Tikv => cases / 10,
         }
     }
-}
-
-/// Reruns this binary's store tests on another backend, in a separate process.
-fn run_everything_on(backend: &str) {
-    if std::env::var_os(CHOICE).is_some() {
-        return;
-    }
-    let mut tests = Command::new(std::env::current_exe().unwrap());
-    tests.env(CHOICE, backend).args(["--quiet", "tests::", "--skip", "backend::", "--skip", "graph::"]);
-    let output = tests.output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "on {backend}:\n{said}{}", String::from_utf8_lossy(&output.stderr));
-    let passed: Option<u32> =
-        said.split_once(" passed").and_then(|(before, _)| before.rsplit(' ').next()?.parse().ok());
-    assert!(passed > Some(50), "hardly a test ran on {backend}:\n{said}");
-}
-
-#[test]
-#[ignore = "takes minutes: `make test-stores` runs it"]
-fn every_test_passes_on_the_embedded_store() {
-    run_everything_on("embedded");
-}
-
-#[test]
-#[ignore = "takes minutes: `make test-stores` runs it"]
-fn every_test_passes_on_a_cluster() {
-    run_everything_on("tikv");
-}
-
-#[test]
-#[ignore = "takes minutes: `make test-stores` runs it"]
-fn every_test_passes_on_a_spread_store() {
-    run_everything_on("spread");
 }
