@@ -21,6 +21,7 @@ use parking_lot::Mutex;
 use crate::branch_address::BranchAddress;
 use crate::checker::{CheckSettings, Checker};
 use crate::hints::Hints;
+use crate::observer::Observer;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
@@ -49,6 +50,12 @@ pub struct Components {
     pub clock: Arc<dyn Clock>,
     /// Randomness, for ids.
     pub random: Arc<dyn Random>,
+    /// The workers that help to build large trees.
+    pub part_workers: Option<Arc<dyn PartWorkers>>,
+    /// Reads and writes the files of tables. Without it, no tables are combined, and their files are not collected.
+    pub tables: Option<Arc<dyn TableStore>>,
+    /// Is told of each change that makes a commit.
+    pub observer: Option<Arc<dyn Observer>>,
 }
 
 /// Settings of a catalog.
@@ -169,12 +176,9 @@ pub struct Context {
     hints: Hints,
     holder: Holder,
     pool: Pool,
-    part_workers: Option<Arc<dyn PartWorkers>>,
-    /// Without it, no tables are combined, and their files are not collected.
-    pub(crate) tables: Option<Arc<dyn TableStore>>,
     /// The paths that listings, diffs, searches and totals show.
     pub(crate) visible: PathFilter,
-    /// Limits what a reset may discard.
+    /// Limits what this context's merges, reverts, cherry-picks and resets may change.
     pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
     /// Runs the checks of this context's changes.
     pub(crate) checker: Option<Arc<dyn Checker>>,
@@ -202,8 +206,6 @@ impl Context {
                 0 => Pool::inline(),
                 threads => Pool::new(threads),
             },
-            part_workers: None,
-            tables: None,
             visible: PathFilter::ALL,
             guard: None,
             checker: None,
@@ -213,11 +215,6 @@ impl Context {
         }
     }
 
-    /// Sets the workers that help to build large trees.
-    pub(crate) fn with_part_workers(self, workers: Arc<dyn PartWorkers>) -> Self {
-        Self { part_workers: Some(workers), ..self }
-    }
-
     /// Returns a context whose listings, diffs, searches and totals show only the paths in `visible`.
     pub fn showing(&self, visible: PathFilter) -> Cow<'_, Self> {
         if visible.is_all() { Cow::Borrowed(self) } else { Cow::Owned(Self { visible, ..self.clone() }) }
@@ -225,7 +222,7 @@ impl Context {
 
     /// Returns the workers that help to build large trees.
     pub(crate) fn part_workers(&self) -> Option<&Arc<dyn PartWorkers>> {
-        self.part_workers.as_ref()
+        self.parts.part_workers.as_ref()
     }
 
     /// Returns the cached record of a repository, which may have been changed or deleted since. For callers

@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_audit::AuditLog;
 use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
-use braid_catalog::{Catalog, Components};
+use braid_catalog::{Catalog, Components, PartWorkers};
 use braid_checks::HookSettings;
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
@@ -179,24 +179,23 @@ impl Metadata {
         ));
         let audit = AuditLog::new(Arc::clone(&parts.kv), Arc::clone(&parts.clock), Arc::clone(&parts.random));
         let admission = Admission::new(settings.load, probe_of(Arc::clone(&parts.kv)));
-        let components = Components {
-            kv: parts.kv,
-            storage: namespaces.clone(),
-            clock: Arc::clone(&parts.clock),
-            random: Arc::clone(&parts.random),
-        };
-        let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
-        let mut catalog =
-            Catalog::new(components, braid_catalog::Settings { upload_grace, ..settings.catalog.clone() });
-        if let Some(workers) = parts.workers {
-            catalog = catalog.with_part_workers(Arc::new(RemoteParts(workers)));
-        }
         let tables = Arc::new(TableFiles::new(
             namespaces.clone(),
             Arc::clone(&parts.clock),
             Arc::clone(&parts.random),
         ));
-        let catalog = catalog.with_tables(tables.clone()).with_observer(Arc::new(ChangeMetrics));
+        let components = Components {
+            kv: parts.kv,
+            storage: namespaces.clone(),
+            clock: Arc::clone(&parts.clock),
+            random: Arc::clone(&parts.random),
+            part_workers: parts.workers.map(|workers| Arc::new(RemoteParts(workers)) as Arc<dyn PartWorkers>),
+            tables: Some(tables.clone()),
+            observer: Some(Arc::new(ChangeMetrics)),
+        };
+        let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
+        let catalog =
+            Catalog::new(components, braid_catalog::Settings { upload_grace, ..settings.catalog.clone() });
         let issuers = Issuers::new(&settings.issuers, &parts.clock)?;
         let service = Arc::new_cyclic(|service| Service {
             checks: Checks::new(service.clone(), settings.hooks.clone()),

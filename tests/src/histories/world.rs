@@ -130,7 +130,7 @@ impl World {
         let opened = self.place.open_mortal(settings, client, self.clock.clone(), seed);
         let (kv, lifeline) = opened.await.ok()?;
         let kv: Arc<dyn Kv> = Arc::new(kv);
-        let parts = Components {
+        let mut parts = Components {
             kv: match self.flaw {
                 None => kv,
                 Some(flaw) => Arc::new(FlawedKv { inner: kv, flaw }),
@@ -138,6 +138,9 @@ impl World {
             storage: Arc::new(OneNamespace(Arc::clone(&self.ranges))),
             clock: self.clock.clone(),
             random: Arc::new(SeededRandom::new(seed)),
+            part_workers: None,
+            tables: None,
+            observer: None,
         };
         let mut format = TreeFormat::version(1).expect("version 1 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
@@ -154,12 +157,12 @@ impl World {
             part_bytes: 1,
             ..Settings::default()
         };
-        let mut catalog = Catalog::new(parts.clone(), settings.clone());
         // In every second run, workers build the trees.
         if (seed >> RUN).is_multiple_of(2) {
-            let worker = Worker { catalog: Catalog::new(parts, settings), tasks: AtomicU64::new(seed) };
-            catalog = catalog.with_part_workers(Arc::new(worker));
+            let catalog = Catalog::new(parts.clone(), settings.clone());
+            parts.part_workers = Some(Arc::new(Worker { catalog, tasks: AtomicU64::new(seed) }));
         }
+        let catalog = Catalog::new(parts, settings);
         Some(Node { catalog, dead: CancellationToken::new(), lifeline })
     }
 

@@ -84,6 +84,9 @@ impl Machine {
             storage: Arc::new(Ranges(ranges)),
             clock: clock.clone(),
             random: random.clone(),
+            part_workers: None,
+            tables: None,
+            observer: None,
         };
         // Small ranges, so that a tree has many.
         let mut format = TreeFormat::version(1).expect("version 1 exists");

@@ -28,7 +28,7 @@ impl Catalog {
         commit: &CommitRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(repository, commit.clone(), by).await
+        self.heads.update(self, repository, Box::new(commit.clone()), by).await
     }
 
     /// Commits what is staged at some paths of a branch. All other changes stay uncommitted.
@@ -42,7 +42,7 @@ impl Catalog {
         commit: &CommitPaths,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(repository, commit.clone(), by).await
+        self.heads.update(self, repository, Box::new(commit.clone()), by).await
     }
 
     /// Commits an existing tree, even if the branch already has it. Its ranges are not checked: a missing one
@@ -58,7 +58,7 @@ impl Catalog {
         commit: &CommitTree,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(repository, commit.clone(), by).await
+        self.heads.update(self, repository, Box::new(commit.clone()), by).await
     }
 
     /// Merges a commit into a branch and returns the merge commit.
@@ -74,7 +74,7 @@ impl Catalog {
         merge: &MergeRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(repository, merge.clone(), by).await
+        self.heads.update(self, repository, Box::new(merge.clone()), by).await
     }
 
     /// Merges an open pull request and returns the merge commit.
@@ -90,7 +90,7 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<CommitId> {
         let step = self.pull_step(repository, merge).await?;
-        self.heads.update(repository, step, by).await
+        self.heads.update(self, repository, Box::new(step), by).await
     }
 
     /// Reverts a commit's changes on a branch.
@@ -100,7 +100,7 @@ impl Catalog {
         pick: &PickRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(repository, Pick::revert(pick.clone()), by).await
+        self.heads.update(self, repository, Box::new(Pick::revert(pick.clone())), by).await
     }
 
     /// Applies a commit's changes to a branch.
@@ -110,7 +110,7 @@ impl Catalog {
         pick: &PickRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(repository, Pick::cherry_pick(pick.clone()), by).await
+        self.heads.update(self, repository, Box::new(Pick::cherry_pick(pick.clone())), by).await
     }
 
     /// Moves the head of a branch to the commit that `to` names, and returns that commit. No commits are
@@ -126,7 +126,7 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<CommitId> {
         let reset = HardReset { branch: branch.clone(), to: to.clone() };
-        self.heads.update(repository, reset, by).await
+        self.heads.update(self, repository, Box::new(reset), by).await
     }
 
     /// Applies a commit set atomically. Returns the commit that each member created or named.
@@ -135,7 +135,7 @@ impl Catalog {
     /// Those of the members, with the number and kind of the one that failed;
     /// [`Code::LimitExceeded`](braid_types::Code::LimitExceeded) for too many members.
     pub async fn commit_set(&self, members: &[SetMember], by: &RequestContext) -> Result<Vec<CommitId>> {
-        self.heads.commit_set(members, by).await
+        self.heads.commit_set(self, members, by).await
     }
 
     /// Prepares a commit for a trial of checks, and changes no ref. Returns `None` if the branch has no checks.
@@ -146,7 +146,7 @@ impl Catalog {
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
-        Box::pin(self.heads.prepare_trial(repository, commit.clone(), settings, by)).await
+        Box::pin(self.heads.prepare_trial(self, repository, Box::new(commit.clone()), settings, by)).await
     }
 
     /// The same for a merge.
@@ -157,7 +157,7 @@ impl Catalog {
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
-        Box::pin(self.heads.prepare_trial(repository, merge.clone(), settings, by)).await
+        Box::pin(self.heads.prepare_trial(self, repository, Box::new(merge.clone()), settings, by)).await
     }
 
     /// The same for the merge of a pull request.
@@ -169,7 +169,7 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<Option<Change>> {
         let step = self.pull_step(repository, merge).await?;
-        Box::pin(self.heads.prepare_trial(repository, step, settings, by)).await
+        Box::pin(self.heads.prepare_trial(self, repository, Box::new(step), settings, by)).await
     }
 
     /// Runs an import, unless it has ended or another node is running it. Returns whether it ran. The outcome

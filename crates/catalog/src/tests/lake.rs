@@ -118,6 +118,13 @@ impl Lake {
         Self { catalog: self.world.catalog(), world: self.world.clone() }
     }
 
+    /// Another process on the same stores, with some components replaced.
+    pub(super) fn catalog_with(&self, replace: impl FnOnce(&mut Components)) -> Catalog {
+        let mut parts = self.catalog.parts.clone();
+        replace(&mut parts);
+        Catalog::new(parts, (*self.catalog.settings).clone())
+    }
+
     pub(super) fn by(&self) -> RequestContext {
         RequestContext { principal: "tester".into(), request: RequestId::random(self.catalog.random()) }
     }

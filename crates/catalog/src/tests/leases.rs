@@ -143,7 +143,7 @@ impl PartWorkers for Others {
 async fn a_node_hands_its_tasks_to_workers_and_does_them_again_when_all_are_lost() {
     let lake = with_rubbish().await;
     let workers = Arc::new(Others(AtomicBool::new(false)));
-    let node = lake.catalog.clone().with_part_workers(Arc::clone(&workers) as Arc<dyn PartWorkers>);
+    let node = lake.catalog_with(|parts| parts.part_workers = Some(workers.clone()));
     let worker = lake.restarted();
     let paused = node.take_lease(Task::CleanUp).await.unwrap().unwrap();
     workers.0.store(true, Ordering::Relaxed);

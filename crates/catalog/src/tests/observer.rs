@@ -39,7 +39,7 @@ impl Observer for Recorder {
 impl Lake {
     async fn with_recorder() -> (Self, Arc<Recorder>) {
         let (mut lake, recorder) = (Self::new().await, Arc::new(Recorder::default()));
-        lake.catalog = lake.catalog.with_observer(recorder.clone());
+        lake.catalog = lake.catalog_with(|parts| parts.observer = Some(recorder.clone()));
         (lake, recorder)
     }
 }

@@ -69,7 +69,7 @@ impl Lake {
             diffs: AtomicU64::new(0),
         };
         let helpers = Arc::new(helpers);
-        let catalog = lake.catalog.clone().with_part_workers(Arc::clone(&helpers) as Arc<dyn PartWorkers>);
+        let catalog = lake.catalog_with(|parts| parts.part_workers = Some(helpers.clone()));
         (Self { catalog, ..lake }, helpers)
     }
 

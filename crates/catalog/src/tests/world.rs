@@ -229,6 +229,9 @@ impl World {
             storage: Arc::new(TestStorage(Arc::clone(&self.ranges))),
             clock: self.clock.clone(),
             random: Arc::new(SeededRandom::new(self.seed.fetch_add(1, Ordering::Relaxed))),
+            part_workers: None,
+            tables: None,
+            observer: None,
         };
         let mut format = TreeFormat::version(1).expect("version 1 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);

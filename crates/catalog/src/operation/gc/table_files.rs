@@ -62,7 +62,7 @@ impl<'a> Reach<'a> {
         progress: &'a dyn Progress,
     ) -> Option<Self> {
         let (trees, read, reached, doubted) = Default::default();
-        let tables = context.tables.as_deref()?;
+        let tables = context.parts.tables.as_deref()?;
         Some(Self {
             context,
             repository,

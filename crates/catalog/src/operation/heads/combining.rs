@@ -69,7 +69,7 @@ impl<'a> Combining<'a> {
             let metadata = load_metadata(self.reads, self.repository).await?;
             self.asked = Some(asks_to_combine(&metadata)?.unwrap_or(false));
         }
-        Ok(self.context.tables.as_deref().filter(|_| self.asked == Some(true)))
+        Ok(self.context.parts.tables.as_deref().filter(|_| self.asked == Some(true)))
     }
 
     /// Combines the catalog's tables that both sides changed, unless a choice names them.

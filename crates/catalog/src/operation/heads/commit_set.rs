@@ -15,6 +15,7 @@ use super::head_update::HeadUpdate;
 use super::merge::MergeRequest;
 use super::queue::{BranchQueues, Step};
 use super::tags::NewTag;
+use crate::context::Context;
 use crate::request_context::RequestContext;
 
 /// A member of a commit set.
@@ -53,6 +54,7 @@ impl BranchQueues {
     /// Applies a commit set.
     pub(crate) async fn commit_set(
         &self,
+        caller: &Context,
         members: &[SetMember],
         by: &RequestContext,
     ) -> Result<Vec<CommitId>> {
@@ -67,7 +69,7 @@ impl BranchQueues {
         }
         let start = IdentityHasher::new().string("commit set").int64(members.len() as i64);
         let identity = members.iter().fold(start, |hasher, member| hasher.bytes(&member.identity()));
-        self.update_set(steps, identity, by).await
+        self.update_set(caller, steps, identity, by).await
     }
 }
 

@@ -43,29 +43,27 @@ use under_way::InFlight;
 
 use super::head_update::HeadUpdate;
 use crate::branch_address::BranchAddress;
-use crate::checker::Checker;
 use crate::context::Context;
 use crate::observer::Observer;
 use crate::request_context::RequestContext;
-use crate::restriction::ChangeGuard;
 
 /// The queues of all branches in this process. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct BranchQueues {
+    /// Shared by all callers, so it has no guard and no checker. Each request brings those of its caller.
     context: Context,
     queues: Cache<BranchAddress, Arc<BranchQueue>>,
-    observer: Option<Arc<dyn Observer>>,
-    /// Goes with the requests that enter through this clone.
-    pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
-    /// The same.
-    pub(crate) checker: Option<Arc<dyn Checker>>,
 }
 
 impl BranchQueues {
-    pub(crate) fn new(context: Context, observer: Option<Arc<dyn Observer>>) -> Self {
+    pub(crate) fn new(context: Context) -> Self {
         let idle = Duration::from_secs(600);
         let queues = Cache::builder().max_capacity(10_000).time_to_idle(idle).build();
-        Self { context, queues, observer, guard: None, checker: None }
+        Self { context, queues }
+    }
+
+    fn observer(&self) -> Option<&dyn Observer> {
+        self.context.parts.observer.as_deref()
     }
 
     fn of(&self, branch: &BranchAddress) -> Arc<BranchQueue> {
@@ -78,15 +76,15 @@ impl BranchQueues {
     /// [`Code::Busy`] if the branch's queue is full.
     pub(crate) async fn update(
         &self,
+        caller: &Context,
         repository: &RepositoryName,
-        update: impl HeadUpdate + 'static,
+        update: Box<dyn HeadUpdate>,
         by: &RequestContext,
     ) -> Result<CommitId> {
         update.check()?;
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
-        let (mut request, answer) = HeadRequest::of_one(repository, update, by);
-        (request.guard, request.checker) = (self.guard.clone(), self.checker.clone());
+        let (request, answer) = HeadRequest::of_one(caller, repository, update, by);
         self.submit(&at, request, answer).await
     }
 
@@ -113,6 +111,7 @@ impl BranchQueues {
     /// The errors of the steps; [`Code::Busy`] if the queue of one of the branches is full.
     pub(crate) async fn update_set(
         &self,
+        caller: &Context,
         steps: Vec<Step>,
         identity: IdentityHasher,
         by: &RequestContext,
@@ -120,8 +119,7 @@ impl BranchQueues {
         let branches: Vec<BranchAddress> = steps.iter().filter_map(Step::address).collect();
         let _under_way = InFlight::begin();
         let slots = self.reserve(&branches).await?;
-        let (mut set, answer) = HeadRequest::of_set(steps, by, identity);
-        (set.guard, set.checker) = (self.guard.clone(), self.checker.clone());
+        let (set, answer) = HeadRequest::of_set(caller, steps, by, identity);
         self.run_batch(None, vec![set]).await;
         // A set that has checks waits for them without its slots.
         drop(slots);

@@ -62,7 +62,7 @@ impl TableDecisions {
             return Ok(decisions);
         }
         let Combining { context, repository, is_trial, .. } = combining;
-        let (pool, can_combine) = (context.pool(), context.tables.is_some());
+        let (pool, can_combine) = (context.pool(), context.parts.tables.is_some());
         let trees = Trees { ranges, pool, sides };
         let merge = TableMerge { repository, is_trial, ranges, pool, trees: [base, destination, source] };
         let changed = trees.changed_ranges().await?;

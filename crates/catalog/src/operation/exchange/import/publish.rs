@@ -74,7 +74,7 @@ impl Context {
             return self.restructure(repository, &record.branch, &request, &plan).await.map(drop);
         };
         let step = ImportStep { branch: record.branch.clone(), claim: claim.clone(), gathered, text };
-        queues.update(repository, step, &by).await.map(drop)
+        queues.update(self, repository, Box::new(step), &by).await.map(drop)
     }
 
     /// Counts the objects that a branch has at the destinations. Called before the branch is locked, since

@@ -83,7 +83,7 @@ impl Batch<'_> {
         if self.wait_for_owner(&snapshot).await? {
             return Ok(());
         }
-        let observer = self.queues.observer.as_deref();
+        let observer = self.queues.observer();
         self.requests.iter_mut().for_each(|request| request.observe(observer));
         if self.requests.is_empty() {
             return Ok(());
@@ -168,7 +168,7 @@ impl Batch<'_> {
             };
             // Applied by this batch, or by another process that received the same request.
             if let (Ok(made), true) = (&result, self.in_doubt) {
-                request.observe_made(self.queues.observer.as_deref(), made);
+                request.observe_made(self.queues.observer(), made);
             }
             request.answer(result);
         }

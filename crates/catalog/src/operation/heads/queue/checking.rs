@@ -80,7 +80,7 @@ impl Gate {
 impl BranchQueues {
     /// Takes a request into the stage of the last branch that it moves.
     pub(super) fn check(&self, mut request: HeadRequest, in_doubt: bool) {
-        request.observe(self.observer.as_deref());
+        request.observe(self.observer());
         let (queues, span, waiting) = (self.clone(), request.span.clone(), Waiting::new(request, in_doubt));
         if !waiting.request.commits_layers() {
             return queues.enter_stage(waiting);

@@ -89,7 +89,7 @@ impl BranchQueues {
     }
 
     fn spawn_owner(&self, queue: Arc<BranchQueue>, at: BranchAddress, term: u64) {
-        let queues = Self { guard: None, checker: None, ..self.clone() };
+        let queues = self.clone();
         tokio::spawn(async move {
             if let Err(error) = queues.own(&at, term).await {
                 tracing::debug!(branch = %at.branch, %error, "no longer the owner");
@@ -143,7 +143,8 @@ impl BranchQueues {
     async fn merge(self, at: BranchAddress, ticket: TicketRow, stored: TicketMerge) -> Result<()> {
         let made = async {
             let (merge, by) = read_merge(&stored, &at.branch)?;
-            let (mut request, answer) = HeadRequest::of_one(&at.repository, merge, &by);
+            let (mut request, answer) =
+                HeadRequest::of_one(&self.context, &at.repository, Box::new(merge), &by);
             request.ticket = Some(ticket.clone());
             self.submit(&at, request, answer).await
         };

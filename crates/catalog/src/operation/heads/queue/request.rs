@@ -56,24 +56,27 @@ pub(crate) struct Step {
 
 impl HeadRequest {
     pub(super) fn of_one(
+        caller: &Context,
         repository: &RepositoryName,
-        update: impl HeadUpdate + 'static,
+        update: Box<dyn HeadUpdate>,
         by: &RequestContext,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
         let identity = update.identity(repository);
-        let step = Step { repository: repository.clone(), update: Box::new(update), name: None };
-        Self::new(vec![step], false, by, identity)
+        let step = Step { repository: repository.clone(), update, name: None };
+        Self::new(caller, vec![step], false, by, identity)
     }
 
     pub(super) fn of_set(
+        caller: &Context,
         steps: Vec<Step>,
         by: &RequestContext,
         identity: IdentityHasher,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
-        Self::new(steps, true, by, identity)
+        Self::new(caller, steps, true, by, identity)
     }
 
     fn new(
+        caller: &Context,
         steps: Vec<Step>,
         is_set: bool,
         by: &RequestContext,
@@ -82,7 +85,8 @@ impl HeadRequest {
         let (answer, answered) = oneshot::channel();
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
-        let (guard, checker, ticket, is_observed, is_returned) = Default::default();
+        let (guard, checker) = (caller.guard.clone(), caller.checker.clone());
+        let (ticket, is_observed, is_returned) = Default::default();
         (
             Self {
                 steps,

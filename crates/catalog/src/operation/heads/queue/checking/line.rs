@@ -254,7 +254,7 @@ impl<'a> Line<'a> {
     }
 
     fn answer(&self, waiting: Waiting, made: Vec<CommitId>) {
-        waiting.request.observe_made(self.queues.observer.as_deref(), &made);
+        waiting.request.observe_made(self.queues.observer(), &made);
         waiting.request.answer(Ok(made));
     }
 

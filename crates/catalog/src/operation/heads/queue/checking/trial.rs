@@ -7,6 +7,7 @@ use braid_types::{RepositoryName, Result};
 use super::candidate::{Waiting, changes};
 use crate::attempt::{Attempts, lost_race};
 use crate::checker::{Change, CheckSettings};
+use crate::context::Context;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::prepared::store_prepared;
 use crate::operation::heads::queue::BranchQueues;
@@ -18,14 +19,14 @@ impl BranchQueues {
     /// Returns the change that checks with these settings would see; `None` if it has none.
     pub(crate) async fn prepare_trial(
         &self,
+        caller: &Context,
         repository: &RepositoryName,
-        update: impl HeadUpdate + 'static,
+        update: Box<dyn HeadUpdate>,
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
         update.check()?;
-        let (mut request, _wanted) = HeadRequest::of_one(repository, update, by);
-        request.guard.clone_from(&self.guard);
+        let (request, _wanted) = HeadRequest::of_one(caller, repository, update, by);
         let (context, mut waiting) = (&self.context, Waiting::new(request, false));
         let mut attempts = Attempts::new(context);
         loop {
