@@ -1,12 +1,15 @@
 //! The observer: called once before a commit and once after it, however often its publish is retried.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use braid_tree::Strategy;
-use braid_types::{Code, CommitId};
+use braid_types::{Code, CommitId, Entry, Result};
 use parking_lot::Mutex;
 
 use super::lake::*;
+use super::tables::{DELTA, diverged};
 use crate::*;
 
 #[derive(Default)]
@@ -33,6 +36,30 @@ impl Observer for Recorder {
 
     fn made(&self, event: &Observed<'_>, commit: CommitId) {
         self.calls.lock().push(told(event.change.name(), commit));
+    }
+}
+
+#[async_trait]
+impl TableStore for Recorder {
+    async fn combine_logs(&self, _: &TableMerge<'_>, directory: &str) -> Result<Combination> {
+        self.calls.lock().push(format!("combine {directory}"));
+        Ok(Combination::Kept)
+    }
+
+    async fn combine_entries(&self, _: &TableMerge<'_>, _: [Option<Entry>; 3]) -> Result<Combination> {
+        unreachable!("there is no Iceberg table")
+    }
+
+    async fn references(&self, _: &str, _: &TableFile) -> Result<Option<Vec<TableFile>>> {
+        unreachable!("no GC runs")
+    }
+
+    async fn garbage(&self, _: &str) -> Result<TableGarbage> {
+        unreachable!("no GC runs")
+    }
+
+    async fn set_garbage(&self, _: &str, _: &TableGarbage) -> Result<()> {
+        unreachable!("no GC runs")
     }
 }
 
@@ -139,4 +166,17 @@ async fn the_members_of_a_commit_set_are_asked_about_and_told_of_once() {
     let members = [SetMember { repository: repo(), action: commit }];
     let made = lake.catalog.commit_set(&members, &lake.by()).await.unwrap();
     assert_eq!(recorder.take(), ["? commit to lake/s0".to_owned(), told("commit", made[0])]);
+}
+
+#[tokio::test]
+async fn a_catalog_that_combines_tables_keeps_its_observer() {
+    let (mut lake, recorder) = (diverged(DELTA).await, Arc::new(Recorder::default()));
+    lake.catalog = lake.catalog_with(|parts| {
+        parts.observer = Some(recorder.clone());
+        parts.tables = Some(recorder.clone());
+    });
+    let combine = BTreeMap::from([(".braid.merge.tables".to_owned(), "combine".to_owned())]);
+    lake.catalog.update_repository_metadata(&repo(), &combine, &[], &lake.by()).await.unwrap();
+    let made = lake.merge("side", "main").await;
+    assert_eq!(recorder.take(), ["? merge of side to lake/main", "combine t/", &told("merge", made)]);
 }

@@ -164,3 +164,19 @@ async fn two_attempts_of_one_request_at_once_do_it_once() {
         assert_eq!(one.unwrap(), two.unwrap(), "one of them replays the other");
     }
 }
+
+#[tokio::test]
+async fn a_write_is_replayed_in_a_read_only_repository_and_a_refused_one_stores_no_result() {
+    let lake = Lake::new().await;
+    let (earlier, later) = (lake.by(), lake.by());
+    let report =
+        async |by| lake.catalog.report_status(&repo(), &expr("main"), ["ci", "success", ""], by).await;
+    let first = report(&earlier).await.unwrap();
+    lake.put("main", "a", "1").await;
+    let second = lake.commit("main").await;
+    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    assert_eq!(report(&earlier).await.unwrap(), first);
+    assert_eq!(report(&later).await.unwrap_err().code(), Code::ReadOnly);
+    lake.catalog.set_read_only(&repo(), false, &lake.by()).await.unwrap();
+    assert_eq!(report(&later).await.unwrap(), second);
+}

@@ -9,7 +9,7 @@ use crate::*;
 /// Files of the base, and those that `main` and `side` write.
 type Files = [&'static [&'static str]; 3];
 
-const DELTA: Files = [
+pub(super) const DELTA: Files = [
     &["t/_delta_log/0.json", "t/p0"],
     &["t/_delta_log/1.json", "t/p1"],
     &["t/_delta_log/1.json", "t/_delta_log/2.json", "t/p10", "t/p11"],
@@ -40,7 +40,7 @@ impl Lake {
 }
 
 /// Each side also writes a file outside of the table.
-async fn diverged([base, main, side]: Files) -> Lake {
+pub(super) async fn diverged([base, main, side]: Files) -> Lake {
     let lake = Lake::new().await;
     lake.commit_files("main", base).await;
     lake.branch("side", "main").await;
