@@ -7,6 +7,7 @@ use std::time::Duration;
 use braid_files::FileStore;
 use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
+use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
 use braid_policy::PathFilter;
 use braid_search::Index;
@@ -15,7 +16,6 @@ use braid_types::{
     Clock, Code, Commit, CommitId, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
     StagingToken, Time,
 };
-use moka::sync::Cache;
 use parking_lot::Mutex;
 
 use crate::branch_address::BranchAddress;
@@ -168,7 +168,7 @@ pub struct Context {
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
     pub(crate) packs: PackCache,
     pub(crate) tails: Tails,
-    pub(crate) indexes: moka::future::Cache<RangeId, Arc<Index>>,
+    pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     /// The time before which the clean-up leaves request records alone.
@@ -190,14 +190,13 @@ impl Context {
     pub(crate) fn new(parts: Components, settings: Settings) -> Self {
         let idle = Duration::from_secs(600);
         Self {
-            lanes: Cache::builder().max_capacity(10_000).time_to_idle(idle).build(),
+            lanes: CacheBuilder::new(10_000).time_to_idle(idle).build(),
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
             tails: Tails::default(),
-            indexes: moka::future::Cache::builder()
-                .max_capacity(INDEX_BYTES)
-                .weigher(|_, index: &Arc<Index>| index.bytes() as u32)
-                .build(),
+            indexes: CacheBuilder::new(INDEX_BYTES)
+                .weigher(|_, index: &Arc<Index>| index.bytes())
+                .build_async(),
             partitions: Cache::new(10_000),
             next_request_pass: Arc::default(),
             holder: Holder::random(&*parts.random),
@@ -282,7 +281,7 @@ impl Context {
     /// fence guards.
     pub(crate) fn lanes(&self, owner: &[u8; 16], lanes: u16) -> LanePool {
         let first = || u16::from_be_bytes(self.random().bytes());
-        self.lanes.get_with(*owner, || LanePool::new(lanes, first()))
+        self.lanes.get_with(owner, || LanePool::new(lanes, first()))
     }
 
     /// Returns this process's identity as a lease holder.

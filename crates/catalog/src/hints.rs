@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_kv::KeyRange;
+use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{BranchName, RefExpression, RepositoryId, RepositoryName, Time, View};
 use bytes::Bytes;
-use moka::sync::Cache;
 
 use crate::branch_address::BranchAddress;
 use crate::fold_queue::FoldQueue;
@@ -37,8 +37,9 @@ pub(crate) struct Hint {
 /// The last seen state of repositories and branches, keyed by name.
 #[derive(Clone)]
 pub(crate) struct Hints {
-    branches: Cache<(RepositoryName, BranchName), Arc<Hint>>,
-    repositories: Cache<RepositoryName, Arc<RepositoryRecord>>,
+    // These two are on the path of every read, so they avoid the dynamic calls of `Cache`.
+    branches: moka::sync::Cache<(RepositoryName, BranchName), Arc<Hint>>,
+    repositories: moka::sync::Cache<RepositoryName, Arc<RepositoryRecord>>,
     /// The time at which an optimistic attempt last lost a race on a branch.
     lost: Cache<BranchAddress, Time>,
     fold_queue: Arc<FoldQueue>,
@@ -51,9 +52,9 @@ impl Hints {
         Self {
             fold_queue: Arc::default(),
             fold_layers,
-            lost: Cache::builder().max_capacity(BRANCHES).time_to_live(IDLE).build(),
-            branches: Cache::builder().max_capacity(BRANCHES).time_to_idle(IDLE).build(),
-            repositories: Cache::builder().max_capacity(REPOSITORIES).time_to_idle(IDLE).build(),
+            lost: CacheBuilder::new(BRANCHES).time_to_live(IDLE).build(),
+            branches: moka::sync::Cache::builder().max_capacity(BRANCHES).time_to_idle(IDLE).build(),
+            repositories: moka::sync::Cache::builder().max_capacity(REPOSITORIES).time_to_idle(IDLE).build(),
         }
     }
 

@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_kv::Timestamp;
+use braid_memory_cache::Cache;
 use braid_types::{Event, RepositoryId, Result};
-use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 

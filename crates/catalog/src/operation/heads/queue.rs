@@ -32,8 +32,8 @@ mod under_way;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
-use moka::sync::Cache;
 use tokio::sync::oneshot;
 
 use branch_queue::{BranchQueue, QueueSlot};
@@ -58,7 +58,7 @@ pub(crate) struct BranchQueues {
 impl BranchQueues {
     pub(crate) fn new(context: Context) -> Self {
         let idle = Duration::from_secs(600);
-        let queues = Cache::builder().max_capacity(10_000).time_to_idle(idle).build();
+        let queues = CacheBuilder::new(10_000).time_to_idle(idle).build();
         Self { context, queues }
     }
 
@@ -67,7 +67,7 @@ impl BranchQueues {
     }
 
     fn of(&self, branch: &BranchAddress) -> Arc<BranchQueue> {
-        self.queues.get_with_by_ref(branch, Arc::default)
+        self.queues.get_with(branch, Arc::default)
     }
 
     /// Queues an update of a branch and waits for its result.

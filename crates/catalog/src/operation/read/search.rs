@@ -100,11 +100,8 @@ impl Context {
         query: Query,
         scope: Scope,
     ) -> Result<Matches> {
-        let index = self
-            .indexes
-            .try_get_with(range.id, Box::pin(self.load_index(repository, &range)))
-            .await
-            .map_err(Arc::unwrap_or_clone)?;
+        let index =
+            self.indexes.try_get_with(&range.id, Box::pin(self.load_index(repository, &range))).await?;
         let visible = self.visible.clone();
         let search = move || {
             let (mut matches, mut scan) = (index.search(&query, scope)?, visible.scan());

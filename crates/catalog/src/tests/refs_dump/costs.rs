@@ -25,9 +25,7 @@ fn assert_within(words: &[[u64; 5]], most: [u64; 5]) {
 
 /// Commits are read once.
 fn assert_nothing_is_kept(lake: &Lake) {
-    let kept = lake.catalog.cached_commits();
-    kept.run_pending_tasks();
-    assert_eq!(kept.entry_count(), 0);
+    assert_eq!(lake.catalog.cached_commits().entry_count(), 0);
 }
 
 /// A lake with an empty repository, and a dump of `size` commits and tags.

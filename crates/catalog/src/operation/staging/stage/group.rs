@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{BranchName, Code, Error, limits};
-use moka::sync::Cache;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tracing::{Instrument, Span};
@@ -82,11 +82,11 @@ pub(crate) struct GroupCommits {
 impl GroupCommits {
     pub(crate) fn new(context: Context) -> Self {
         let idle = Duration::from_secs(600);
-        Self { context, groups: Cache::builder().max_capacity(10_000).time_to_idle(idle).build() }
+        Self { context, groups: CacheBuilder::new(10_000).time_to_idle(idle).build() }
     }
 
     fn group(&self, branch: &BranchAddress) -> Arc<GroupCommit> {
-        self.groups.get_with_by_ref(branch, Arc::default)
+        self.groups.get_with(branch, Arc::default)
     }
 
     /// Runs a job: in a group if it is on a single branch, alone if it is on several.
