@@ -1,91 +1,186 @@
 #!/usr/bin/env bash
-# write.sh PROGRAM NAME: has a released program write a data folder, and keeps it in NAME.tar.gz beside this script.
+# write.sh BINARY NAME: has a released binary write a data folder, and keeps it in NAME.tar.gz beside this script.
 #
-# The archive has the folder `data`, its access key in `key`, and in `answers` what that program answered: a command a
-# line after "$ ", then its output. The server is killed, so a folder with a write-ahead log needs it.
+# The archive has the folder `data`, its access key in `key`, and in `answers` what that binary answered: a command or
+# "GET PATH" after "$ ", then its output. The server is killed, so a folder with a write-ahead log needs it.
+#
+# From format 3 on, `backup` has a second installation with the same contents. Only its object store, its master key and
+# the `location` of a backup are kept, with its own `key` and `answers`. Needs Python and curl.
 set -euo pipefail
-program=$(realpath "$1")
-archive=$(realpath "$(dirname "$0")")/$2.tar.gz
-work=$(mktemp -d)
-cd "$work"
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../harness/suite.sh"
 
-start() {
-  : >printed
-  "$program" up --data "$1" --grpc 127.0.0.1:0 --http 127.0.0.1:0 >printed 2>log &
-  server=$!
-  until grep -q "$2" printed; do kill -0 "$server" && sleep 0.2; done
-  BRAID_ENDPOINT=$(sed -n 's/.*gRPC  *//p' printed)
+braid() { "$BRAID" "$@" >/dev/null; }
+put_at() { echo "$2" >file && braid put file "braid://$1"; }
+put() { put_at "lake/$1" "$2"; }
+ask() { echo "\$ $*" >>answers && "$BRAID" "$@" >>answers; }
+has_command() { "$BRAID" help "$1" >/dev/null 2>&1; }
+http() { curl --silent --show-error --fail --noproxy '*' --user "$BRAID_ACCESS_KEY_ID:$BRAID_SECRET_ACCESS_KEY" -X "$1" "$SERVER_URL$2" "${@:3}"; }
+
+ask_http() {
+  local body
+  body=$(http GET "$1")
+  printf '$ GET %s\n%s\n' "$1" "$body" >>answers
 }
 
-trap 'kill -9 "$server" 2>/dev/null || true; rm -rf "$work"' EXIT
-start data BRAID_SECRET
-BRAID_ACCESS_KEY_ID=$(sed -n 's/.*export BRAID_ACCESS_KEY_ID=//p' printed)
-BRAID_SECRET_ACCESS_KEY=$(sed -n 's/.*export BRAID_SECRET_ACCESS_KEY=//p' printed)
-export BRAID_ENDPOINT BRAID_ACCESS_KEY_ID BRAID_SECRET_ACCESS_KEY
-echo "$BRAID_ACCESS_KEY_ID $BRAID_SECRET_ACCESS_KEY" >key
+write_lake() {
+  braid repo create lake
+  mkdir many
+  for number in $(seq 40); do echo "file $number" >"many/$number.txt"; done
+  put main/a.txt first
+  braid commit braid://lake/main -m first
+  put main/a.txt second
+  braid put many braid://lake/main/many/
+  braid commit braid://lake/main -m second
+  braid tag create braid://lake/v1 main
+  braid branch create braid://lake/side
+  put side/b.txt side
+  braid commit braid://lake/side -m side
+  put main/c.txt main
+  braid commit braid://lake/main -m third
+  braid merge braid://lake/side main -m merge
+  put side/d.txt proposed
+  braid commit braid://lake/side -m proposed
+  braid pr create braid://lake/side main --title Proposal
+  braid user create ada
+  braid dump lake
 
-braid() { "$program" "$@" >/dev/null; }
-put() { echo "$2" >file && braid put file "braid://lake/$1"; }
-ask() { echo "\$ $*" >>answers && "$program" "$@" >>answers; }
+  # What only format 2 has.
+  if has_command gc; then
+    braid repo options lake --inline-limit 1KiB --event-retention 0
+    put main/inline.txt inline
+    braid attr set braid://lake/main/c.txt label=cat
+    braid commit braid://lake/main -m labels
+    braid gc rules lake --days 0
+    braid gc run lake --quarantine 0 --yes
+    ask cat braid://lake/main/inline.txt
+    ask find -o json braid://lake/main@ label:cat
+    ask blame -o json braid://lake/main/
+    ask log -o json braid://lake/main -- a.txt
+    ask gc status -o json lake
+    ask gc rules -o json lake
+    ask repo options -o json lake
+  fi
 
-braid repo create lake
-mkdir many
-for number in $(seq 40); do echo "file $number" >"many/$number.txt"; done
-put main/a.txt first
-braid commit braid://lake/main -m first
-put main/a.txt second
-braid put many braid://lake/main/many/
-braid commit braid://lake/main -m second
-braid tag create braid://lake/v1 main
-braid branch create braid://lake/side
-put side/b.txt side
-braid commit braid://lake/side -m side
-put main/c.txt main
-braid commit braid://lake/main -m third
-braid merge braid://lake/side main -m merge
-put side/d.txt proposed
-braid commit braid://lake/side -m proposed
-braid pr create braid://lake/side main --title Proposal
-braid user create ada
-braid dump lake
+  braid mv braid://lake/main/many/ braid://lake/main/moved/
+  braid rm braid://lake/main/b.txt
+  put main/staged.txt staged
+  for ref in main main@ side v1; do ask ls -r -o json "braid://lake/$ref/"; done
+  for path in main/a.txt main/staged.txt main/moved/7.txt side/d.txt v1/many/40.txt; do ask cat "braid://lake/$path"; done
+  ask diff -o json braid://lake/main
+  ask log -o json braid://lake/main
+  ask branch list -o json braid://lake
+  ask tag list -o json braid://lake
+  ask pr list -o json lake
+}
 
-# What only format 2 has.
-if "$program" help gc >/dev/null 2>&1; then
-  braid repo options lake --inline-limit 1KiB --event-retention 0
-  put main/inline.txt inline
-  braid attr set braid://lake/main/c.txt label=cat
-  braid commit braid://lake/main -m labels
-  braid gc rules lake --days 0
-  braid gc run lake --quarantine 0 --yes
-  ask cat braid://lake/main/inline.txt
-  ask find -o json braid://lake/main@ label:cat
-  ask blame -o json braid://lake/main/
-  ask log -o json braid://lake/main -- a.txt
-  ask gc status -o json lake
-  ask gc rules -o json lake
-  ask repo options -o json lake
-fi
+write_checks_and_hooks() {
+  braid repo create rules
+  braid check set rules - <<<'checks: [{name: raw-only-grows, branches: [main], type: append_only, paths: [raw/]}]'
+  put_at rules/main/_lakefs_actions/tickets.yaml 'name: tickets
+on: {pre-commit: {branches: [main]}}
+hooks:
+  - id: has_ticket
+    type: lua
+    properties:
+      script: if not action.commit.metadata.ticket then error("name a ticket") end'
+  put_at rules/main/raw/1 raw
+  put_at rules/main/private/1 private
+  braid commit braid://rules/main -m guarded --meta ticket=1
+  ask check get -o json rules
+  ask show -o json braid://rules/main
+}
 
-braid mv braid://lake/main/many/ braid://lake/main/moved/
-braid rm braid://lake/main/b.txt
-put main/staged.txt staged
-for ref in main main@ side v1; do ask ls -r -o json "braid://lake/$ref/"; done
-for path in main/a.txt main/staged.txt main/moved/7.txt side/d.txt v1/many/40.txt; do ask cat "braid://lake/$path"; done
-ask diff -o json braid://lake/main
-ask log -o json braid://lake/main
-ask repo list -o json
-ask branch list -o json braid://lake
-ask tag list -o json braid://lake
-ask pr list -o json lake
-ask user list -o json
+# The user bo, whose key is in `limited-key`, reads `rules` through a group, but a policy denies private/.
+write_permissions() {
+  local id secret
+  braid user create bo --role none
+  braid group create readers
+  braid group add readers bo
+  braid grant reader --group readers --repo rules
+  braid policy create no-private - <<<'{"statement": [
+    {"effect": "deny", "action": ["fs:ReadObject"], "resource": "arn:lakefs:fs:::repository/rules/object/private/*"}]}'
+  braid policy attach no-private --user bo
+  "$BRAID" user key create bo | sed -n 's/.*export BRAID_.*KEY.*=//p' | paste -s -d ' ' >limited-key
+  read -r id secret <limited-key
+  if BRAID_ACCESS_KEY_ID=$id BRAID_SECRET_ACCESS_KEY=$secret braid repo create refused 2>/dev/null; then
+    echo "bo was allowed to create a repository" >&2
+    exit 1
+  fi
+  ask grants -o json
+  ask policy show -o json no-private
+}
 
-kill -9 "$server"
-wait "$server" 2>/dev/null || true
+write_tables() {
+  use_python iceberg "$checkout/tests/clients/iceberg/requirements.txt"
+  PYTHONPATH+=:$checkout/tests/clients/iceberg "$venv/bin/python" "$here/write_tables.py"
+  for ref in main side; do ask ls -r -o json "braid://tables/$ref/"; done
+}
 
-# Asked of a new server on a copy: the first one still had collected trees in memory.
-if "$program" help watch >/dev/null 2>&1; then
-  cp -a data copy
-  start copy gRPC
-  ask watch -o json lake --from earliest --until-now
-fi
-tar --create --gzip --sparse --owner 0 --group 0 --numeric-owner --file "$archive" data key answers
+# Leaves an empty directory, a directory with a mode and an owner, and an uncommitted rename.
+write_directories() {
+  local root=/webhdfs/v1/warehouse/main
+  braid repo create warehouse
+  http PUT "$root/empty?op=MKDIRS&permission=700"
+  http PUT "$root/pending/day=1?op=MKDIRS&permission=750"
+  http PUT "$root/pending/day=1?op=SETOWNER&owner=etl&group=jobs"
+  http PUT "$root/pending/day=1/part?op=CREATE" --location-trusted --data-binary rows -H 'Content-Type: application/octet-stream'
+  braid commit braid://warehouse/main -m directories
+  http PUT "$root/pending?op=RENAME&destination=/warehouse/main/done"
+  for path in '' /empty /done /done/day=1; do ask_http "$root$path?op=LISTSTATUS"; done
+} >/dev/null
+
+write_all() {
+  echo "$BRAID_ACCESS_KEY_ID $BRAID_SECRET_ACCESS_KEY" >key
+  write_lake
+  if has_command backup; then
+    write_checks_and_hooks
+    write_permissions
+    write_tables
+    write_directories
+    ask audit -o json --repo rules
+    ask audit -o json --user bo
+  fi
+  ask repo list -o json
+  ask user list -o json
+  rm -r file many
+}
+
+# stage NAME SERVER…: runs one of the cases below against new servers.
+stage() { "$here/../harness/with-servers" "${@:2}" -- "$here/write.sh" "$1"; }
+
+case ${1:?name a released binary and an archive} in
+  --write-folder)
+    write_all
+    kill -9 "$SERVER_PID"
+    ;;
+  --ask-feed) ask watch -o json lake --from earliest --until-now ;;
+  --write-backup)
+    write_all
+    # A restore forgets what GC has in quarantine.
+    sed -i '/^\$ gc status /,+1d' answers
+    "$BRAID" backup -o json | python3 -c 'import json; print(json.loads(input())["location"])' >location
+    kill -9 "$SERVER_PID"
+    cp -a "$SERVERS_FOLDER/store" "$SERVERS_FOLDER/data/master.key" .
+    ;;
+  *)
+    BRAID=$1 archive=$here/${2:?name the archive}.tar.gz
+    use_binary BRAID braid
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    cd "$work"
+    stage --write-folder up --data "$work/data"
+    # Asked of a new server on a copy: the first one still had collected trees in memory.
+    if has_command watch; then
+      cp -a data copy
+      read -r id secret <key
+      BRAID_ACCESS_KEY_ID=$id BRAID_SECRET_ACCESS_KEY=$secret stage --ask-feed up --data "$work/copy"
+      rm -r copy
+    fi
+    if has_command backup; then
+      mkdir backup
+      (cd backup && stage --write-backup store + up --data data)
+    fi
+    tar --create --gzip --sparse --owner 0 --group 0 --numeric-owner --file "$archive" -- *
+    ;;
+esac

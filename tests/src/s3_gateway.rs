@@ -21,6 +21,7 @@ mod tags;
 mod uploads;
 mod writing;
 
+use std::net::SocketAddr;
 use std::path::Path;
 
 use aws_sdk_s3::config::{BehaviorVersion, Credentials, Region};
@@ -51,7 +52,7 @@ impl Lake {
         let key = server.first_key().unwrap();
         let grpc = impatient(&server.grpc_url(), &key.id, key.secret.expose());
         create_lake(&grpc).await;
-        let s3 = sdk(&server, &key.id, key.secret.expose());
+        let s3 = sdk(server.http_address(), &key.id, key.secret.expose(), None);
         Self { server, grpc, s3, _folder: folder }
     }
 
@@ -77,15 +78,15 @@ fn files(folder: &Path) -> usize {
 }
 
 /// Returns an SDK client with this key, default checksums and path-style buckets.
-fn sdk(server: &Server, id: &str, secret: &str) -> aws_sdk_s3::Client {
+pub(crate) fn sdk(address: SocketAddr, id: &str, secret: &str, token: Option<&str>) -> aws_sdk_s3::Client {
     let http = aws_smithy_http_client::Builder::new();
     let http = http.tls_provider(Provider::Rustls(CryptoMode::Ring)).build_https();
     let config = aws_sdk_s3::Config::builder()
         .behavior_version(BehaviorVersion::latest())
         .http_client(http)
         .region(Region::new("us-east-1"))
-        .credentials_provider(Credentials::new(id, secret, None, None, "test"))
-        .endpoint_url(format!("http://{}", server.http_address()))
+        .credentials_provider(Credentials::new(id, secret, token.map(str::to_owned), None, "test"))
+        .endpoint_url(format!("http://{address}"))
         .force_path_style(true)
         .build();
     aws_sdk_s3::Client::from_conf(config)
