@@ -220,7 +220,9 @@ class Printer:
                 for member in self.members(each["items"]):
                     path = f"{self.name}::{member['name']}"
                     if "function" in member["inner"]:
-                        yield self.call(path, member["inner"]["function"], [each["generics"]])
+                        # `impl Type<'_>` declares no parameter, but `own_type` names the lifetime.
+                        generics = each["generics"] if each["generics"]["params"] else self.generics
+                        yield self.call(path, member["inner"]["function"], [generics])
                     else:
                         yield f"const _: {self.type(member['inner']['assoc_const']['type'])} = {path};"
             elif not (each["blanket_impl"] or each["is_negative"]) and each["trait"]["path"].split("::")[-1] in TRAITS:

@@ -33,6 +33,8 @@ sed -i 's/string version = 1;/string version = 99;/' proto/braid/v1/server.proto
 expect fails proto 'breaks clients of ae3e795'
 rm proto/braid/v1/search.proto
 expect fails proto 'breaks clients of f62da8f'
+rm proto/braid/v1/audit.proto
+expect fails proto 'breaks clients of c70d8e5'
 echo 'message Added {}' >>proto/braid/v1/server.proto
 expect passes proto 'lint: proto'
 echo 0123456789012345678901234567890123456789 >>tests/lint/releases.txt
