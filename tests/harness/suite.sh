@@ -107,8 +107,11 @@ conda_install() {
   flock "$envs/conda.lock" micromamba create --yes --quiet --no-pyc --override-channels --channel conda-forge --prefix "$@"
 }
 
+# These runs of Java end before its optimising compiler pays for itself.
+short_jvm=-XX:TieredStopAtLevel=1
+
 # maven ARGUMENT…: runs one Maven at a time, because its local repository is not safe for concurrent downloads.
-maven() { flock "$envs/maven.lock" mvn --quiet --batch-mode "$@" >&2; }
+maven() { MAVEN_OPTS="$short_jvm ${MAVEN_OPTS:-}" flock "$envs/maven.lock" mvn --quiet --batch-mode "$@" >&2; }
 
 install_oidc_provider() {
   npm_install "$@"

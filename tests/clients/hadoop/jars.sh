@@ -19,7 +19,7 @@ jars() {
 }
 
 # `path` warns of manifests in Hadoop's dependencies, which name jars that do not exist.
-run_javac() { javac -Xlint:all,-path -Werror -proc:none --release 17 -encoding UTF-8 -d "$1" -cp "${@:2}"; }
+run_javac() { javac "-J$short_jvm" -Xlint:all,-path -Werror -proc:none --release 17 -encoding UTF-8 -d "$1" -cp "${@:2}"; }
 
 # compile NAME CLASS_PATH FILE…: compiles the files if they have changed, and prints the class path with their classes.
 compile() {
