@@ -1,0 +1,33 @@
+"""Provides what a page that is marked `tested with NAME` expects its reader to have."""
+
+import json
+import os
+import subprocess
+
+from harness import program
+from harness.with_servers import start_dev_s3, start_lakefs
+from terminal import Terminal
+
+
+def provide_go(terminal: Terminal) -> None:
+    # The terminal has an empty home folder, but should use this machine's settings and caches.
+    settings = subprocess.check_output(["go", "env", "-json", "GOENV", "GOPATH", "GOCACHE", "GOMODCACHE"])
+    terminal.variables |= json.loads(settings) | {"CGO_ENABLED": "0"}
+
+
+def provide_lakefs(terminal: Terminal) -> None:
+    terminal.install("lakectl", program("LAKECTL"))
+    terminal.variables |= start_dev_s3(terminal.cluster, ["--bucket", "company"])
+    terminal.variables |= start_lakefs(terminal.cluster, [])
+
+
+def provide_spark(terminal: Terminal) -> None:
+    terminal.variables |= {
+        "PATH": f"{os.environ['SPARK_VENV']}/bin:{terminal.variables['PATH']}",
+        # Spark must not open ports to others.
+        "SPARK_LOCAL_IP": "127.0.0.1",
+        "SPARK_SUBMIT_OPTS": "-Dspark.ui.enabled=false -XX:TieredStopAtLevel=1",
+    }
+
+
+PROVIDERS = {"go": provide_go, "lakefs": provide_lakefs, "spark": provide_spark}
