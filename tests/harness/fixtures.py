@@ -1,5 +1,8 @@
 """The pytest fixtures that all suites share. `run_pytest` in suite.sh loads this module as a plugin."""
 
+# The linter has no pytest, and so does not know its types.
+# mypy: allow-untyped-decorators, no-warn-return-any
+
 from collections.abc import Iterator
 
 import pytest
