@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/lint/common.sh
+source tests/harness/suite.sh
 
 find_scripts javascript
 [ ${#scripts[@]} -gt 0 ] || exit 0
@@ -13,9 +14,11 @@ fi
 
 has npm "install Node.js" || exit 0
 packages=(eslint@10.17.0 @eslint/js@10.0.1 globals@17.15.1 typescript@7.1.2)
-prefix=$cache/braid-eslint/$(cksum <<<"${packages[*]}" | cut -d ' ' -f 1)
-[ -e "$prefix/eslint.config.mjs" ] || npm install --silent --ignore-scripts --prefix "$prefix" "${packages[@]}"
-cp tests/lint/eslint.config.mjs "$prefix"
+install_eslint() {
+  npm_install "$1" "${packages[@]}"
+  cp tests/lint/eslint.config.mjs "$1"
+}
+prefix=$(install_once eslint "${packages[*]} $(cat tests/lint/eslint.config.mjs)" install_eslint)
 "$prefix/node_modules/.bin/eslint" --config "$prefix/eslint.config.mjs" --max-warnings 0 -- "${scripts[@]}"
 mapfile -t sources < <(printf '%s\n' "${scripts[@]}" | grep '^services/')
 [ ${#sources[@]} -eq 0 ] ||
