@@ -11,6 +11,8 @@ jobs:
   checks:
     needs: chart
     uses: ./.github/workflows/checks.yaml
+    with:
+      full: true
 
   chart:
     runs-on: ubuntu-24.04

@@ -1,0 +1,67 @@
+"""The build cache compiles what has changed, and nothing else."""
+
+import os
+import shutil
+import time
+
+from project import MAIN, ProjectTest
+
+
+class CacheTest(ProjectTest):
+    def assert_prints(self, text, compiles=True):
+        output, errors = self.tool("cargo", "run", "--locked")
+        self.assertEqual((output, "Compiling" in errors), (text, compiles), errors)
+
+    def test_a_fresh_clone_a_change_of_docs_and_an_archive_compile_nothing(self):
+        self.assert_prints("one.")
+        self.move_to_fresh_clone()
+        self.assert_prints("one.", compiles=False)
+        self.write("docs/page.md", "new")
+        shutil.rmtree(self.checkout / ".git")
+        self.assert_prints("one.", compiles=False)
+
+    def test_a_change_of_equal_size_and_time_is_compiled_and_so_is_its_undoing(self):
+        for word in ["one", "two", "one"]:
+            self.set_word(word)
+            self.assert_prints(f"{word}.")
+        self.write("app/src/mark.txt", "!")
+        self.assert_prints("one!")
+
+    def test_a_removed_file_is_missed_and_a_folder_can_become_a_file(self):
+        self.write("notes/a", "")
+        self.assert_prints("one.")
+        (self.checkout / "app/src/word.rs").unlink()
+        shutil.rmtree(self.checkout / "notes")
+        self.write("notes", "")
+        self.assertIn("file not found for module", self.tool("cargo", "run", fails=True)[1])
+
+    def test_a_change_is_compiled_after_the_clock_was_set_back(self):
+        self.assert_prints("one.")
+        for path in self.cache.rglob("*"):
+            os.utime(path, (time.time(), path.stat().st_mtime + 3600) if path.stat().st_nlink == 1 else None)
+        self.set_word("two")
+        self.assert_prints("two.")
+
+    def test_other_sources_wait_for_a_running_command_and_equal_ones_do_not(self):
+        waiting = 'println!("ready"); std::io::stdin().lines().next(); print!'
+        self.write("app/src/main.rs", MAIN.replace("print!", waiting))
+        with self.start("cargo", "run", "--locked") as first:
+            self.assertEqual(first.stdout.readline(), "ready\n")
+            self.move_to_fresh_clone()
+            self.assert_prints("ready\none.", compiles=False)
+            self.set_word("two")
+            second = self.start("cargo", "run", "--locked")
+            self.assertIn("Waiting for a command", second.stderr.readline())
+            self.assertIn("one", (self.cache / "source/app/src/word.rs").read_text())
+            first.communicate()
+        self.assertEqual(second.communicate()[0], "ready\ntwo.")
+
+    def test_a_folder_with_other_files_is_not_taken_as_the_cache(self):
+        self.cache = self.checkout / "app"
+        for command in ["build", "clean"]:
+            self.assertIn("is not a build cache", self.tool("cargo", command, fails=True)[1])
+        self.assertTrue((self.cache / "src/main.rs").exists())
+
+    def test_commands_that_would_change_only_the_copy_are_refused(self):
+        for command in [["fmt"], ["clippy", "--fix"]]:
+            self.assertIn("only the cache's copy", self.tool("cargo", *command, fails=True)[1])
