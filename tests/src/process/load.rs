@@ -48,8 +48,7 @@ async fn a_load_is_measured_by_every_api_and_compared() {
     let file = file.to_str().unwrap();
 
     let targets = ["--target", &grpc, "--target", &rest, "--json", file];
-    let workloads =
-        "stat,put,put-presigned,list,list-full,list-directories,branch,commit,diff,rename,spotify,lakefs";
+    let workloads = "stat,stat-staged,stat-mixed,put,put-presigned,list,list-full,list-directories,branch,commit,merge,merge-train,diff,rename,log,spotify,lakefs";
     let printed = bench(&key, &[&["run", workloads], &targets[..], &QUICK].concat()).await.unwrap();
     for part in
         ["stat: 2 clients, medians of 2 rounds", "braid", "rest", "times the calls of rest", "list directory"]
@@ -58,20 +57,13 @@ async fn a_load_is_measured_by_every_api_and_compared() {
     }
     assert!(!printed.contains("failed"), "{printed}");
 
-    // Each turn of these is prepared by hundreds of writes.
-    let prepared = ["stat-staged", "stat-mixed", "merge", "merge-train", "log"];
-    let run = ["run", &prepared.join(","), "--objects", "300", "--clients", "1", "--rounds", "1"];
-    let printed = bench(&key, &[&run[..], &targets[..4], &QUICK[6..]].concat()).await.unwrap();
-    assert!(prepared.iter().all(|workload| printed.contains(&format!("{workload}: 1 client"))), "{printed}");
-    assert!(!printed.contains("failed"), "{printed}");
-
     let gateway = format!("s3+http://{}/bench-300/main", server.http);
     let targets = ["--target", &gateway];
     let printed = bench(&key, &[&["run", "stat,put,list"], &targets[..], &QUICK].concat()).await.unwrap();
     assert!(printed.contains("put: 2 clients") && !printed.contains("failed"), "{printed}");
 
     let compared = bench(&key, &["compare", file, file]).await.unwrap();
-    assert_eq!(compared.matches("noise").count(), 24, "{compared}");
+    assert_eq!(compared.matches("noise").count(), 34, "{compared}");
     assert!(bench(&key, &["report", file]).await.unwrap().contains("<svg"));
 }
 

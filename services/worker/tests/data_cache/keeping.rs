@@ -53,7 +53,8 @@ async fn a_reader_that_stalls_does_not_make_the_whole_file_come() {
     let mut stalled = send("GET", &url, "").await;
     stalled.read_exact(&mut [0; 1000]).await.unwrap();
     tokio::time::sleep(Duration::from_secs(1)).await;
-    assert!(lake.requests.counts().read < 2 * 65 * MIB as u64);
+    // Each piece takes two requests, of which the second reads two more bytes.
+    assert!(lake.requests.counts().read <= 2 * 64 * MIB as u64 + lake.gets());
 }
 
 #[tokio::test]
