@@ -43,6 +43,25 @@ pub type Reply<'a, T> = BoxFuture<'a, Result<T, Error>>;
 /// Makes one attempt. Its argument says whether another may follow.
 type Attempt<'a, T> = Box<dyn FnMut(bool) -> Reply<'a, T> + Send + 'a>;
 
+/// The attempts of a request. The response stays inside, so that the code that runs them does not depend on its type.
+trait Attempts: Send {
+    fn attempt(&mut self, may_repeat: bool) -> Reply<'_, ()>;
+}
+
+struct WithResponse<'a, T> {
+    attempt: Attempt<'a, T>,
+    response: Option<T>,
+}
+
+impl<T: Send> Attempts for WithResponse<'_, T> {
+    fn attempt(&mut self, may_repeat: bool) -> Reply<'_, ()> {
+        Box::pin(async move {
+            self.response = Some((self.attempt)(may_repeat).await?);
+            Ok(())
+        })
+    }
+}
+
 /// Checks the permissions of one request.
 type Authorize = Box<dyn Fn(&Principal) -> Result<(), Error> + Send>;
 
@@ -93,8 +112,13 @@ pub(super) struct Call {
     stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
 }
 
-/// Whether a request may run, and its entry in the audit log.
-type Clearance = Result<Option<Entry>, Error>;
+/// A request whose permissions have been checked.
+struct Checked {
+    call: Call,
+    /// Whether the request may run, and its entry in the audit log.
+    clearance: Result<Option<Entry>, Error>,
+    tenant: Tenant,
+}
 
 impl Call {
     pub(super) fn new(name: &'static str, span: Span) -> Self {
@@ -156,13 +180,13 @@ impl Service {
         T: Send + 'a,
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
-        let (clearance, tenant) = self.clear(&caller.principal, &call, &request.permissions());
+        let checked = self.clear(&caller.principal, call, &request.permissions());
         let mut request = Some(request);
         let attempt = move |may_repeat: bool| {
             let request = if may_repeat { request.clone() } else { request.take() };
             handle(request.expect("no attempt follows the last")).boxed()
         };
-        self.run(caller, call, clearance, tenant, Box::new(attempt))
+        self.respond(caller, checked, Box::new(attempt))
     }
 
     /// Handles a write, under the caller's request id or a new one.
@@ -178,10 +202,14 @@ impl Service {
         T: Send + 'a,
         F: Future<Output = Result<T, Error>> + Send + 'a,
     {
+        let (call, by) = self.as_write(caller, call);
+        self.read(caller, call, request, move |request| handle(request, by.clone()))
+    }
+
+    fn as_write(&self, caller: &Caller, call: Call) -> (Call, RequestContext) {
         let by = self.request_context(caller, caller.request_id.clone());
         call.span.record("request_id", by.request.as_str());
-        let call = Call { effect: Effect::Write, request_id: Some(by.request.clone()), ..call };
-        self.read(caller, call, request, move |request| handle(request, by.clone()))
+        (Call { effect: Effect::Write, request_id: Some(by.request.clone()), ..call }, by)
     }
 
     /// Handles a write that has no request id, and so is never retried.
@@ -300,14 +328,15 @@ impl Service {
     }
 
     /// Refuses a caller that lacks one of the permissions. No request is handled without this check.
-    fn clear(&self, principal: &Principal, call: &Call, needed: &[Permission<'_>]) -> (Clearance, Tenant) {
+    fn clear(&self, principal: &Principal, call: Call, needed: &[Permission<'_>]) -> Checked {
         let entry = |()| {
             self.audit_entry(principal, (call.name, call.effect), needed, |record| {
                 record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
                 record.detail.clone_from(&call.detail);
             })
         };
-        (self.require(principal, call.name, needed).map(entry), tenant(principal, needed))
+        let clearance = self.require(principal, call.name, needed).map(entry);
+        Checked { call, clearance, tenant: tenant(principal, needed) }
     }
 
     /// Refuses a caller that lacks one of the permissions, and records that.
@@ -323,16 +352,28 @@ impl Service {
         Err(error)
     }
 
-    /// Runs a request in its span. It is not generic over requests, so it is compiled only once for each type of
-    /// response.
-    fn run<'a, T: Send + 'a>(
+    /// Runs a request and returns its response. This is compiled once for each type of response.
+    fn respond<'a, T: Send + 'a>(
         &'a self,
         caller: &'a Caller,
-        call: Call,
-        clearance: Clearance,
-        tenant: Tenant,
+        checked: Checked,
         attempt: Attempt<'a, T>,
     ) -> Reply<'a, T> {
+        Box::pin(async move {
+            let mut attempts = WithResponse { attempt, response: None };
+            self.run(caller, checked, &mut attempts).await?;
+            Ok(attempts.response.expect("an attempt has succeeded"))
+        })
+    }
+
+    /// Runs a request in its span.
+    fn run<'a>(
+        &'a self,
+        caller: &'a Caller,
+        checked: Checked,
+        attempts: &'a mut dyn Attempts,
+    ) -> Reply<'a, ()> {
+        let Checked { call, clearance, tenant } = checked;
         let span = call.span.clone();
         if let Some(remote) = &caller.remote {
             braid_trace_context::extract(&span, &remote.headers);
@@ -347,18 +388,15 @@ impl Service {
                     return Err(error);
                 }
             };
-            let mut attempt = attempt;
-            if entry.as_ref().is_some_and(Entry::start) {
-                attempt = self.after_flush(attempt);
-            }
-            let result = caller.warnings.collect(self.attempts(caller, &call, attempt)).await;
+            let flushes_audit = entry.as_ref().is_some_and(Entry::start);
+            let result = caller.warnings.collect(self.attempts(caller, &call, attempts, flushes_audit)).await;
             match (entry, &call.stream_entry) {
                 (entry, Some(slot)) if result.is_ok() => *slot.lock() = entry,
                 (Some(entry), _) => entry.end(result.as_ref().err()),
                 (None, _) => {}
             }
             match &result {
-                Ok(_) => drop(call.span.record("code", "ok")),
+                Ok(()) => drop(call.span.record("code", "ok")),
                 Err(error) => report(&call.span, error),
             }
             result
@@ -391,35 +429,35 @@ impl Service {
         if deadline.has_passed() { Err(too_late()) } else { Ok(slot) }
     }
 
-    /// Makes each attempt wait until the audit log is written.
-    fn after_flush<'a, T: Send + 'a>(&'a self, mut attempt: Attempt<'a, T>) -> Attempt<'a, T> {
-        Box::new(move |may_repeat| {
-            let reply = attempt(may_repeat);
-            self.flush_audit().and_then(|()| reply).boxed()
-        })
-    }
-
     fn flush_audit(&self) -> Reply<'_, ()> {
         self.audit.flush().boxed()
     }
 
-    /// Makes attempts until one succeeds, its error is final, or the service halts.
-    async fn attempts<T>(
+    /// Makes attempts until one succeeds, its error is final, or the service halts. With `flushes_audit`, each first
+    /// waits until the audit log is written.
+    async fn attempts(
         &self,
         caller: &Caller,
         call: &Call,
-        mut attempt: Attempt<'_, T>,
-    ) -> Result<T, Error> {
+        attempts: &mut dyn Attempts,
+        flushes_audit: bool,
+    ) -> Result<(), Error> {
         let (may_repeat, mut retries) = (call.is_idempotent && caller.remote.is_none(), None);
         loop {
             let deadline = caller
                 .remote
                 .as_ref()
                 .map_or_else(|| Deadline::after(call.timeout), |remote| remote.deadline);
+            let attempt = async {
+                if flushes_audit {
+                    self.flush_audit().await?;
+                }
+                attempts.attempt(may_repeat).await
+            };
             let error = tokio::select! {
                 biased;
-                result = attempt(may_repeat) => match result {
-                    Ok(response) => return Ok(response),
+                result = attempt => match result {
+                    Ok(()) => return Ok(()),
                     Err(error) => error,
                 },
                 () = deadline.passed() => interrupted(call.effect, too_late()),
