@@ -1,4 +1,4 @@
-//! `cargo bench -p braid-benches [-- range tree tree/PART service merging gateway]`: prints the figures of
+//! `make bench [PARTS="range tree tree/PART service merging gateway"]`: prints the figures of
 //! the named suites, or of all suites.
 
 use mimalloc::MiMalloc;

@@ -1,5 +1,7 @@
 //! The project's benchmarks. Each figure is reported with a floor, a baseline measured in the same run.
 
+mod child;
+mod counts;
 mod data;
 mod figures;
 mod floor;

@@ -52,7 +52,11 @@ pub(crate) fn peak_bytes_of(process: u32) -> anyhow::Result<u64> {
 
 /// Resets the peak to the current resident memory.
 pub(crate) fn forget_peak() -> anyhow::Result<()> {
-    std::fs::write("/proc/self/clear_refs", "5").context("to forget the peak of memory")
+    forget_peak_of("self")
+}
+
+pub(crate) fn forget_peak_of(process: &str) -> anyhow::Result<()> {
+    std::fs::write(format!("/proc/{process}/clear_refs"), "5").context("to forget the peak of memory")
 }
 
 fn status(process: &str, field: &str) -> anyhow::Result<u64> {

@@ -5,7 +5,3 @@ use crate::figures::Figures;
 pub(crate) fn measure(_: &mut Figures, _: &str) -> anyhow::Result<()> {
     anyhow::bail!("this program is built without its feature 'service'")
 }
-
-pub(crate) fn run_role(role: &str) -> anyhow::Result<()> {
-    measure(&mut Figures::new(std::io::sink()), role)
-}

@@ -1,4 +1,4 @@
-//! Benchmarks of an in-process server, called over gRPC by clients with one connection each. Clients and
+//! Benchmarks of a server, called over gRPC by clients with one connection each. Clients and
 //! server share the machine's cores.
 //!
 //! The floors are a no-op call, and appending a page to a file in the data folder and syncing it. A staged
@@ -15,8 +15,8 @@ mod history;
 mod http;
 mod inline;
 mod merging;
-mod mutations;
 mod pool;
+mod processes;
 mod references;
 mod rights;
 mod search;
@@ -29,14 +29,13 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use braid::{Server, ServerConfig};
 use braid_client::{Client, CommitBranch, Link};
 
 use crate::figures::Figures;
-pub(crate) use cluster::run_role;
 use fleet::Fleet;
 use floor::Floors;
 use pool::Pool;
+use processes::Process;
 
 const CLIENTS: usize = 64;
 /// Number of objects uploaded, staged and read.
@@ -52,7 +51,7 @@ pub(crate) fn measure(figures: &mut Figures, suite: &str) -> anyhow::Result<()> 
         "service" => serve(async |_, fleet, folder| measure_server(figures, fleet, folder).await),
         "merging" => serve(async |_, fleet, folder| merging::measure(figures, fleet, folder).await),
         "gateway" => serve(async |server, fleet, _| gateway::measure(figures, server, fleet).await),
-        "references" => serve(async |_, fleet, _| references::measure(figures, fleet).await),
+        "references" => serve(async |server, fleet, _| references::measure(figures, server, fleet).await),
         "rights" => serve(async |server, fleet, _| rights::measure(figures, server, fleet).await),
         "txn" => block_on(transactions::measure(figures)),
         "gc" => block_on(cluster::gc::measure(figures)),
@@ -71,19 +70,16 @@ fn block_on(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()
 }
 
 /// Starts a server and its clients and runs `work`, which receives a folder on the server's data disk.
-fn serve(work: impl AsyncFnOnce(&Server, &Fleet, &Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
+fn serve(work: impl AsyncFnOnce(&Process, &Fleet, &Path) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     let folder = tempfile::Builder::new()
         .prefix("braid-benches-")
         .tempdir()
         .context("cannot create a temporary folder")?;
     runtime.block_on(async {
-        let config = ServerConfig::in_folder(folder.path().join("data"));
-        let server = Box::pin(Server::start(config)).await?;
-        let fleet = Fleet::connect(&server, CLIENTS).await?;
-        let measured = Box::pin(work(&server, &fleet, folder.path())).await;
-        let stopped = Box::pin(server.stop()).await;
-        measured.and(stopped)
+        let (server, key) = Process::up(&folder.path().join("data")).await?;
+        let fleet = Fleet::with_key(&server.grpc, key, CLIENTS).await?;
+        Box::pin(work(&server, &fleet, folder.path())).await
     })
 }
 

@@ -2,13 +2,10 @@
 
 use crate::figures::Figures;
 use crate::tree::Part;
-use crate::{range, service, tikv, tree};
+use crate::{counts, range, service, tikv, tree};
 
 /// Argument before a part's name that measures it in this process.
 pub(crate) const HERE: &str = "here";
-
-/// Argument before a role's name that runs this process as that server.
-pub(crate) const ROLE: &str = "role";
 
 /// A group of benchmarks.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,11 +66,7 @@ pub fn run(names: &[String]) -> anyhow::Result<()> {
     {
         return tree::measure_here(&mut figures, part);
     }
-    if let [first, role] = names
-        && first == ROLE
-    {
-        return service::run_role(role);
-    }
+    counts::start()?;
     for suite in chosen(names)? {
         match suite {
             Suite::Range => range::measure(&mut figures)?,

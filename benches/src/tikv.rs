@@ -1,6 +1,5 @@
-//! The TiKV transaction client against the in-process protocol server from its tests. The figures show the
-//! cost of the client and the protocol, not the performance of a cluster. Server and client share the
-//! machine's cores, and the CPU time includes both.
+//! The TiKV transaction client against the TiKV mock. The figures show the cost of the client and the
+//! protocol, not the performance of a cluster. Both share the machine's cores, and the CPU time is the client's.
 //!
 //! The floor is fetching a timestamp, the protocol's shortest exchange: one message each way.
 
@@ -8,11 +7,12 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use braid_tikv::testing::{Options, TestCluster};
 use braid_tikv::{Client, KeyRange, Mode, Outcome, ScanOptions, Settings, Timestamp};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
+use crate::child::Child;
+use crate::counts::TIKV_CALLS;
 use crate::figures::Figures;
 use crate::machine::process_time;
 use crate::timing::{ROUNDS, middle};
@@ -31,17 +31,13 @@ const SPLITS: [&str; 2] = ["m", "t"];
 pub(crate) fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Runtime::new()?;
     runtime.block_on(async {
-        let split_at = SPLITS.map(Bytes::from).to_vec();
-        let cluster = TestCluster::start(Options { stores: 3, split_at, ..Options::default() }).await?;
-        let client = Client::connect(&cluster.endpoints(), Settings::default(), 1).await?;
-        let measured = Bench { cluster: &cluster, client, figures }.measure().await;
-        cluster.shutdown().await;
-        measured
+        let (_mock, pd) = Child::tikv_mock(SPLITS.map(|key| ["--split-at", key]).as_flattened()).await?;
+        let client = Client::connect(&[pd], Settings::default(), 1).await?;
+        Bench { client, figures }.measure().await
     })
 }
 
 struct Bench<'a> {
-    cluster: &'a TestCluster,
     client: Client,
     figures: &'a mut Figures,
 }
@@ -122,9 +118,9 @@ impl Bench<'_> {
             number - OPERATIONS
         };
         round(one_by_one(&self.client, next(), &work)).await?;
-        self.cluster.take_counts();
+        let before = TIKV_CALLS.so_far();
         let alone = rounds(async || round(one_by_one(&self.client, next(), &work)).await).await?;
-        let calls = self.cluster.take_counts().total();
+        let calls = TIKV_CALLS.so_far() - before;
         let together = rounds(async || round(at_once(&self.client, next(), &work)).await).await?;
         let all = OPERATIONS as f64;
         self.figures.per(&format!("tikv_{name}_calls"), calls as f64, all * ROUNDS as f64, "calls")?;

@@ -12,7 +12,8 @@ use crate::checkout::manifest_dir;
 type Table = BTreeMap<String, BTreeSet<String>>;
 
 /// Crates that may depend on anything, since they contain no product code.
-const FREE: [&str; 4] = ["braid-tests", "braid-history-checker", "braid-history", "braid-benches"];
+const FREE: [&str; 5] =
+    ["braid-tikv-mock", "braid-tests", "braid-history-checker", "braid-history", "braid-benches"];
 
 fn root() -> PathBuf {
     manifest_dir().join("..")

@@ -6,7 +6,7 @@ mod nodes;
 use braid::{Server, ServerConfig, StorageConfig, StoreServer};
 use braid_auth::{MasterKey, NewKey};
 use braid_client::Client;
-use braid_kv::TestPlace;
+use braid_kv_tikv::TestPlace;
 use braid_objects::{S3Config, S3Credentials};
 use braid_tikv::testing::{Options, TestCluster};
 use braid_types::SystemRandom;

@@ -1,6 +1,6 @@
 //! The two backends for transaction benchmarks: everything in one folder, or mutable state in a cluster.
 //!
-//! The cluster is the in-process, in-memory protocol server from the TiKV client's tests, so the figures show
+//! The cluster is the TiKV mock, so the figures show
 //! the cost of Braid and the protocol, not the performance of a cluster. Set `BRAID_TEST_PD` to use a real
 //! cluster instead.
 
@@ -8,9 +8,11 @@ use std::path::Path;
 use std::sync::Arc;
 
 use braid::{KvConfig, Server, ServerConfig};
-use braid_kv::{Embedded, EmbeddedSettings, KeyRange, Kv, Tikv, TikvSettings, TikvUri};
-use braid_tikv::testing::{Options, TestCluster};
+use braid_kv::{Embedded, EmbeddedSettings, KeyRange, Kv};
+use braid_kv_tikv::{Tikv, TikvSettings, TikvUri};
 use braid_types::{Random, SystemClock, SystemRandom};
+
+use crate::child::Child;
 
 /// The variable that selects a real cluster.
 const REAL_CLUSTER: &str = "BRAID_TEST_PD";
@@ -28,7 +30,7 @@ pub(super) struct Cluster {
     served: TikvUri,
     bare: TikvUri,
     /// The protocol server, unless this is a real cluster.
-    server: Option<TestCluster>,
+    server: Option<Child>,
 }
 
 impl Backend {
@@ -37,8 +39,8 @@ impl Backend {
         let (hosts, server) = match std::env::var(REAL_CLUSTER) {
             Ok(hosts) => (hosts, None),
             Err(_) => {
-                let server = TestCluster::start(Options { stores: 3, ..Options::default() }).await?;
-                (server.endpoints().join(","), Some(server))
+                let (server, pd) = Child::tikv_mock(&[]).await?;
+                (pd, Some(server))
             }
         };
         let random: &dyn Random = &SystemRandom;
@@ -86,8 +88,7 @@ impl Backend {
     /// Stops the test cluster, if any, or removes the benchmark's data from a real one.
     pub(super) async fn stop(self) -> anyhow::Result<()> {
         let Self::Tikv(cluster) = self else { return Ok(()) };
-        if let Some(server) = cluster.server {
-            server.shutdown().await;
+        if cluster.server.is_some() {
             return Ok(());
         }
         for uri in [&cluster.served, &cluster.bare] {

@@ -17,16 +17,24 @@ pub(super) struct Fleet {
 impl Fleet {
     /// Connects `count` clients, at least one, with one key.
     pub(super) async fn connect(server: &Server, count: usize) -> anyhow::Result<Self> {
-        Self::connect_as(server, "benchmark", count).await
+        let key = server.create_key("benchmark").await?;
+        Self::with_key(
+            &server.grpc_address().to_string(),
+            Credentials::new(key.id, key.secret.expose())?,
+            count,
+        )
+        .await
     }
 
-    /// The same for a user, who gets full access if it is new.
-    pub(super) async fn connect_as(server: &Server, user: &str, count: usize) -> anyhow::Result<Self> {
-        let key = server.create_key(user).await?;
-        let config = ClientConfig {
-            credentials: Some(Credentials::new(key.id, key.secret.expose())?),
-            ..ClientConfig::new(format!("http://{}", server.grpc_address()))
-        };
+    /// Connects as many clients as there are here, with a new key of another user.
+    pub(super) async fn as_user(&self, address: &str, user: &str) -> anyhow::Result<Self> {
+        let new = self.first().create_access_key(user).await?;
+        Self::with_key(address, Credentials::new(new.key.id, &new.secret)?, self.clients.len()).await
+    }
+
+    pub(super) async fn with_key(address: &str, key: Credentials, count: usize) -> anyhow::Result<Self> {
+        let config =
+            ClientConfig { credentials: Some(key), ..ClientConfig::new(format!("http://{address}")) };
         let connect = || Client::connect(&config, Arc::new(SystemRandom), Arc::new(SystemClock));
         let clients = (0..count).map(|_| connect()).collect::<Result<Vec<_>, _>>()?;
         try_join_all(clients.iter().map(Client::who_am_i)).await?;

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
-use braid::Server;
 use braid_client::{Body, Client, UploadOptions};
 use braid_objects::{Buckets, PresignGetOptions, S3Buckets, S3Config, S3Credentials};
 use braid_types::{ObjectPath, SystemClock, SystemRandom};
@@ -14,6 +13,7 @@ use braid_types::{ObjectPath, SystemClock, SystemRandom};
 use super::fleet::Fleet;
 use super::http::Callers;
 use super::pool::Pool;
+use super::processes::Process;
 use super::{CLIENTS, commit};
 use crate::figures::Figures;
 use crate::timing::{ROUNDS, middle};
@@ -26,12 +26,13 @@ const READS: usize = 10_000;
 /// Lifetime of presigned requests, longer than the run.
 const LIFETIME: Duration = Duration::from_secs(3600);
 
-pub(super) async fn measure(figures: &mut Figures, server: &Server, fleet: &Fleet) -> anyhow::Result<()> {
+pub(super) async fn measure(figures: &mut Figures, server: &Process, fleet: &Fleet) -> anyhow::Result<()> {
     let pool = Pool::upload(fleet, 0).await?;
     let paths = upload(fleet, &pool).await?;
     commit(fleet, &pool).await?;
-    let targets: Vec<_> = presign(server, &pool, &paths).await?.into_iter().cycle().take(READS).collect();
-    let http = Callers::connect(server.http_address(), CLIENTS).await?;
+    let targets: Vec<_> =
+        presign(server, fleet.first(), &pool, &paths).await?.into_iter().cycle().take(READS).collect();
+    let http = Callers::connect(server.http, CLIENTS).await?;
     let (mut empty, mut reading) = (Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         empty.push(http.each(&vec!["/healthz".to_owned(); READS]).await?);
@@ -56,11 +57,16 @@ async fn upload(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Vec<ObjectPath>> {
 }
 
 /// Returns the path and query of a presigned S3 request for each object.
-async fn presign(server: &Server, pool: &Pool, paths: &[ObjectPath]) -> anyhow::Result<Vec<String>> {
-    let key = server.create_key("benchmark").await?;
-    let secret_access_key = key.secret.expose().to_owned();
-    let credentials = S3Credentials { access_key_id: key.id, secret_access_key, session_token: None };
-    let endpoint = format!("http://{}", server.http_address());
+async fn presign(
+    server: &Process,
+    admin: &Client,
+    pool: &Pool,
+    paths: &[ObjectPath],
+) -> anyhow::Result<Vec<String>> {
+    let new = admin.create_access_key("admin").await?;
+    let credentials =
+        S3Credentials { access_key_id: new.key.id, secret_access_key: new.secret, session_token: None };
+    let endpoint = format!("http://{}", server.http);
     let config = S3Config { endpoint_url: Some(endpoint.clone()), ..S3Config::aws("us-east-1", credentials) };
     let buckets = S3Buckets::new(&config, Arc::new(SystemClock), Arc::new(SystemRandom));
     let bucket = buckets.bucket(pool.repository.as_str());

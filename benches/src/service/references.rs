@@ -1,6 +1,6 @@
 //! Dumping the references of a repository with many commits, and restoring them.
 //!
-//! Client and server share a process, so their memory is measured together. Both read and write in small
+//! The memory of client and server is added up. Both read and write in small
 //! chunks: memory use must not grow with the number of commits.
 
 use std::collections::BTreeMap;
@@ -14,6 +14,7 @@ use braid_types::{BranchName, RepositoryName};
 use futures::TryStreamExt;
 
 use super::fleet::Fleet;
+use super::processes::Process;
 use crate::figures::Figures;
 use crate::machine::{forget_peak, peak_bytes, resident_bytes};
 
@@ -22,10 +23,10 @@ const COMMITS: usize = 100_000;
 /// Commits in flight per client. They queue up and are published in batches.
 const DEEP: usize = 8;
 
-pub(super) async fn measure(figures: &mut Figures, fleet: &Fleet) -> anyhow::Result<()> {
+pub(super) async fn measure(figures: &mut Figures, server: &Process, fleet: &Fleet) -> anyhow::Result<()> {
     let (client, repository) = (fleet.first(), RepositoryName::new("references")?);
     let namespace = make(fleet, &repository).await?;
-    let dump = watch(client.dump_refs(&repository), |event| match event {
+    let dump = watch(server, client.dump_refs(&repository), |event| match event {
         DumpEvent::Progress(progress) => Ok(progress),
         DumpEvent::Done(done) => Err(done.commits),
     });
@@ -38,7 +39,7 @@ pub(super) async fn measure(figures: &mut Figures, fleet: &Fleet) -> anyhow::Res
         default_branch: None,
         take_over: false,
     };
-    let restore = watch(client.restore_refs(request), |event| match event {
+    let restore = watch(server, client.restore_refs(request), |event| match event {
         RestoreEvent::Progress(progress) => Ok(progress),
         RestoreEvent::Done(done) => Err(done.commits),
     });
@@ -76,18 +77,20 @@ struct Watched {
 
 /// Follows a dump or a restore to its final event, which reports the number of commits.
 async fn watch<Event>(
+    server: &Process,
     mut events: Entries<Event>,
     read: impl Fn(Event) -> Result<RefsProgress, u64>,
 ) -> anyhow::Result<Watched> {
-    let before = resident_bytes()?;
     forget_peak()?;
+    server.forget_peak()?;
+    let before = resident_bytes()? + server.peak_bytes()?;
     let (started, mut words) = (Instant::now(), 0);
     while let Some(event) = events.try_next().await? {
         match read(event) {
             Ok(_) => words += 1,
             Err(commits) => {
                 anyhow::ensure!(commits == COMMITS as u64, "it was {commits} commits, not {COMMITS}");
-                let memory = peak_bytes()?.saturating_sub(before);
+                let memory = (peak_bytes()? + server.peak_bytes()?).saturating_sub(before);
                 return Ok(Watched { time: started.elapsed(), memory, words });
             }
         }

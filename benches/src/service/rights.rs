@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use braid::Server;
 use braid_client::{
     AddGroupMember, AttachPolicy, Client, CreateGroup, CreatePolicy, CreateUserWithGrants, ListObjects,
     Subject,
@@ -11,7 +10,8 @@ use braid_types::PathPrefix;
 
 use super::fleet::Fleet;
 use super::pool::Pool;
-use super::{CLIENTS, OBJECTS, commit};
+use super::processes::Process;
+use super::{OBJECTS, commit};
 use crate::figures::Figures;
 use crate::timing::middle;
 
@@ -96,7 +96,7 @@ async fn pages(fleet: &Fleet, pool: &Pool, count: usize) -> anyhow::Result<Durat
     fleet.each(vec![request; count], list).await
 }
 
-pub(super) async fn measure(figures: &mut Figures, server: &Server, admin: &Fleet) -> anyhow::Result<()> {
+pub(super) async fn measure(figures: &mut Figures, server: &Process, admin: &Fleet) -> anyhow::Result<()> {
     const PAGES: usize = 200;
     let pool = Pool::upload(admin, OBJECTS).await?;
     for links in pool.links.chunks(1000) {
@@ -104,10 +104,8 @@ pub(super) async fn measure(figures: &mut Figures, server: &Server, admin: &Flee
     }
     commit(admin, &pool).await?;
     populate(figures, admin).await?;
-    let (plain, filtered) = (
-        Fleet::connect_as(server, "user-0", CLIENTS).await?,
-        Fleet::connect_as(server, "user-1", CLIENTS).await?,
-    );
+    let (plain, filtered) =
+        (admin.as_user(&server.grpc, "user-0").await?, admin.as_user(&server.grpc, "user-1").await?);
 
     let (fleets, mut times) = ([("admin", admin), ("prefixes", &plain), ("pattern", &filtered)], Vec::new());
     for _ in 0..ROUNDS {

@@ -14,20 +14,18 @@ use crate::timing::ROUNDS;
 use super::CLIENTS;
 use super::backend::Backend;
 use super::fleet::Fleet;
-use super::mutations::Mutations;
 use lake::Lake;
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
-    let mutations = Mutations::count()?;
     for backend in [Backend::Embedded, Backend::tikv().await?] {
-        let measured = Box::pin(measure_on(figures, &backend, &mutations)).await;
+        let measured = Box::pin(measure_on(figures, &backend)).await;
         let stopped = backend.stop().await;
         measured.and(stopped)?;
     }
     Ok(())
 }
 
-async fn measure_on(figures: &mut Figures, backend: &Backend, mutations: &Mutations) -> anyhow::Result<()> {
+async fn measure_on(figures: &mut Figures, backend: &Backend) -> anyhow::Result<()> {
     let folder = tempfile::Builder::new().prefix("braid-benches-").tempdir()?;
     let data = folder.path().join("data");
     lake::put_sources(&data, lake::entries()?).await?;
@@ -39,7 +37,7 @@ async fn measure_on(figures: &mut Figures, backend: &Backend, mutations: &Mutati
         let lake = Lake::import(&fleet).await?;
         lake.commits(figures, backend, &fleet, ROUNDS).await?;
         train::measure_large(figures, backend, &fleet, &lake).await?;
-        rename::measure(figures, backend, &fleet, &lake, mutations).await?;
+        rename::measure(figures, backend, &fleet, &lake).await?;
         listing::measure(figures, backend, &fleet, &lake).await
     };
     let measured = Box::pin(measured).await;

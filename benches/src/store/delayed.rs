@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_objects::{
     ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions, Presigned,
     PutOptions, PutResult, Transfers,
@@ -36,7 +36,7 @@ async fn pause(time: Duration) {
 
 impl Transfers for Delayed {}
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for Delayed {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         self.slowly(self.inner.put(key, body, options)).await

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_objects::{
     ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions, Presigned,
     PutOptions, PutResult, Transfers,
@@ -37,7 +37,7 @@ impl Overlay {
 
 impl Transfers for Overlay {}
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for Overlay {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         let put = self.written.put(key, body, options).await?;

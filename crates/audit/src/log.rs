@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
 use braid_types::{Clock, Code, Error, Random, Time};
 use bytes::Bytes;
@@ -80,6 +81,7 @@ impl AuditLog {
     }
 
     /// Writes all records that were added. After an error they are kept for the next call.
+    #[boxed]
     pub async fn flush(&self) -> Result<(), Error> {
         let mut unwritten = self.unwritten.lock().await;
         self.write(&mut unwritten).await?;
@@ -89,6 +91,7 @@ impl AuditLog {
     }
 
     /// Deletes the records from before `time`.
+    #[boxed]
     pub async fn expire(&self, time: Time) -> Result<(), Error> {
         let mut old = KeyRange::new(record::key(0, [0; 8]), record::key(record::micros(time), [0; 8]));
         loop {

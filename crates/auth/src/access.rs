@@ -5,6 +5,7 @@ mod revision;
 #[cfg(test)]
 mod tests;
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, ScanOptions, Transaction};
 use braid_policy::{BUILT_IN_GROUPS, Grant, built_in_policies};
 use braid_types::{Code, Error, Reason, Time};
@@ -78,26 +79,31 @@ fn policy(name: &str, stored: &StoredPolicy) -> Policy {
 
 impl Keys {
     /// Returns a group.
+    #[boxed]
     pub async fn group(&self, name: &str) -> Result<Group, AuthError> {
         Ok(group(name, &load(&*self.reads().await?, name).await?))
     }
 
     /// Lists groups, ordered by name.
+    #[boxed]
     pub async fn groups(&self, span: Span<'_>) -> Result<Part<Group>, AuthError> {
         self.list(span, &BUILT_IN_GROUPS.map(|(name, _)| name), group).await
     }
 
     /// Returns a policy.
+    #[boxed]
     pub async fn policy(&self, name: &str) -> Result<Policy, AuthError> {
         Ok(policy(name, &load(&*self.reads().await?, name).await?))
     }
 
     /// Lists policies, ordered by name.
+    #[boxed]
     pub async fn policies(&self, span: Span<'_>) -> Result<Part<Policy>, AuthError> {
         self.list(span, &built_in_policies().collect::<Vec<_>>(), policy).await
     }
 
     /// Lists the members of a group, ordered by name.
+    #[boxed]
     pub async fn members(&self, name: &str, span: Span<'_>) -> Result<Part<User>, AuthError> {
         let txn = self.reads().await?;
         let link = Link::new(name, load::<StoredGroup>(&*txn, name).await?.id);
@@ -113,6 +119,7 @@ impl Keys {
     }
 
     /// Returns what a user or a group was given; if `is_effective`, with what a user has through its groups.
+    #[boxed]
     pub async fn access(&self, subject: &Subject, is_effective: bool) -> Result<Access, AuthError> {
         let (txn, mut access) = (self.reads().await?, Access::default());
         let rights = match subject {
@@ -140,6 +147,7 @@ impl Keys {
     }
 
     /// Returns the grants of all groups, then of all users.
+    #[boxed]
     pub async fn grants(&self) -> Result<Vec<(Subject, Grant)>, AuthError> {
         let (txn, mut all) = (self.reads().await?, Vec::new());
         for (empty, is_group) in [(record::group(""), true), (record::user(""), false)] {

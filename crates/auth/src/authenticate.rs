@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_policy::Rights;
 use braid_types::{Code, Error, Reason, Time};
@@ -34,6 +35,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::Unauthenticated`] if there is no such key or the secret is wrong, without saying which.
+    #[boxed]
     pub async fn authenticate(
         &self,
         id: &str,
@@ -54,6 +56,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::Unauthenticated`] if there is no such key.
+    #[boxed]
     pub async fn signing_key(&self, id: &str) -> Result<SigningKey, AuthError> {
         if let Some(secret) = self.tokens.temporary_secret(id) {
             return Ok(SigningKey { secret });
@@ -63,6 +66,7 @@ impl Keys {
     }
 
     /// Returns the caller whose signature with this key was verified. A temporary key needs its session token.
+    #[boxed]
     pub async fn signer(&self, id: &str, session_token: Option<&str>) -> Result<Principal, AuthError> {
         if self.tokens.is_temporary(id) {
             return self.temporary_signer(id, session_token).await;
@@ -74,6 +78,7 @@ impl Keys {
     ///
     /// # Errors
     /// One with [`Code::Unauthenticated`] if its credentials have expired, or its key or user is gone.
+    #[boxed]
     pub async fn refresh(&self, principal: &Principal, freshness: Freshness) -> Result<Principal, AuthError> {
         let Some(user_id) = principal.user_id else { return Ok(principal.clone()) };
         let current = self.complete(principal.clone(), Some(user_id), freshness).await?;
@@ -84,6 +89,7 @@ impl Keys {
     ///
     /// # Errors
     /// One with [`Code::Unauthenticated`] if the user is gone, or its credentials have expired.
+    #[boxed]
     pub async fn author(&self, author: &Author) -> Result<Principal, AuthError> {
         let claimed = Principal {
             expires: author.expires,
@@ -96,6 +102,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
+    #[boxed]
     pub async fn rights_of(&self, user: &str) -> Result<Rights, AuthError> {
         let account = self.account(user, Freshness::Latest).await?;
         Ok(account.ok_or_else(|| AuthError::UserNotFound { name: user.to_owned() })?.rights.clone())

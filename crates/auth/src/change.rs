@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Conflict, Kv, Mode, Outcome, Transaction};
 
 use crate::AuthError;
@@ -11,7 +11,7 @@ use crate::AuthError;
 const ATTEMPTS: u32 = 16;
 
 /// A change to the records. Each attempt decides it anew from what its transaction reads.
-#[async_trait]
+#[boxed]
 pub(crate) trait Change: Send + Sync {
     /// The result of the change.
     type Answer: Send;

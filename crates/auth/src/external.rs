@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::Transaction;
 use braid_types::{Code, Error, Time};
 
@@ -33,6 +33,7 @@ impl Keys {
     ///
     /// # Errors
     /// One with [`Code::Unauthenticated`] if the name belongs to somebody else.
+    #[boxed]
     pub async fn sign_in(&self, external: ExternalUser) -> Result<Principal, AuthError> {
         check_user(&external.name).map_err(|error| refused(&external.name, error.to_string()))?;
         let is_known = match external.groups {
@@ -94,7 +95,7 @@ impl ExternalUser {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Edit for ExternalUser {
     const KEEPS_ADMINISTRATOR: bool = false;
 

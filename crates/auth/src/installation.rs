@@ -4,6 +4,7 @@
 //! The first process to open a store writes the record; all others check it. Its key is `v`; its value is
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions};
 use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
 use braid_types::{Code, Error};
@@ -75,6 +76,7 @@ impl InstallationError {
 }
 
 /// Checks the record against this version and the store that holds it. Writes the record if it is absent.
+#[boxed]
 pub async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
     loop {
         match check(&*kv.snapshot().await?, home).await {
@@ -94,6 +96,7 @@ pub async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
 }
 
 /// Checks the record, which must exist.
+#[boxed]
 pub async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), InstallationError> {
     match snapshot.get(KEY).await? {
         None => Err(InstallationError::Absent { home: home.to_owned() }),
@@ -102,6 +105,7 @@ pub async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), Installati
 }
 
 /// Makes an empty store that of an unfinished restore, which no server opens. Returns `false` if it has other records.
+#[boxed]
 pub async fn begin_restore(kv: &dyn Kv, backup: &str) -> Result<bool, Error> {
     let record =
         Installation { data_format: DATA_FORMAT, home: format!("an unfinished restore of backup {backup}") }
@@ -118,6 +122,7 @@ pub async fn begin_restore(kv: &dyn Kv, backup: &str) -> Result<bool, Error> {
 ///
 /// # Errors
 /// [`Code::UnsupportedFormat`] if that record is of a newer version.
+#[boxed]
 pub async fn restore_rows(kv: &dyn Kv, rows: Vec<(Bytes, Bytes)>) -> Result<(), Error> {
     let mut txn = kv.begin(Mode::Optimistic).await?;
     for (key, value) in rows {
@@ -135,6 +140,7 @@ pub async fn restore_rows(kv: &dyn Kv, rows: Vec<(Bytes, Bytes)>) -> Result<(), 
 }
 
 /// Ends a restore, so that servers open the store.
+#[boxed]
 pub async fn finish_restore(kv: &dyn Kv, home: &str) -> Result<(), Error> {
     let mut txn = kv.begin(Mode::Optimistic).await?;
     txn.put(
@@ -155,6 +161,7 @@ async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
 
 impl crate::Keys {
     /// Keeps older versions from serving, before something is stored that they would ignore.
+    #[boxed]
     pub async fn require_this_version(&self) -> Result<(), Error> {
         let mut txn = self.kv.begin(Mode::Optimistic).await?;
         shut_out_older_versions(&mut *txn).await?;

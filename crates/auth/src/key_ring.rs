@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, ScanOptions, Transaction};
 use braid_types::{IdentityHasher, Random};
 use bytes::Bytes;
@@ -88,7 +88,7 @@ impl KeyRing {
 
 struct Reseal<'a>(&'a KeyRing);
 
-#[async_trait]
+#[boxed]
 impl Change for Reseal<'_> {
     type Answer = usize;
 
@@ -118,7 +118,7 @@ struct Check<'a> {
     sealed: &'a Bytes,
 }
 
-#[async_trait]
+#[boxed]
 impl Change for Check<'_> {
     type Answer = Bytes;
 

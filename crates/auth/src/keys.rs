@@ -5,7 +5,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Kv, Transaction};
 use braid_policy::Rights;
 use braid_types::{Clock, Random, Time};
@@ -57,6 +57,7 @@ impl Keys {
     /// # Errors
     /// [`AuthError::WrongMasterKey`] if the store is bound to another master key; the process must not start
     /// then.
+    #[boxed]
     pub async fn open(
         kv: Arc<dyn Kv>,
         master: &MasterKey,
@@ -76,11 +77,13 @@ impl Keys {
     }
 
     /// Seals all stored secrets under the first master key, in one transaction. Returns their number.
+    #[boxed]
     pub async fn reseal(&self) -> Result<usize, AuthError> {
         self.ring.reseal(&self.kv).await
     }
 
     /// Creates a key for `user`, and the user too, with full access, if it does not exist.
+    #[boxed]
     pub async fn create(&self, user: &str) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = self.new_key();
@@ -90,6 +93,7 @@ impl Keys {
 
     /// Creates the key of the first administrator, unless a key was ever created before. Of concurrent
     /// callers on any number of nodes, only one receives a key.
+    #[boxed]
     pub async fn create_first_admin(&self) -> Result<Option<NewKey>, AuthError> {
         let key = self.new_key();
         let first = self.put_new(FIRST_ADMIN_USER, &key, Marker::Only).await?;
@@ -101,6 +105,7 @@ impl Keys {
     /// # Errors
     /// [`AuthError::AlreadySetUp`] if a key was ever created before; [`AuthError::InvalidKey`] if the given
     /// key is invalid.
+    #[boxed]
     pub async fn set_up(&self, user: &str, given: Option<NewKey>) -> Result<NewKey, AuthError> {
         check_user(user)?;
         let key = given.unwrap_or_else(|| self.new_key());
@@ -112,6 +117,7 @@ impl Keys {
     }
 
     /// Returns whether a key was ever created.
+    #[boxed]
     pub async fn is_set_up(&self) -> Result<bool, AuthError> {
         Ok(self.kv.snapshot().await?.get(record::FIRST_ADMIN).await?.is_some())
     }
@@ -174,7 +180,7 @@ struct PutNew<'a> {
     marker: Marker,
 }
 
-#[async_trait]
+#[boxed]
 impl Change for PutNew<'_> {
     type Answer = bool;
 

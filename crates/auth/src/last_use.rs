@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::Transaction;
 use braid_types::Time;
 use bytes::Bytes;
@@ -27,6 +27,7 @@ impl Keys {
     }
 
     /// Writes when keys were last used in this process.
+    #[boxed]
     pub async fn save_last_uses(&self) -> Result<(), AuthError> {
         let uses: Vec<(String, Time)> = self.uses.0.lock().clone().into_iter().collect();
         for some in uses.chunks(1000) {
@@ -48,7 +49,7 @@ pub(crate) fn decode(id: &str, value: Option<&Bytes>) -> Result<Option<Time>, Au
 
 struct SaveUses<'a>(&'a [(String, Time)]);
 
-#[async_trait]
+#[boxed]
 impl Change for SaveUses<'_> {
     type Answer = ();
 

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use braid_boxed::boxed;
 use braid_policy::{Grant, Role};
 use braid_types::{Code, Error, Reason, Time};
 use hmac::{Hmac, KeyInit, Mac};
@@ -189,6 +190,7 @@ impl Keys {
     ///
     /// # Errors
     /// One with [`Code::Unauthenticated`] if the token is forged or expired, or its key or user was deleted.
+    #[boxed]
     pub async fn bearer(&self, token: &str) -> Result<Principal, AuthError> {
         let claims = self.tokens.verify(token, &[LOGIN, BEARER]);
         self.holder(claims.ok_or_else(|| refused("the token was not issued by this installation"))?).await

@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{ScanOptions, Snapshot, Transaction};
 use braid_policy::Grant;
 use braid_types::{Code, Error, Time};
@@ -71,6 +71,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserExists`].
+    #[boxed]
     pub async fn create_user(&self, name: &str, grants: Option<&[Grant]>) -> Result<User, AuthError> {
         check_user(name)?;
         if grants.is_some_and(|grants| grants.len() > MOST_LINKS) {
@@ -94,11 +95,13 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
+    #[boxed]
     pub async fn user(&self, name: &str) -> Result<User, AuthError> {
         load_user(&*self.kv.snapshot().await?, name).await
     }
 
     /// Lists users, ordered by name.
+    #[boxed]
     pub async fn users(&self, span: Span<'_>) -> Result<Part<User>, AuthError> {
         let all = record::user_range(span.prefix).after(&record::user(span.after));
         let rows = self.rows(&all, span.limit).await?;
@@ -113,6 +116,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`]; a refusal if it is the last administrator.
+    #[boxed]
     pub async fn delete_user(&self, name: &str) -> Result<(), AuthError> {
         let keys = keys_of(&*self.reads().await?, name).await?;
         self.revise(name, &DeleteUser(name)).await?;
@@ -124,6 +128,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`]; [`AuthError::TooManyKeys`].
+    #[boxed]
     pub async fn create_key_of(&self, user: &str, expires: Option<Time>) -> Result<NewKey, AuthError> {
         let key = self.new_key();
         carry_out(&self.kv, user, &CreateKey { keys: self, user, key: &key, expires }).await?;
@@ -134,6 +139,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::KeyNotFound`], [`AuthError::UserNotFound`].
+    #[boxed]
     pub async fn key_of(&self, user: &str, id: &str) -> Result<KeyInfo, AuthError> {
         let found = self.keys_of(user, Span { prefix: id, after: "", limit: 1 }).await?;
         found.items.into_iter().find(|key| key.id == id).ok_or_else(|| no_key(user, id))
@@ -143,6 +149,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
+    #[boxed]
     pub async fn keys_of(&self, user: &str, span: Span<'_>) -> Result<Part<KeyInfo>, AuthError> {
         let txn = self.reads().await?;
         loader::load_user(&*txn, user).await?;
@@ -168,6 +175,7 @@ impl Keys {
     ///
     /// # Errors
     /// [`AuthError::KeyNotFound`]; a refusal if the last administrator could no longer sign in.
+    #[boxed]
     pub async fn delete_key(&self, user: &str, id: &str) -> Result<(), AuthError> {
         self.revise(id, &DeleteKey { user, id }).await?;
         self.cache.remove(id);
@@ -215,7 +223,7 @@ pub(crate) async fn keys_of(
 
 struct CreateUser<'a>(&'a str, &'a StoredUser);
 
-#[async_trait]
+#[boxed]
 impl Change for CreateUser<'_> {
     type Answer = ();
 
@@ -235,7 +243,7 @@ impl Change for CreateUser<'_> {
 
 struct DeleteUser<'a>(&'a str);
 
-#[async_trait]
+#[boxed]
 impl Edit for DeleteUser<'_> {
     async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         for group in &loader::load_user(txn, self.0).await?.groups {
@@ -256,7 +264,7 @@ struct CreateKey<'a> {
     keys: &'a Keys,
 }
 
-#[async_trait]
+#[boxed]
 impl Change for CreateKey<'_> {
     type Answer = ();
 
@@ -277,7 +285,7 @@ struct DeleteKey<'a> {
     id: &'a str,
 }
 
-#[async_trait]
+#[boxed]
 impl Edit for DeleteKey<'_> {
     async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         txn.get(&record::owned(self.user, self.id)).await?.ok_or_else(|| no_key(self.user, self.id))?;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_objects::ObjectStore;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -22,6 +23,7 @@ impl Reader {
     ///
     /// # Errors
     /// [`Code::DataNotFound`] if there is none, or it was not finished.
+    #[boxed]
     pub async fn open(store: Arc<dyn ObjectStore>) -> Result<Self> {
         Ok(Self { manifest: Manifest::read(&*store).await?, store, next: 0, rows: 0 })
     }
@@ -35,6 +37,7 @@ impl Reader {
     ///
     /// # Errors
     /// [`Code::Corrupt`] if it differs from what was written.
+    #[boxed]
     pub async fn read_part(&mut self) -> Result<Option<Vec<(Bytes, Bytes)>>> {
         let key = part::key(self.next);
         let damaged = || {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Snapshot};
 use braid_objects::{ObjectStore, PutOptions};
 use braid_types::Result;
@@ -56,6 +57,7 @@ impl Writer {
     }
 
     /// Writes the manifest, which makes the backup whole. All parts must be written.
+    #[boxed]
     pub async fn finish(self) -> Result<()> {
         assert!(self.rest.is_none() && self.read.len() == 0, "rows are left");
         self.put(manifest::KEY, serde_json::to_vec_pretty(&self.manifest).expect("a manifest is JSON").into())
@@ -81,6 +83,7 @@ impl Writer {
 }
 
 /// Deletes the backup at the top of `store`, whole or not. The manifest goes first.
+#[boxed]
 pub async fn delete(store: &dyn ObjectStore) -> Result<()> {
     let parts = store.list_all(part::FOLDER).await.map_err(|error| failed(&error, part::FOLDER))?;
     for key in [manifest::KEY].into_iter().chain(parts.iter().map(|part| part.key.as_str())) {

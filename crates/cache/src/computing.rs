@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use braid_boxed::boxed;
 use braid_types::{Code, Error};
 use bytes::Bytes;
 
@@ -32,6 +33,7 @@ impl Workers {
     ///
     /// # Errors
     /// [`Code::Unavailable`] if no worker computed it.
+    #[boxed]
     pub async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
         let mut tried: Vec<String> = Vec::new();
         let mut members = self.list();

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_objects::ByteRange;
 use braid_tree::{FileId, TableIndex, TreeError};
 use braid_types::{Code, Error, RangeId};
@@ -71,6 +72,7 @@ impl FileCache {
     ///
     /// # Errors
     /// If the folder cannot be used.
+    #[boxed]
     pub async fn open(options: FileCacheOptions) -> Result<Self, Error> {
         Self::open_with(options, free_bytes).await
     }
@@ -114,6 +116,7 @@ impl FileCache {
     ///
     /// # Errors
     /// Any error from `trees`.
+    #[boxed]
     pub async fn read(&self, trees: &RangeCache, file: FileId, used: Use) -> Result<Bytes, TreeError> {
         match self.kept.file(trees, file).await {
             Some(content) => Ok(content),
@@ -128,6 +131,7 @@ impl FileCache {
     ///
     /// # Errors
     /// Any error from `trees`.
+    #[boxed]
     pub async fn read_part(
         &self,
         trees: &RangeCache,
@@ -200,6 +204,7 @@ impl FileCache {
     ///
     /// # Errors
     /// [`TreeError::Corrupt`] if the content does not match the file's id.
+    #[boxed]
     pub async fn keep(&self, file: FileId, content: Bytes) -> Result<(), TreeError> {
         let index = check_content(file, content.clone()).await?;
         self.kept.keep(file, &Part { at: 0, content, index }, Use::Lookup);
@@ -207,6 +212,7 @@ impl FileCache {
     }
 
     /// Returns the cache's size and read counts.
+    #[boxed]
     pub async fn figures(&self) -> FileCacheFigures {
         let (folder, disk_limit) = self.options.disk.clone().unzip();
         let disk_bytes = match folder {
@@ -223,6 +229,7 @@ impl FileCache {
     }
 
     /// Flushes pending writes to the disk, for the next process.
+    #[boxed]
     pub async fn close(&self) {
         match tokio::time::timeout(CLOSE_TIMEOUT, self.kept.pieces.close()).await {
             Ok(Ok(())) => {}

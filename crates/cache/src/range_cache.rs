@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_objects::{ObjectError, ObjectStore, StorageUri, Stores};
 use braid_tree::{
     DataBlock, FileId, Known, Metarange, RangeStore, Table, TableIndex, TreeError, open_range, range_blocks,
@@ -96,6 +96,7 @@ impl RangeCache {
     ///
     /// # Errors
     /// [`TreeError::Missing`] if the file is not found anywhere.
+    #[boxed]
     pub async fn make_durable(&self, file: FileId) -> Result<(), TreeError> {
         for is_last in [false, true] {
             let Some(content) = self.source.copied(file).await? else {
@@ -216,7 +217,7 @@ impl RangeCache {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for RangeCache {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         let key = self.key(id.as_bytes());

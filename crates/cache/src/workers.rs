@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_objects::ByteRange;
 use braid_tree::{FileId, Value};
 use braid_types::Error;
@@ -30,7 +30,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(1);
 const HANDING_OVER: Duration = Duration::from_millis(50);
 
 /// A connection to a worker.
-#[async_trait]
+#[boxed]
 pub trait Worker: fmt::Debug + Send + Sync + 'static {
     /// Reads a file or a part of it. Returns `None` if the worker cannot serve it; the caller then reads from
     /// the object store.

@@ -1,5 +1,6 @@
 //! What deletions do for the safety of backups, and of a restored installation that shares their storage.
 
+use braid_boxed::boxed;
 use braid_files::read_checked;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -49,6 +50,7 @@ impl Context {
     }
 
     /// Returns whether this installation was restored, and has not taken over yet.
+    #[boxed]
     pub async fn is_standby(&self) -> Result<bool> {
         Ok(load_ownership(&self.snapshot().await?).await?.is_standby)
     }
@@ -72,6 +74,7 @@ impl Context {
     }
 
     /// Refuses if this installation may not delete files in a storage namespace.
+    #[boxed]
     pub async fn check_owner(&self, namespace: &str) -> Result<()> {
         self.foreign_owner(namespace).await?.map_or(Ok(()), Err)
     }

@@ -3,7 +3,7 @@
 use std::fmt::{Debug, Write};
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{
     Code, CommitId, Error, PathPattern, PullId, Reason, RepositoryId, RepositoryName, Result, upload_branch,
 };
@@ -149,7 +149,7 @@ pub struct Verdict {
 }
 
 /// Runs checks.
-#[async_trait]
+#[boxed]
 pub trait Checker: Debug + Send + Sync {
     /// Runs the checks of a change. An error means that there is no verdict.
     async fn check(&self, change: &Change) -> Result<Verdict>;

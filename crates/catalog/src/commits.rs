@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Code, Commit, CommitId, Error, RepositoryId, Result};
 
 use crate::context::Context;
@@ -25,7 +25,7 @@ impl<'a> RepositoryCommits<'a> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Commits for RepositoryCommits<'_> {
     async fn commit(&self, id: &CommitId) -> Result<Arc<Commit>> {
         let cache = self.context.cached_commits();

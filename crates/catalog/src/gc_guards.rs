@@ -5,6 +5,7 @@
 
 use std::collections::HashSet;
 
+use braid_boxed::boxed;
 use braid_gc::Address;
 use braid_kv::Transaction;
 use braid_tree::{FileId, TreeError, TreeId, open_tree};
@@ -214,6 +215,7 @@ impl Context {
 
     /// Registers the partition of a new upload, so that a collection finds the upload if it is never
     /// committed. Writes once per partition.
+    #[boxed]
     pub async fn register_upload(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
         let Some((_, address)) = Address::parse(address) else { return Ok(()) };
         let (id, partition) = (repository.id, address.partition());
@@ -229,6 +231,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::Busy`] while data is being deleted in the object's location.
+    #[boxed]
     pub async fn announce_link(&self, repository: &RepositoryRecord, address: &str) -> Result<()> {
         if Address::parse(address).is_none() {
             return Ok(());

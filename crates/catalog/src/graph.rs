@@ -14,7 +14,7 @@ mod walk;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Commit, CommitId, Result};
 
 pub(crate) use ancestry::{Ancestry, rank};
@@ -23,7 +23,7 @@ pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;
 
 /// A source of commits.
-#[async_trait]
+#[boxed]
 pub(crate) trait Commits: Send + Sync {
     /// Returns the commit with this id.
     ///

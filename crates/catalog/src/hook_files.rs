@@ -7,6 +7,7 @@ use std::cell::Cell;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_tree::{Cursor, RangeStore, TreeCursor, TreeId, Wanted, open_tree, prefix_end};
 use braid_types::{RepositoryName, Result};
 use futures::future::{FutureExt, ready};
@@ -57,6 +58,7 @@ impl Context {
     }
 
     /// Notes the hook files of a tree that was just committed or imported. It never fails, since the change is made.
+    #[boxed]
     pub async fn note_hook_files_in(&self, repository: &RepositoryName, tree: TreeId) {
         let found = async {
             let known = match self.known_repository(repository) {
@@ -70,6 +72,7 @@ impl Context {
     }
 
     /// Notes the hook files of a repository's branches after a restore. It never fails, since the change is made.
+    #[boxed]
     pub async fn note_restored_hook_files(&self, repository: &RepositoryRecord) {
         if repository.checks.hooks != HookMode::Off {
             return;

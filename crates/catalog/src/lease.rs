@@ -10,6 +10,7 @@
 
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_kv::Transaction;
 use braid_types::{Code, Error, Result, Time};
 
@@ -81,6 +82,7 @@ impl Context {
     }
 
     /// Releases every lease that this process holds, so that other nodes need not wait for it to expire.
+    #[boxed]
     pub async fn release_leases(&self) -> Result<()> {
         for task in Task::ALL {
             let key = lease::key(task.name());

@@ -1,11 +1,11 @@
 //! The catalog's interface to workers, for tree parts and background tasks.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Result;
 use bytes::Bytes;
 
 /// Workers that compute parts of large trees and do background tasks.
-#[async_trait]
+#[boxed]
 pub trait PartWorkers: Send + Sync + 'static {
     /// Returns the preferred number of parts for a large tree. With fewer than two, this process builds it
     /// alone.

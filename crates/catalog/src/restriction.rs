@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_policy::{PathFilter, PathScan};
 use braid_tree::{Cursor, Record, TreeError, Wanted, prefix_end};
 use braid_types::{BranchName, Error, RepositoryName, Result};
@@ -89,7 +89,7 @@ struct VisibleCursor {
     end: Option<Bytes>,
 }
 
-#[async_trait]
+#[boxed]
 impl Cursor for VisibleCursor {
     async fn seek(&mut self, key: &[u8]) -> Result<(), TreeError> {
         self.inner.seek(key).await

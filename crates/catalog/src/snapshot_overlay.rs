@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot};
 use bytes::Bytes;
 
@@ -31,7 +31,7 @@ impl SnapshotOverlay {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Reads for SnapshotOverlay {
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
         match self.rows.get(key) {

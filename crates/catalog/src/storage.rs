@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_files::FileStore;
 use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{Code, Error, Result};
@@ -47,7 +47,7 @@ impl Folder {
 }
 
 /// Opens storage namespaces.
-#[async_trait]
+#[boxed]
 pub trait Storage: Send + Sync + 'static {
     /// Claims a namespace for this installation. Idempotent, even after a crash midway.
     ///

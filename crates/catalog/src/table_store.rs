@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{Diff, Pool, RangeStore, TreeId};
 use braid_types::{Entry, Result};
 
@@ -13,7 +13,7 @@ use crate::record::RepositoryRecord;
 pub const TABLE_ENTRIES: &str = "_tables/";
 
 /// Reads and writes the files of tables.
-#[async_trait]
+#[boxed]
 pub trait TableStore: Send + Sync + 'static {
     /// Combines the versions of a table of the Iceberg catalog: those of the base, the destination and the source.
     async fn combine_entries(
@@ -98,12 +98,14 @@ pub struct TableMerge<'a> {
 
 impl TableMerge<'_> {
     /// Returns the entry of a path.
+    #[boxed]
     pub async fn entry(&self, tree: MergedTree, path: &str) -> Result<Option<Entry>> {
         let found = braid_tree::lookup(&**self.ranges, self.trees[tree as usize], path.as_bytes()).await?;
         Ok(found.map(|record| record.entry()).transpose()?)
     }
 
     /// Returns up to `limit` paths with a prefix that differ between the base and a tree, with their entries in both.
+    #[boxed]
     pub async fn changes(
         &self,
         tree: MergedTree,

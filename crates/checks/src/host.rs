@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -37,7 +37,7 @@ pub struct Response {
 }
 
 /// The server that runs a hook for one user.
-#[async_trait]
+#[boxed]
 pub trait Host: Send + Sync {
     /// Sends a request to a host that the operator allows.
     async fn send(&self, request: Request) -> Result<Response, String>;

@@ -5,6 +5,7 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
@@ -83,6 +84,7 @@ impl Runner {
 
     /// Runs a hook, whose action and id are `names`. One that `is_nested` in another does not wait for a process, since that
     /// one holds its place. Dropping the future ends the hook.
+    #[boxed]
     pub async fn run(
         &self,
         hook: &Hook,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::{Body, HttpBody};
+use braid_boxed::boxed;
 use braid_objects::{InternalKey, LocalStore, ObjectError, OpenError, S3Config, S3Credentials};
 use braid_s3_server::protocol::{Encryption, Front};
 use braid_types::{Clock, Random, SeededRandom};
@@ -93,6 +94,7 @@ impl DevS3 {
     ///
     /// # Errors
     /// [`StartError`].
+    #[boxed]
     pub async fn start(
         options: Options,
         clock: Arc<dyn Clock>,
@@ -164,11 +166,13 @@ impl DevS3 {
     ///
     /// # Errors
     /// Any error from the store.
+    #[boxed]
     pub async fn empty(&self, bucket: &BucketName) -> Result<(), ObjectError> {
         self.middleware.buckets.empty(bucket.as_str()).await
     }
 
     /// Stops the server and cancels requests in flight.
+    #[boxed]
     pub async fn stop(mut self) {
         self.task.abort();
         // The task was told to stop.

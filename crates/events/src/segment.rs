@@ -1,5 +1,6 @@
 //! Segments: sealed events in Parquet. The encoding is deterministic.
 
+use braid_boxed::boxed;
 use braid_files::{FileStore, FileWriter, Footer, Group, Part, damaged};
 use braid_types::{Code, Error, Result, Time};
 use bytes::Bytes;
@@ -108,6 +109,7 @@ fn add_group(file: &mut FileWriter, format: SegmentFormat, mut batch: Batch) -> 
 }
 
 /// Reads the row group that holds row `index` of a segment, in two requests.
+#[boxed]
 pub async fn read_segment(store: &dyn FileStore, footer: &Part, index: u64) -> Result<Batch> {
     let (footer, mut end) = (Footer::read(store, footer).await?, 0);
     for number in footer.groups() {

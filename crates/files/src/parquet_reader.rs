@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_types::{Error, Result};
 use bytes::buf::Reader;
 use bytes::{Buf, Bytes};
@@ -52,6 +53,7 @@ struct Column<T> {
 
 impl Footer {
     /// Reads a footer in one request.
+    #[boxed]
     pub async fn read(store: &dyn FileStore, footer: &Part) -> Result<Arc<Self>> {
         let (name, bytes) = (&*footer.name, footer.read(store).await?);
         let metadata = ParquetMetaDataReader::decode_metadata(&bytes[..bytes.len() - TRAILER_BYTES]);
@@ -72,6 +74,7 @@ impl Footer {
     }
 
     /// Reads at most the first `columns` of a row group, in one request.
+    #[boxed]
     pub async fn group(
         self: Arc<Self>,
         store: &dyn FileStore,

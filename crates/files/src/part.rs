@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use braid_boxed::boxed;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use prost::Message;
@@ -89,6 +90,7 @@ impl PartsWriter {
     }
 
     /// Writes the file.
+    #[boxed]
     pub async fn finish(self, store: &dyn FileStore) -> Result<()> {
         store.write(&self.name, self.content.into()).await
     }

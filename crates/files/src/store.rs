@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Result;
 use bytes::Bytes;
 
 /// Immutable files by name.
-#[async_trait]
+#[boxed]
 pub trait FileStore: Send + Sync + 'static {
     /// Reads bytes of a file; fewer or none if the file is shorter or missing.
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes>;

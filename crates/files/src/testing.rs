@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Result;
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -38,7 +38,7 @@ impl MemoryFiles {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl FileStore for MemoryFiles {
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes> {
         self.reads.fetch_add(1, Ordering::Relaxed);

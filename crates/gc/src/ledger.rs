@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_files::{FileStore, Part, PartsWriter, damaged};
 use braid_tree::FileId;
 use braid_types::{Garbage, MetarangeId, Random, RangeId, Result};
@@ -191,12 +192,14 @@ impl Ledger {
     }
 
     /// Returns the files that were condemned at `cutoff` or before.
+    #[boxed]
     pub async fn due_files(&self, cutoff: i64) -> Result<Vec<Condemned<FileId>>> {
         let due = self.files().await?.into_iter().filter(|(_, row)| is_due(row.condemned, cutoff));
         Ok(due.map(|(id, row)| Condemned { id, bytes: row.bytes }).collect())
     }
 
     /// Returns the objects of a shard that were condemned at `cutoff` or before.
+    #[boxed]
     pub async fn due_objects(
         &self,
         shard: u32,
@@ -212,6 +215,7 @@ impl Ledger {
     }
 
     /// Removes the rows of deleted files.
+    #[boxed]
     pub async fn forget_files(&mut self, deleted: &[FileId]) -> Result<()> {
         let mut files = self.files().await?;
         for id in deleted {
@@ -221,6 +225,7 @@ impl Ledger {
     }
 
     /// Removes the rows of deleted objects.
+    #[boxed]
     pub async fn forget_objects(&mut self, shard: u32, deleted: &[Condemned<String>]) -> Result<()> {
         let deleted: HashSet<Address> =
             deleted.iter().filter_map(|object| Some(Address::parse(&object.id)?.1)).collect();
@@ -230,6 +235,7 @@ impl Ledger {
     }
 
     /// Deletes the files that the manifest does not list. The manifest must already be stored.
+    #[boxed]
     pub async fn delete_unused(&self, now: i64) -> Result<()> {
         let used: HashSet<&str> = self.manifest.shards().map(|shard| &*shard.part.name).collect();
         let planned_at = |name: &str| name.strip_prefix("plan-")?.split_once('-')?.0.parse::<i64>().ok();
@@ -240,6 +246,7 @@ impl Ledger {
     }
 
     /// Deletes all files that were written since the ledger was opened.
+    #[boxed]
     pub async fn discard(self) -> Result<()> {
         self.delete_where(|name| name.starts_with(&self.stem)).await
     }

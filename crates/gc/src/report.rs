@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use braid_boxed::boxed;
 use braid_types::{Garbage, GcPlan, GcShare, Result};
 
 use crate::ledger::Ledger;
@@ -30,6 +31,7 @@ impl Shares {
 
 impl Ledger {
     /// Summarizes everything that is condemned.
+    #[boxed]
     pub async fn report(&self) -> Result<GcPlan> {
         let (mut by_commit, mut by_prefix, mut uncommitted) =
             (Shares::default(), Shares::default(), Garbage::default());

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{EntryView, FileId, Metarange, Pool, RangeStore, TreeError, open_range, visit_entries};
 use braid_types::{MetarangeId, RangeId, Result};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -14,7 +14,7 @@ use crate::address::Address;
 pub(crate) const READ_AHEAD: usize = 8;
 
 /// A receiver of progress reports from long-running work.
-#[async_trait]
+#[boxed]
 pub trait Progress: Send + Sync {
     /// Called after each step, with the number of files that it read. An error stops the work.
     async fn step(&self, files_read: u64) -> Result<()>;
@@ -70,6 +70,7 @@ impl TreeReader {
 
     /// Calls `visit` with each upload address in a tree. Skips the files in `seen`, and adds the others to
     /// it. Returns a file that is missing, if any.
+    #[boxed]
     pub async fn visit_uploads(
         &self,
         tree: MetarangeId,

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_files::Part;
 use braid_tree::{EntryView, FileId, identify_unlabelled};
 use braid_types::{Code, CommitId, Error, MetarangeId, RangeId, Result};
@@ -194,6 +195,7 @@ impl<'a> Update<'a> {
     }
 
     /// Writes the shards that have changed. Pinned objects are not condemned.
+    #[boxed]
     pub async fn finish(mut self, pins: &Pins) -> Result<()> {
         let mut shards: BTreeSet<u32> = self.buffer.keys().chain(self.spilled.keys()).copied().collect();
         for (number, shard) in &self.ledger.manifest.objects {

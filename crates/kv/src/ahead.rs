@@ -5,7 +5,7 @@
 //! do not change. A store in this process is read key by key.
 
 use crate::{KeyRange, KvError, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future::{try_join, try_join_all};
 use std::{collections::HashMap, sync::Arc, time::Duration};
@@ -33,6 +33,7 @@ impl Prefetch {
     }
 
     /// Returns the snapshot, with the rows read.
+    #[boxed]
     pub async fn snapshot(self, inner: Arc<dyn Snapshot>) -> Result<Arc<dyn Snapshot>, KvError> {
         if !inner.is_remote() {
             return Ok(inner);
@@ -42,6 +43,7 @@ impl Prefetch {
     }
 
     /// Returns the transaction, with the rows read.
+    #[boxed]
     pub async fn transaction(self, inner: Box<dyn Transaction>) -> Result<Box<dyn Transaction>, KvError> {
         if !inner.is_remote() {
             return Ok(inner);
@@ -51,6 +53,7 @@ impl Prefetch {
     }
 
     /// Like [`snapshot`](Self::snapshot). The rows also serve a transaction that has written nothing, if it reads the same state.
+    #[boxed]
     pub async fn shared(
         self,
         inner: Arc<dyn Snapshot>,
@@ -156,7 +159,7 @@ struct SnapshotAhead {
     known: Known,
 }
 
-#[async_trait]
+#[boxed]
 impl Snapshot for SnapshotAhead {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
@@ -194,7 +197,7 @@ struct TransactionAhead {
     known: Known,
 }
 
-#[async_trait]
+#[boxed]
 impl Transaction for TransactionAhead {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
@@ -290,7 +293,7 @@ mod tests {
         keys: Arc<Mutex<Vec<Bytes>>>,
     }
 
-    #[async_trait]
+    #[boxed]
     impl Snapshot for Asked {
         fn timestamp(&self) -> Timestamp {
             self.inner.timestamp()

@@ -15,6 +15,7 @@
 #![expect(missing_docs, reason = "the name of a test says what it holds a store to")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+pub mod busy;
 pub mod concurrent;
 pub mod conflicts;
 pub mod fences;

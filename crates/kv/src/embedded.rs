@@ -36,7 +36,7 @@ use crate::{
     transaction::{BufferedTransaction, Engine},
     writes::Writes,
 };
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
 use compaction::{Compactor, Folder};
@@ -207,7 +207,7 @@ impl Embedded {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Kv for Embedded {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.0.shared.newest()
@@ -254,7 +254,7 @@ impl Kv for Embedded {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Engine for Inner {
     type Open = Open;
 

@@ -16,12 +16,11 @@
 
 mod lanes;
 mod stripe;
-#[cfg(test)]
-pub(crate) mod tests;
 
 pub use lanes::{LaneGuard, LanePool};
 
 use crate::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
+use braid_boxed::boxed;
 use bytes::{BufMut, Bytes, BytesMut};
 use std::time::Duration;
 use stripe::Stripe;
@@ -97,11 +96,13 @@ impl Fence {
     ///
     /// # Panics
     /// If the fence has no such lane.
+    #[boxed]
     pub async fn shared(&self, txn: &mut dyn Transaction, lane: u16) -> Result<Pass, FenceError> {
         self.shared_many(txn, lane, 1).await
     }
 
     /// Like [`shared`](Fence::shared), but takes `count` consecutive numbers, starting at [`Pass::number`].
+    #[boxed]
     pub async fn shared_many(
         &self,
         txn: &mut dyn Transaction,
@@ -122,6 +123,7 @@ impl Fence {
     ///
     /// # Errors
     /// [`FenceError::Unreadable`], or an error of the store.
+    #[boxed]
     pub async fn numbers_given(&self, snapshot: &dyn Snapshot) -> Result<u64, FenceError> {
         Ok(self.numbers_by_lane(snapshot).await?.iter().map(|(_, given)| given).sum())
     }
@@ -130,6 +132,7 @@ impl Fence {
     ///
     /// # Errors
     /// Same as [`numbers_given`](Self::numbers_given).
+    #[boxed]
     pub async fn numbers_by_lane(&self, snapshot: &dyn Snapshot) -> Result<Vec<(u16, u64)>, FenceError> {
         let stripes = snapshot.scan(&self.range(), ScanOptions::first(usize::from(u16::MAX))).await?;
         let lane = |(key, value): (Bytes, Bytes)| {
@@ -146,6 +149,7 @@ impl Fence {
     ///
     /// # Errors
     /// [`KvError::LockTimeout`] or [`KvError::Deadlock`], as for [`Transaction::lock_for_update`].
+    #[boxed]
     pub async fn exclusive(&self, txn: &mut dyn Transaction, wait: Duration) -> Result<Held, FenceError> {
         let keys = self.keys();
         let values = txn.lock_all_for_update(&keys, wait).await?;
@@ -156,6 +160,7 @@ impl Fence {
     ///
     /// # Errors
     /// [`FenceError::Unreadable`], or an error of the store.
+    #[boxed]
     pub async fn exclusive_optimistic(&self, txn: &dyn Transaction) -> Result<Held, FenceError> {
         let keys = self.keys();
         let values = txn.get_many(&keys).await?;

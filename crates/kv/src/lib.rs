@@ -1,4 +1,4 @@
-//! The transactional key-value port of Braid, its backends, and fences over it.
+//! The transactional key-value port of Braid, its embedded backend, and fences over it.
 
 mod ahead;
 #[cfg(any(test, feature = "testing"))]
@@ -14,7 +14,6 @@ mod memory;
 mod pins;
 mod port;
 mod spread;
-mod tikv;
 mod transaction;
 mod writes;
 
@@ -25,9 +24,7 @@ pub use fence::{Fence, FenceError, Held, LaneGuard, LanePool, Pass};
 pub use key::KeyRange;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::{Memory, MemorySettings};
+pub use pins::{Pin, Pins};
 pub use port::{Conflict, ConflictReason, Kv, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 pub use spread::{Layout, open_spread, store_layout};
-#[cfg(any(test, feature = "testing"))]
-pub use tikv::TestPlace;
-pub use tikv::{InvalidTikvUri, Tikv, TikvSettings, TikvTls, TikvUri};
 pub use writes::Limits;

@@ -11,7 +11,7 @@ use crate::{
     transaction::{BufferedTransaction, Engine},
     writes::{Change, Write, Writes},
 };
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Clock, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -73,7 +73,7 @@ impl Memory {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Kv for Memory {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.0.newest()
@@ -147,7 +147,7 @@ impl Shared {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Engine for Shared {
     type Open = OwnedSemaphorePermit;
 
@@ -210,7 +210,7 @@ impl MemorySnapshot {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Snapshot for MemorySnapshot {
     fn timestamp(&self) -> Timestamp {
         self.timestamp

@@ -7,15 +7,18 @@ use std::{collections::VecDeque, time::Duration};
 
 /// A state and when it was taken.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Pin<S> {
-    pub(crate) timestamp: Timestamp,
-    pub(crate) taken: Time,
-    pub(crate) state: S,
+pub struct Pin<S> {
+    /// The timestamp by which it is found.
+    pub timestamp: Timestamp,
+    /// The time from which its age counts.
+    pub taken: Time,
+    /// What the backend needs to read it.
+    pub state: S,
 }
 
 /// The pinned states, oldest first.
 #[derive(Debug)]
-pub(crate) struct Pins<S> {
+pub struct Pins<S> {
     capacity: usize,
     max_age: Duration,
     pins: Mutex<VecDeque<Pin<S>>>,
@@ -23,12 +26,12 @@ pub(crate) struct Pins<S> {
 
 impl<S: Clone> Pins<S> {
     /// Keeps up to `capacity` states, each until it is older than `max_age`.
-    pub(crate) fn new(capacity: usize, max_age: Duration) -> Self {
+    pub fn new(capacity: usize, max_age: Duration) -> Self {
         Self { capacity, max_age, pins: Mutex::default() }
     }
 
     /// Pins a state. Pinning it twice yields one pin with the younger age.
-    pub(crate) fn add(&self, pin: Pin<S>) {
+    pub fn add(&self, pin: Pin<S>) {
         let mut pins = self.pins.lock();
         if let Some(same) = pins.iter_mut().find(|other| other.timestamp == pin.timestamp) {
             same.taken = same.taken.max(pin.taken);
@@ -47,7 +50,7 @@ impl<S: Clone> Pins<S> {
     }
 
     /// Returns the state at `timestamp`, even if it has expired.
-    pub(crate) fn find(&self, timestamp: Timestamp) -> Option<Pin<S>> {
+    pub fn find(&self, timestamp: Timestamp) -> Option<Pin<S>> {
         self.pins.lock().iter().find(|pin| pin.timestamp == timestamp).cloned()
     }
 

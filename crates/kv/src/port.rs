@@ -16,7 +16,7 @@
 //!    of that key: it waits, or conflicts.
 
 use crate::{KeyRange, KvError};
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use std::{fmt, sync::Arc, time::Duration};
 use tokio::time::Instant;
@@ -83,7 +83,7 @@ pub enum Mode {
 }
 
 /// A store. Cheap to share as `Arc<dyn Kv>`.
-#[async_trait]
+#[boxed]
 pub trait Kv: Send + Sync + 'static {
     /// Returns the newest state, which includes every commit acknowledged before the call.
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError>;
@@ -152,7 +152,7 @@ pub trait Kv: Send + Sync + 'static {
 /// One state of the store; it never changes.
 ///
 /// Reads return [`KvError::SnapshotExpired`] once the snapshot is older than [`Kv::max_snapshot_age`].
-#[async_trait]
+#[boxed]
 pub trait Snapshot: Send + Sync {
     /// Returns the timestamp of this state.
     fn timestamp(&self) -> Timestamp;
@@ -182,7 +182,7 @@ pub trait Snapshot: Send + Sync {
 /// Dropping a transaction rolls it back and releases its locks. A later write to a key replaces an earlier
 /// one, but preconditions accumulate: a key once [inserted](Transaction::insert) must still be absent,
 /// whatever is written afterwards.
-#[async_trait]
+#[boxed]
 pub trait Transaction: Send + Sync {
     /// Returns the read timestamp. Only [`lock_for_update`](Transaction::lock_for_update) advances it.
     fn timestamp(&self) -> Timestamp;

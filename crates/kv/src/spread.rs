@@ -10,7 +10,7 @@ mod tests;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future::try_join_all;
 
@@ -21,6 +21,7 @@ use crate::{Conflict, KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapsho
 type Rows = Vec<(Bytes, Bytes)>;
 
 /// Returns the store as its stored layout says: unchanged if it has none.
+#[boxed]
 pub async fn open_spread(inner: Arc<dyn Kv>) -> Result<Arc<dyn Kv>, KvError> {
     Ok(match inner.snapshot().await?.get(layout::KEY).await? {
         Some(row) => Arc::new(Spread { inner, layout: Arc::new(Layout::decode(&row)?) }),
@@ -32,6 +33,7 @@ pub async fn open_spread(inner: Arc<dyn Kv>) -> Result<Arc<dyn Kv>, KvError> {
 ///
 /// # Errors
 /// [`KvError::Cluster`] if its tables have rows in another layout.
+#[boxed]
 pub async fn store_layout(kv: &dyn Kv, layout: &Layout) -> Result<(), KvError> {
     let (mut txn, row) = (kv.begin(Mode::Optimistic).await?, layout.encode());
     let found = txn.get(layout::KEY).await?;
@@ -81,7 +83,7 @@ impl<T> Spread<T> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Kv for Spread<Arc<dyn Kv>> {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         Ok(Arc::new(self.around(self.inner.snapshot().await?)))
@@ -138,7 +140,7 @@ impl Kv for Spread<Arc<dyn Kv>> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Snapshot for Spread<Arc<dyn Snapshot>> {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
@@ -165,7 +167,7 @@ impl Snapshot for Spread<Arc<dyn Snapshot>> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transaction for Spread<Box<dyn Transaction>> {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()

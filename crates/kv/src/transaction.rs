@@ -5,7 +5,7 @@ use crate::{
     locks::Owner,
     writes::{Change, Writes},
 };
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::time::Instant;
@@ -19,7 +19,7 @@ const COMMITS: &str = "braid_kv_commits_total";
 const COMMIT_SECONDS: &str = "braid_kv_commit_seconds";
 
 /// The backend-specific part of a transaction.
-#[async_trait]
+#[boxed]
 pub(crate) trait Engine: Send + Sync + 'static {
     /// Backend state of a transaction, held from its start until its commit is decided.
     type Open: Send + Sync + 'static;
@@ -61,7 +61,7 @@ impl<E: Engine> BufferedTransaction<E> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl<E: Engine> Transaction for BufferedTransaction<E> {
     fn timestamp(&self) -> Timestamp {
         self.state.timestamp()

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_types::{Code, CommitId, Error, RefKind, Result};
 use fuser::{Config, MountOption, Session, SessionACL, SessionUnmounter};
 use parking_lot::Mutex;
@@ -52,6 +53,7 @@ fn local(folder: &Path, what: &str, error: &io::Error) -> Error {
 
 impl Mount {
     /// Mounts at a folder, which is created if it is missing and must be empty.
+    #[boxed]
     pub async fn new(source: Source, folder: &Path, options: &Options) -> Result<Self> {
         if options.follows {
             check_branch(&source).await?;
@@ -89,6 +91,7 @@ impl Mount {
     }
 
     /// Waits until the mount moves to another commit and returns that, or until it is unmounted.
+    #[boxed]
     pub async fn next_commit(&mut self) -> io::Result<Option<CommitId>> {
         tokio::select! {
             ended = &mut self.ended => ended.map_err(io::Error::other)?.map(|()| None),

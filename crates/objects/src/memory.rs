@@ -8,7 +8,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Clock;
 use bytes::Bytes;
 use md5::{Digest, Md5};
@@ -79,7 +79,7 @@ impl MemoryStore {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for MemoryStore {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         check_key(key)?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 use crate::{ByteRange, ObjectError, Transfers};
@@ -32,7 +32,7 @@ pub(crate) const ABSENT_KEY: &str = "_braid/ready";
 /// 4. `list` returns keys in byte order.
 /// 5. A presigned URL allows the signed request and nothing else, until it expires.
 /// 6. Every error names its key and says whether the write may have happened.
-#[async_trait]
+#[boxed]
 pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     /// Writes the whole object.
     ///

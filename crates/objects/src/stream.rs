@@ -4,6 +4,7 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
@@ -80,6 +81,7 @@ impl Source {
     }
 
     /// Finds the length of a source that has none, if it ends within `most` bytes.
+    #[boxed]
     pub async fn measured(mut self, most: usize) -> Self {
         let (mut head, mut bytes) = (Vec::new(), 0);
         while self.length.is_none() && bytes <= most && head.last().is_none_or(io::Result::is_ok) {

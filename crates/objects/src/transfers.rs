@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 
 use crate::{ByteRange, ObjectError, Page, Presigned, PutResult, Reading, Source};
 
@@ -15,7 +15,7 @@ pub const MAX_PART_NUMBER: u16 = 10_000;
 /// 2. A failed source or a cancelled call leaves nothing visible to a reader or in a listing of objects.
 /// 3. A part replaces any part with the same number. Parts may arrive in any order and concurrently.
 /// 4. Completion sets the object's content atomically, deletes unlisted parts and ends the upload.
-#[async_trait]
+#[boxed]
 pub trait Transfers: Send + Sync {
     /// Streams the object, or its `range`.
     ///

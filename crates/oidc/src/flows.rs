@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use braid_boxed::boxed;
 use braid_types::{Code, Error, Random};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -57,12 +58,14 @@ struct Tokens {
 
 impl Issuer {
     /// Begins a device flow.
+    #[boxed]
     pub async fn start_device_flow(&self) -> Result<DeviceAuthorization, Error> {
         let url = self.endpoint("device flow", |all| &all.device_authorization_endpoint).await?;
         self.post(&url, &[("scope", self.scopes())]).await?.map_err(|code| denied(&code))
     }
 
     /// Asks once for the result of a device flow.
+    #[boxed]
     pub async fn poll_device_flow(&self, device_code: &str) -> Result<DevicePoll, Error> {
         let fields =
             [("grant_type", "urn:ietf:params:oauth:grant-type:device_code"), ("device_code", device_code)];
@@ -75,6 +78,7 @@ impl Issuer {
     }
 
     /// Begins a code flow. Returns the URL to send the browser to.
+    #[boxed]
     pub async fn start_code_flow(&self, random: &dyn Random) -> Result<(String, Authorization), Error> {
         let redirect_uri = self.redirect_uri()?;
         let url = self.endpoint("code flow", |all| &all.authorization_endpoint).await?;
@@ -94,6 +98,7 @@ impl Issuer {
     }
 
     /// Ends a code flow, whose state the caller has compared.
+    #[boxed]
     pub async fn finish_code_flow(&self, code: &str, begun: &Authorization) -> Result<Identity, Error> {
         let fields = [
             ("grant_type", "authorization_code"),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use braid_boxed::boxed;
 use braid_types::{Clock, Code, Error, Reason};
 use serde_json::Value;
 
@@ -99,6 +100,7 @@ impl Issuers {
     ///
     /// # Errors
     /// [`Reason::TokenRefused`] says why; [`Code::Unavailable`] if the issuer's keys cannot be read.
+    #[boxed]
     pub async fn verify(&self, token: &str) -> Result<Identity, Error> {
         let token = token.trim();
         let payload = token.split('.').nth(1).filter(|_| token.len() <= TOKEN_BYTES);

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::mem::take;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_types::{Code, Commit, CommitId, Error, Random, Result};
 
 use crate::collected::Remaining;
@@ -60,6 +61,7 @@ impl Builder {
     }
 
     /// Adds a change of the commit at `position`.
+    #[boxed]
     pub async fn add_change(&mut self, position: Position, change: PathChange) -> Result<()> {
         let row = PathRow::new(position, change);
         self.buffered += row.weight();
@@ -77,6 +79,7 @@ impl Builder {
     }
 
     /// Writes the remaining rows, and returns the manifest of the old and the new commits.
+    #[boxed]
     pub async fn finish(mut self) -> Result<Manifest> {
         self.write_changes().await?;
         self.output.append(&mut self.manifest.graph, self.commits).await?;

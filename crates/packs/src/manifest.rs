@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_files::{FileStore, Footer, Part, read_checked};
 use braid_types::Result;
 use bytes::Bytes;
@@ -113,11 +114,13 @@ impl Manifest {
     }
 
     /// Writes the manifest beside its files, where a restore finds it.
+    #[boxed]
     pub async fn save(&self, store: &dyn FileStore) -> Result<()> {
         store.write(&self.name(), self.encode_to_vec().into()).await
     }
 
     /// Reads the saved manifests that are intact, the newest first. Their files may be gone.
+    #[boxed]
     pub async fn saved(store: &dyn FileStore) -> Result<Vec<Self>> {
         let mut found = Vec::new();
         for name in store.list().await?.into_iter().filter(|name| name.starts_with("manifests/")) {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_files::{FileStore, Footer};
 use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{Code, Error, Result};
@@ -82,12 +83,14 @@ pub struct Packs {
 
 impl PackCache {
     /// Opens the packs of a manifest, and reads their graph.
+    #[boxed]
     pub async fn open(&self, store: Arc<dyn FileStore>, manifest: Manifest) -> Result<Packs> {
         self.open_for(store, manifest, &[]).await
     }
 
     /// The same for a caller that will ask for the [changes](Packs::touches) of `spans`. If the graph must be read, the first of
     /// them are read meanwhile.
+    #[boxed]
     pub async fn open_for(
         &self,
         store: Arc<dyn FileStore>,
@@ -172,6 +175,7 @@ impl Packs {
     }
 
     /// Checks that the store has every file by reading its footer.
+    #[boxed]
     pub async fn check(&self) -> Result<()> {
         let reads: Vec<_> = self.manifest.files().map(|file| file.footer(&*self.store)).collect();
         stream::iter(reads).buffered(READS).map_ok(drop).try_collect().await
@@ -203,6 +207,7 @@ impl Packs {
 
     /// Returns for each position the number of paths at which the commit has this content. Reads all path
     /// packs.
+    #[boxed]
     pub async fn copies(&self, content: &Fingerprint) -> Result<Vec<i64>> {
         let read = |(footer, number): GroupRef| footer.group(&*self.store, number, usize::MAX);
         let reads: Vec<_> = self.groups(&PathSpan::default()).await?.into_iter().map(read).collect();

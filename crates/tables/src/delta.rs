@@ -11,7 +11,7 @@ mod version;
 #[cfg(test)]
 mod tests;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Entry, Result};
 use bytes::Bytes;
 use percent_encoding::percent_decode_str;
@@ -35,7 +35,7 @@ pub enum Side {
 }
 
 /// Reads the trees of a merge.
-#[async_trait]
+#[boxed]
 pub trait Trees: Sync {
     /// Returns the entry of a path.
     async fn entry(&self, side: Side, path: &str) -> Result<Option<Entry>>;
@@ -57,6 +57,7 @@ pub trait Trees: Sync {
 ///
 /// # Errors
 /// [`Code::MergeConflict`](braid_types::Code::MergeConflict) with the reason, if it is not safe.
+#[boxed]
 pub async fn combine(trees: &dyn Trees, directory: &str, stamp: &Stamp) -> Result<Option<(String, Vec<u8>)>> {
     let log = format!("{directory}_delta_log/");
     let Some(theirs) = Divergence::read(trees, Side::Source, &log).await? else { return Ok(None) };

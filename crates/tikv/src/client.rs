@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
@@ -41,6 +42,7 @@ impl Client {
     ///
     /// # Panics
     /// Outside of a Tokio runtime.
+    #[boxed]
     pub async fn connect(addresses: &[String], settings: Settings, seed: u64) -> Result<Self, Error> {
         let channels = Channels::new(&settings);
         Self::connect_by(channels, addresses, settings, seed).await
@@ -102,6 +104,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if PD returned none in time.
+    #[boxed]
     pub async fn timestamp(&self) -> Result<Timestamp, Error> {
         self.core.timestamp().await
     }
@@ -111,6 +114,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if PD returned no timestamp in time.
+    #[boxed]
     pub async fn snapshot(&self) -> Result<Snapshot, Error> {
         self.core.check_open()?;
         Ok(self.snapshot_at(self.core.pd.read_timestamp(&self.core.read_budget("timestamp")).await?))
@@ -125,6 +129,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if PD returned no timestamp in time.
+    #[boxed]
     pub async fn begin(&self, mode: Mode) -> Result<Transaction, Error> {
         let begun = Instant::now();
         let start = self.timestamp().await?;
@@ -138,6 +143,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if a store did not finish in time.
+    #[boxed]
     pub async fn destroy_range(&self, range: &KeyRange) -> Result<(), Error> {
         self.core.check_open()?;
         garbage::destroy(&self.core, self.core.keyspace.enter_range(range)).await
@@ -150,6 +156,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if a region could not be reached. The call can be retried.
+    #[boxed]
     pub async fn resolve_locks(&self, before: Timestamp) -> Result<u64, Error> {
         self.core.check_open()?;
         garbage::resolve_locks(&self.core, self.core.keyspace.everybodys(), before).await
@@ -160,6 +167,7 @@ impl Client {
     ///
     /// # Errors
     /// Same as [`resolve_locks`](Self::resolve_locks).
+    #[boxed]
     pub async fn resolve_locks_in(&self, range: &KeyRange, before: Timestamp) -> Result<u64, Error> {
         self.core.check_open()?;
         garbage::resolve_locks(&self.core, self.core.keyspace.enter_range(range), before).await
@@ -172,6 +180,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if a region could not be reached. The safe point is then unchanged.
+    #[boxed]
     pub async fn collect_garbage(&self) -> Result<Timestamp, Error> {
         self.core.check_open()?;
         garbage::collect(&self.core).await
@@ -181,6 +190,7 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Deadline`] if PD did not answer in time.
+    #[boxed]
     pub async fn hold(&self, timestamp: Timestamp) -> Result<bool, Error> {
         let mut budget = self.core.cleanup_budget("hold");
         if self.core.own_safe_points.is_some() {
@@ -191,6 +201,7 @@ impl Client {
     }
 
     /// Rejects new work, and waits for submitted commits and their clean-up.
+    #[boxed]
     pub async fn close(&self) {
         self.core.closed.store(true, Ordering::Release);
         self.core.tasks.close();

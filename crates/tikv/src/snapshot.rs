@@ -7,6 +7,7 @@ mod scan;
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 pub(crate) use gathering::Gathering;
@@ -46,6 +47,7 @@ impl Snapshot {
     ///
     /// # Errors
     /// Any error of the client.
+    #[boxed]
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, Error> {
         self.core.check_open()?;
         get::get(&self.core, self.timestamp, self.core.keyspace.enter_slice(key)).await
@@ -55,6 +57,7 @@ impl Snapshot {
     ///
     /// # Errors
     /// Any error of the client.
+    #[boxed]
     pub async fn batch_get(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, Error> {
         self.core.check_open()?;
         let keys: Vec<Bytes> = keys.iter().map(|key| self.core.keyspace.enter(key)).collect();
@@ -66,6 +69,7 @@ impl Snapshot {
     ///
     /// # Errors
     /// Any error of the client.
+    #[boxed]
     pub async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, Error> {
         self.core.check_open()?;
         let range = self.core.keyspace.enter_range(range);

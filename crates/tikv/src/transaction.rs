@@ -12,6 +12,7 @@ mod rollback;
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use tokio::time::Instant;
 use tracing::Instrument;
@@ -75,6 +76,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Any error of the client.
+    #[boxed]
     pub async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, Error> {
         match self.buffer.get(key) {
             Some(own) => Ok(own),
@@ -86,6 +88,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Any error of the client.
+    #[boxed]
     pub async fn batch_get(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, Error> {
         let foreign = keys.iter().filter(|key| self.buffer.get(key).is_none());
         let foreign: Vec<Bytes> = foreign.cloned().collect();
@@ -98,6 +101,7 @@ impl Transaction {
     ///
     /// # Errors
     /// Any error of the client.
+    #[boxed]
     pub async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, Error> {
         let wanted = ScanOptions { limit: self.buffer.limit_below(range, options), ..options };
         let below = self.state().scan(range, wanted).await?;
@@ -133,6 +137,7 @@ impl Transaction {
     /// Applies the writes atomically. Once this future has been polled, the commit runs to completion even if
     /// the future is dropped. A transaction that neither writes nor locks is committed at once, at its own
     /// timestamp.
+    #[boxed]
     pub async fn commit(mut self) -> Outcome {
         let mutations = self.buffer.len() as u64;
         let outcome = self.hand_over().await;
@@ -166,6 +171,7 @@ impl Transaction {
     }
 
     /// Discards the writes and releases the locks. Dropping does the same without waiting.
+    #[boxed]
     pub async fn rollback(mut self) {
         if let Some(holding) = self.holding.take() {
             holding.release().await;

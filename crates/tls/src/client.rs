@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, ConfigBuilder, WantsVerifier};
 use tokio::net::TcpStream;
@@ -39,12 +40,14 @@ impl ClientTls {
     }
 
     /// Begins TLS for gRPC with the server `host`.
+    #[boxed]
     pub async fn connect(&self, host: &str, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
         TlsConnector::from(self.0.current()).connect(server_name(host)?, stream).await
     }
 }
 
 /// Begins TLS without checking who the server is. Only for health checks, which send no secret.
+#[boxed]
 pub async fn connect_unverified(host: &str, stream: TcpStream) -> io::Result<TlsStream<TcpStream>> {
     let verifier = Arc::new(AnyServer(pem::provider().signature_verification_algorithms));
     let config = builder().dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_sstable::{DataBlock, Table, TableIndex};
 use bytes::Bytes;
 use futures::future::{self, BoxFuture, FutureExt, MaybeDone};
@@ -17,7 +17,7 @@ use crate::read_ahead::{ReadAhead, records_a_block};
 use crate::{ListQuery, Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, open_tree};
 
 /// Iterates over records in key order.
-#[async_trait]
+#[boxed]
 pub trait Cursor: Send {
     /// Moves, forwards or backwards, to just before the first record at or after `key`. Reads only what the
     /// following `next` needs.
@@ -390,7 +390,7 @@ impl Want {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Cursor for TreeCursor {
     async fn seek(&mut self, key: &[u8]) -> Result<(), TreeError> {
         self.go(Bytes::copy_from_slice(key), false)

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use futures::future::{self, FutureExt};
 use futures::stream;
 
@@ -19,6 +20,7 @@ use crate::{
 ///
 /// # Errors
 /// Those of the store.
+#[boxed]
 pub async fn insert_tree(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,

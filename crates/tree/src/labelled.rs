@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::vec;
 
+use braid_boxed::boxed;
 use braid_sstable::{Cursor, Table, WriterOptions};
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -79,6 +80,7 @@ impl LabelledWriter {
     ///
     /// # Errors
     /// Errors of the store.
+    #[boxed]
     pub async fn finish(mut self) -> Result<MetarangeId, TreeError> {
         self.end_range().await?;
         let (id, file) = metarange::encode_labelled(&self.ranges, &self.labels, self.format.table);
@@ -132,6 +134,7 @@ impl LabelledReader {
     /// # Errors
     /// [`TreeError::Corrupt`], also if its records are of another kind; [`TreeError::Missing`]; errors of the
     /// store.
+    #[boxed]
     pub async fn open(
         store: Arc<dyn RangeStore>,
         pool: Pool,

@@ -2,6 +2,7 @@
 
 mod items;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 use crate::{Cursor, TreeError, Wanted, key_after, prefix_end};
@@ -52,6 +53,7 @@ pub struct ListPage {
 }
 
 /// Reads one page. Paths under a common prefix are skipped by a seek.
+#[boxed]
 pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<ListPage, TreeError> {
     let mut page = ListPage::default();
     let Some(start) = start(query).filter(|_| query.limit > 0) else {

@@ -1,11 +1,13 @@
 //! Point lookups.
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 use crate::range_file::{index_described, read_blocks};
 use crate::{Known, RangeStore, Record, TreeError, TreeId, Value};
 
 /// Finds a path's record. Opens at most one metarange and one range's index, and reads at most one block.
+#[boxed]
 pub async fn lookup(store: &dyn RangeStore, tree: TreeId, key: &[u8]) -> Result<Option<Record>, TreeError> {
     let Some(tree) = tree else { return Ok(None) };
     let metarange = match store.known(&tree, key).await? {

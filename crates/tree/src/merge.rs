@@ -10,6 +10,7 @@ mod jobs;
 use std::fmt;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future;
 
@@ -125,6 +126,7 @@ impl From<Result<Folded, Vec<Conflict>>> for MergeResult {
 /// # Errors
 /// As [`fold()`](crate::fold()). Ranges written before an error or before the first conflict stay in the
 /// store. Nothing is written after the first conflict.
+#[boxed]
 pub async fn merge(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,

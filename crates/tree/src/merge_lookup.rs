@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 use crate::merge_entries::merge_entries;
@@ -24,6 +25,7 @@ impl MergeLookup {
 
     /// Returns the merge's change at a path where the source has `source`; `None` if the destination is
     /// unchanged. Nearby paths that are looked up in key order are read as in a scan.
+    #[boxed]
     pub async fn difference(
         &mut self,
         key: &Bytes,

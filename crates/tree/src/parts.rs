@@ -11,6 +11,7 @@ mod stored;
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use futures::{FutureExt, Stream, StreamExt, stream};
 
 pub use cuts::merge_cuts;
@@ -57,6 +58,7 @@ pub(crate) async fn fold_part_within(
 ///
 /// # Errors
 /// As [`merge()`](crate::merge()).
+#[boxed]
 pub async fn merge_part(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,
@@ -87,6 +89,7 @@ pub(crate) async fn merge_part_within(
 ///
 /// # Errors
 /// Errors of the parts and of the store.
+#[boxed]
 pub async fn assemble(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,

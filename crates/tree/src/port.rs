@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_sstable::{DataBlock, Table, TableIndex};
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -25,7 +25,7 @@ pub type TreeId = Option<MetarangeId>;
 ///    records, which takes as long as the rest of reading it.
 /// 2. A missing file is reported as [`TreeError::Missing`].
 /// 3. A put returns once the file is durable. A put of an existing file succeeds.
-#[async_trait]
+#[boxed]
 pub trait RangeStore: Send + Sync {
     /// Opens a whole range with one read of its file. For callers that need most of it.
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError>;
@@ -81,6 +81,7 @@ pub enum Known {
 }
 
 /// Opens a tree's metarange. That of the empty tree has no ranges.
+#[boxed]
 pub async fn open_tree(store: &dyn RangeStore, tree: TreeId) -> Result<Arc<Metarange>, TreeError> {
     match tree {
         Some(id) => store.metarange(&id).await,

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use braid_boxed::boxed;
 use braid_sstable::{DataBlock, TableIndex};
 use futures::stream::{self, StreamExt, TryStreamExt};
 
@@ -39,6 +40,7 @@ impl Usage {
 ///
 /// # Errors
 /// As [`usage_between`].
+#[boxed]
 pub async fn usage(store: &dyn RangeStore, tree: TreeId, prefix: &[u8]) -> Result<Usage, TreeError> {
     usage_between(store, tree, prefix, prefix_end(prefix).as_deref()).await
 }
@@ -50,6 +52,7 @@ pub async fn usage(store: &dyn RangeStore, tree: TreeId, prefix: &[u8]) -> Resul
 ///
 /// # Errors
 /// [`TreeError::Corrupt`], also if a record that must be read is not an entry; errors of the store.
+#[boxed]
 pub async fn usage_between(
     store: &dyn RangeStore,
     tree: TreeId,
@@ -67,6 +70,7 @@ pub async fn usage_between(
 ///
 /// # Errors
 /// As [`usage_between`].
+#[boxed]
 pub async fn count_between(
     store: &dyn RangeStore,
     tree: TreeId,

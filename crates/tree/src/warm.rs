@@ -1,5 +1,6 @@
 //! Prefetching for consecutive merges.
 
+use braid_boxed::boxed;
 use futures::future;
 
 use crate::intervals::ChangedIntervals;
@@ -15,6 +16,7 @@ const PLACES: usize = 8;
 ///
 /// # Errors
 /// Errors of the store.
+#[boxed]
 pub async fn warm(
     store: &dyn RangeStore,
     pool: &Pool,

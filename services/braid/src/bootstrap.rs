@@ -7,7 +7,8 @@ use std::time::Duration;
 use anyhow::Context;
 use braid_auth::installation::{self, InstallationError};
 use braid_auth::{Keys, MasterKey};
-use braid_kv::{Embedded, EmbeddedSettings, Kv, Tikv, TikvSettings, TikvUri};
+use braid_kv::{Embedded, EmbeddedSettings, Kv};
+use braid_kv_tikv::{Tikv, TikvSettings, TikvUri};
 use braid_objects::LocalStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 

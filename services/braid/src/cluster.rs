@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{DataWorkers, Workers};
 use braid_client::{ClusterCoordinators, ClusterWorker, ClusterWorkers, WorkerState};
 use braid_coordinator::{Coordinators, GroupChange, Registered};
@@ -19,7 +19,7 @@ pub(crate) struct KnownCluster {
     pub(crate) coordinators: Option<Coordinators>,
 }
 
-#[async_trait]
+#[boxed]
 impl Cluster for KnownCluster {
     async fn workers(&self) -> ClusterWorkers {
         let (workers, doubt) = match &self.coordinators {

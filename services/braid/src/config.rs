@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_auth::MasterKey;
 use braid_cache::FileCacheOptions;
-use braid_kv::TikvUri;
+use braid_kv_tikv::TikvUri;
 use braid_metadata::{AuditSettings, LoadSettings, Schedule, Settings};
 use braid_oidc::IssuerConfig;
 use braid_peers::PeerTls;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use braid_audit::{AuditLog, Priority, Record, Target};
 use braid_auth::{AuthError, Keys, NewKey};
-use braid_kv::TikvUri;
+use braid_kv_tikv::TikvUri;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::Bootstrap;

@@ -2,7 +2,7 @@
 
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError};
-use braid_kv::TikvUri;
+use braid_kv_tikv::TikvUri;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
@@ -67,7 +67,8 @@ async fn has_records(kv: &TikvUri, master_key: MasterKey) -> anyhow::Result<bool
 
 #[cfg(test)]
 mod tests {
-    use braid_kv::{Kv, Mode, Outcome, TestPlace};
+    use braid_kv::{Kv, Mode, Outcome};
+    use braid_kv_tikv::TestPlace;
     use bytes::Bytes;
 
     use super::*;

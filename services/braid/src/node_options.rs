@@ -1,6 +1,6 @@
 //! The options and the configuration that metadata nodes and gateways share.
 
-use braid_kv::TikvUri;
+use braid_kv_tikv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::Context;
 use braid_auth::installation::InstallationError;
 use braid_auth::{Keys, NewKey};
+use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
@@ -75,6 +76,7 @@ impl Server {
 
     /// Starts the services in `config`. Health and readiness are served at once. Waits until the key-value
     /// store is reachable, then serves gRPC.
+    #[boxed]
     pub async fn start(mut config: ServerConfig) -> anyhow::Result<Self> {
         let folder = config.data.as_deref().map(DataFolder::open).transpose()?;
         let bootstrap =
@@ -194,17 +196,20 @@ impl Server {
     }
 
     /// Creates another access key.
+    #[boxed]
     pub async fn create_key(&self, user: &str) -> anyhow::Result<NewKey> {
         Ok(self.keys.create(user).await?)
     }
 
     /// Completes when a part of the server fails.
+    #[boxed]
     pub async fn failed(&self) {
         self.stop.cancelled().await;
     }
 
     /// Stops accepting calls, waits for those in flight, then closes the stores. HTTP stops last: a commit in
     /// progress may write to the object store, and readiness checks must report that the server is not ready.
+    #[boxed]
     pub async fn stop(self) -> anyhow::Result<()> {
         self.stop.cancel();
         let metadata = self.tasks.metadata.await.context("the metadata service panicked").flatten();

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Context;
+use braid_boxed::boxed;
 use braid_objects::LocalStore;
 use braid_tls::Clients;
 use braid_types::{SystemClock, SystemRandom};
@@ -52,6 +53,7 @@ pub struct StoreServer {
 
 impl StoreServer {
     /// Opens the data folder and serves its object store.
+    #[boxed]
     pub async fn start(data: &Path, address: SocketAddr) -> anyhow::Result<Self> {
         Self::start_with(data, address, &HttpConfig::default()).await
     }
@@ -80,6 +82,7 @@ impl StoreServer {
     }
 
     /// Stops after the transfers in flight have finished.
+    #[boxed]
     pub async fn stop(self) -> anyhow::Result<()> {
         self.stop.cancel();
         Ok(self.task.await.context("the HTTP server panicked")??)

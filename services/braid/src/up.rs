@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use braid_kv::TikvUri;
+use braid_kv_tikv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::Context;
 use braid_auth::MasterKey;
 use braid_coordinator::{Coordinators, ProcessId, Worker};
-use braid_kv::TikvUri;
+use braid_kv_tikv::TikvUri;
 use braid_objects::{StorageUri, Stores};
 use braid_peers::PeerTls;
 use braid_tls::Clients;

@@ -3,7 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_metadata::{Metadata, PartComputer, Parts};
 use braid_objects::Stores;
 use braid_types::{Code, Error};
@@ -21,7 +21,7 @@ use crate::server::{parts, settings, wait_for_kv, watch};
 #[derive(Default)]
 pub(crate) struct WorkerJobs(OnceLock<PartComputer>);
 
-#[async_trait]
+#[boxed]
 impl Computer for WorkerJobs {
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
         match self.0.get() {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_types::{Code, Error};
 use braid_wire::ClusterCoordinators;
 use braid_wire::proto::coordinator_service_client::CoordinatorServiceClient;
@@ -31,6 +32,7 @@ impl Coordinators {
     ///
     /// # Errors
     /// If no coordinator can respond.
+    #[boxed]
     pub async fn registered(&self) -> Result<Registered, AskError> {
         let list = async |connection| {
             CoordinatorServiceClient::new(connection).list_registered(ListRegisteredRequest {}).await
@@ -45,6 +47,7 @@ impl Coordinators {
     ///
     /// # Errors
     /// If there is no such worker, or no coordinator can do it.
+    #[boxed]
     pub async fn set_draining(&self, address: &str, is_draining: bool) -> Result<(), AskError> {
         let request = SetDrainingRequest { address: address.to_owned(), is_draining };
         let asked = self.ask_leader(|connection| {
@@ -58,6 +61,7 @@ impl Coordinators {
     ///
     /// # Errors
     /// If there is no leader.
+    #[boxed]
     pub async fn coordinators(&self) -> Result<ClusterCoordinators, Error> {
         let list = async |connection| {
             CoordinatorServiceClient::new(connection).list_coordinators(ListCoordinatorsRequest {}).await
@@ -69,6 +73,7 @@ impl Coordinators {
     ///
     /// # Errors
     /// If the leader refuses, or there is none.
+    #[boxed]
     pub async fn change_group(&self, change: GroupChange) -> Result<(), Error> {
         // Find the leader first, so that unresponsive coordinators cost only the usual timeout.
         self.coordinators().await?;

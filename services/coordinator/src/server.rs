@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_meters::GrpcCalls;
 use braid_peers::InstallationKey;
 use braid_types::{Clock, Random};
@@ -65,18 +66,10 @@ impl Coordinator {
         listener: TcpListener,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), ServeError> {
-        self.serve_boxed(listener, Box::pin(shutdown)).await
+        self.serve_until(listener, Box::pin(shutdown)).await
     }
 
-    /// Neither generic nor `async`, so that Raft and the server are compiled in this crate alone.
-    fn serve_boxed(
-        self,
-        listener: TcpListener,
-        shutdown: BoxFuture<'_, ()>,
-    ) -> BoxFuture<'_, Result<(), ServeError>> {
-        Box::pin(self.serve_until(listener, shutdown))
-    }
-
+    #[boxed]
     async fn serve_until(self, listener: TcpListener, shutdown: BoxFuture<'_, ()>) -> Result<(), ServeError> {
         let Self { core, key } = self;
         let stop = CancellationToken::new();

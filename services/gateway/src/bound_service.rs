@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_metadata::{Batches, BeginUpload, Caller, PendingUpload, Reply, Service, Staging};
 use braid_types::{Error, RepositoryName};
 use braid_wire::{Branch, ListBranches, ListRepositories, Object, Page, Repository};
@@ -50,6 +51,7 @@ impl BoundService {
     }
 
     /// Writes and stages an object whose data is in memory.
+    #[boxed]
     pub async fn put(&self, begin: BeginUpload, data: Bytes) -> Result<Object, Error> {
         let path = begin.target.path.clone();
         let mut upload = self.call(Service::begin_upload, begin).await?;

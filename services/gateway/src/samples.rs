@@ -1,5 +1,6 @@
 //! Sample data for a repository to try things on.
 
+use braid_boxed::boxed;
 use braid_metadata::{BeginUpload, Service};
 use braid_types::{Error, ObjectPath};
 use braid_wire::{CommitBranch, Repository, UploadTarget};
@@ -39,6 +40,7 @@ const SAMPLES: [Sample; 5] = [
 ];
 
 /// Puts the samples onto the default branch of a fresh repository, and commits them.
+#[boxed]
 pub async fn add_samples(service: &BoundService, repository: &Repository) -> Result<(), Error> {
     for sample in &SAMPLES {
         let target = UploadTarget {

@@ -2,10 +2,10 @@
 
 use std::sync::{Arc, OnceLock};
 
-use async_trait::async_trait;
 use axum::Router;
 use axum::body::Body;
 use braid_auth::Principal;
+use braid_boxed::boxed;
 use braid_metadata::RestApi;
 use bytes::Bytes;
 use futures::stream::BoxStream;
@@ -30,7 +30,7 @@ impl Gateway {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl RestApi for ScriptApi {
     async fn call(
         &self,

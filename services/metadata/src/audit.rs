@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use braid_audit::{AuditLog, Priority, Record, STARTED, Target};
 use braid_auth::Principal;
+use braid_boxed::boxed;
 use braid_policy::Action;
 use braid_policy::{Impact, Permission, Resource};
 use braid_types::{Code, Error};
@@ -139,6 +140,7 @@ impl Service {
     }
 
     /// Writes the records and the last uses of keys that this process holds, within a short time.
+    #[boxed]
     pub async fn flush(&self) {
         let write = async {
             self.audit.flush().await?;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_backup::{Manifest, Writer};
+use braid_boxed::boxed;
 use braid_catalog::{BackupRecord, Catalog};
 use braid_objects::{ObjectStore, StorageUri};
 use braid_types::{Code, Error, Result};
@@ -117,6 +118,7 @@ impl Service {
 
 impl Metadata {
     /// Makes the restored rows of a backup those of an installation on standby. No server may use them yet.
+    #[boxed]
     pub async fn adopt_backup(&self, manifest: &Manifest) -> Result<()> {
         self.service.catalog.adopt_backup(&manifest.name, manifest.rows, manifest.bytes).await
     }

@@ -11,8 +11,8 @@ mod violations;
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock, Weak};
 
-use async_trait::async_trait;
 use braid_auth::{Author, Principal};
+use braid_boxed::boxed;
 use braid_catalog::{Catalog, Change, Checker, Phase, Verdict};
 use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_required};
 use braid_memory_cache::{Cache, CacheBuilder};
@@ -115,7 +115,7 @@ impl CallerChecks {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Checker for CallerChecks {
     async fn check(&self, change: &Change) -> Result<Verdict> {
         let service = self.service.upgrade().ok_or_else(stopping)?;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::DataWorkers;
 use braid_types::Error;
 use braid_wire::{ClusterCoordinators, ClusterWorkers};
 
 /// Access to the cluster that this node belongs to.
-#[async_trait]
+#[boxed]
 pub trait Cluster: Send + Sync + 'static {
     /// Returns all workers.
     async fn workers(&self) -> ClusterWorkers;

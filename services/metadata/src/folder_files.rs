@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_catalog::FileStore;
 use braid_objects::{MAX_PAGE, ObjectError, ObjectStore, PutOptions};
 use braid_types::Result;
@@ -22,7 +22,7 @@ impl FolderFiles {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl FileStore for FolderFiles {
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes> {
         match self.store.get(&self.key(name), Some(span.into())).await {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_catalog::{Catalog, ImportSource, ImportStore, Importable};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_types::{Code, Error, ImportId, RepositoryName, Result, Time};
@@ -84,7 +84,7 @@ pub(crate) async fn take_over(service: &Service) {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ImportStore for Namespaces {
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()> {
         let (ImportSource::Prefix { uri, .. } | ImportSource::Object { uri, .. }) = source;

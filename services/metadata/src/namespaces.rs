@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
 use braid_catalog::{FileStore, Folder, RefsManifest, Storage};
 use braid_memory_cache::Cache;
@@ -157,7 +157,7 @@ pub(crate) fn upload_address_type(address: &str) -> AddressType {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Storage for Namespaces {
     async fn claim(&self, namespace: &str) -> Result<()> {
         let store = Arc::clone(&self.open(namespace)?.store);

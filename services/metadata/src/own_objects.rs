@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_catalog::{DataStore, StoredObject};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, PutOptions};
 use braid_types::{Code, Result, Time};
@@ -24,7 +24,7 @@ const DATA: &str = "data/";
 /// Number of objects deleted concurrently.
 const DELETED_AT_ONCE: usize = 32;
 
-#[async_trait]
+#[boxed]
 impl DataStore for Namespaces {
     async fn check_holder(&self, namespace: &str) -> Result<()> {
         let found = self.check_holder(&*self.open(namespace)?.store, namespace).await;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::Workers;
 use braid_catalog::{Catalog, PartWorkers};
 use braid_types::Result;
@@ -16,7 +16,7 @@ const PARTS_PER_WORKER: usize = 2;
 /// The catalog's interface to the workers.
 pub(crate) struct RemoteParts(pub(crate) Arc<Workers>);
 
-#[async_trait]
+#[boxed]
 impl PartWorkers for RemoteParts {
     fn parts(&self) -> usize {
         self.0.computing() * PARTS_PER_WORKER
@@ -39,6 +39,7 @@ impl PartComputer {
     ///
     /// # Errors
     /// If a store fails, or the other process runs a different version of Braid.
+    #[boxed]
     pub async fn compute(&self, task: Bytes) -> Result<Bytes> {
         self.0.compute_part(task).await
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{TreeFile, Worker, Workers};
 use braid_objects::ByteRange;
 use braid_peers::{InstallationKey, InvalidAddress};
@@ -48,6 +48,7 @@ impl WorkerConnector {
     /// # Errors
     /// [`Code::InvalidArgument`] if the address is invalid, [`Code::Unavailable`] if the worker does not
     /// respond in time.
+    #[boxed]
     pub async fn figures(&self, address: &str) -> Result<WorkerFigures, Error> {
         let invalid = |error: InvalidAddress| Error::new(Code::InvalidArgument, address, error.to_string());
         let worker = RemoteWorker::new(address, self.0.clone()).map_err(invalid)?;
@@ -119,7 +120,7 @@ impl std::fmt::Debug for RemoteWorker {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Worker for RemoteWorker {
     async fn read(&self, file: &TreeFile, part: Option<ByteRange>) -> Result<Option<Bytes>, Error> {
         let part = part.map(part_to_wire);

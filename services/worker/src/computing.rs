@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_stream::try_stream;
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Error;
 use braid_wire::proto::ComputePartResponse;
 use bytes::Bytes;
@@ -24,7 +24,7 @@ const PIECE_BYTES: usize = 1 << 20;
 pub(crate) type ComputedPart = Pin<Box<dyn Stream<Item = Result<ComputePartResponse, Status>> + Send>>;
 
 /// Computes parts of trees.
-#[async_trait]
+#[boxed]
 pub trait Computer: Send + Sync + 'static {
     /// Computes a part.
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error>;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{
     CacheOptions, CopyState, FileCache, FileCacheFigures, RangeCache, RangeMemory, TreeFile, Use, Worker,
     Workers,
@@ -137,7 +137,7 @@ impl fmt::Debug for ThisWorker {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Worker for ThisWorker {
     async fn read(&self, file: &TreeFile, part: Option<ByteRange>) -> Result<Option<Bytes>, Error> {
         Ok(self.0.read(file, part).await.ok())

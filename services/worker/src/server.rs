@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_cache::{FileCache, FileCacheFigures};
 use braid_meters::GrpcCalls;
 use braid_objects::Stores;
@@ -14,6 +15,7 @@ use braid_wire::proto::{
     self, ComputePartRequest, FindRecordRequest, FindRecordResponse, GetFiguresRequest, KeepFileRequest,
     KeepFileResponse, MAX_MESSAGE_BYTES, ReadFileRequest, ReadFileResponse,
 };
+use futures::future::BoxFuture;
 use futures::future::OptionFuture;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
@@ -73,6 +75,7 @@ impl WorkerServer {
     }
 
     /// Returns the cache's size and request statistics.
+    #[boxed]
     pub async fn figures(&self) -> FileCacheFigures {
         self.0.files.figures().await
     }
@@ -84,7 +87,7 @@ impl WorkerServer {
     pub async fn serve(
         self,
         listener: TcpListener,
-        shutdown: impl Future<Output = ()>,
+        shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), ServeError> {
         self.serve_with_data(listener, None, shutdown).await
     }
@@ -97,7 +100,17 @@ impl WorkerServer {
         self,
         listener: TcpListener,
         data: Option<DataServer>,
-        shutdown: impl Future<Output = ()>,
+        shutdown: impl Future<Output = ()> + Send,
+    ) -> Result<(), ServeError> {
+        self.serve_until(listener, data, Box::pin(shutdown)).await
+    }
+
+    #[boxed]
+    async fn serve_until(
+        self,
+        listener: TcpListener,
+        data: Option<DataServer>,
+        shutdown: BoxFuture<'_, ()>,
     ) -> Result<(), ServeError> {
         let core = Arc::clone(&self.0);
         let service = WorkerServiceServer::new(self)

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use bytes::Bytes;
 
@@ -76,7 +76,7 @@ fn is_staged(key: &[u8]) -> bool {
     key.first() == Some(&b's') && key.get(17) == Some(&1)
 }
 
-#[async_trait]
+#[boxed]
 impl Kv for FlawedKv {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.inner.snapshot().await
@@ -115,7 +115,7 @@ impl Kv for FlawedKv {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transaction for FlawedTransaction {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_catalog::RequestContext;
 use braid_history_checker::{Answer, Ask, Of};
-use braid_kv::TikvSettings;
+use braid_kv_tikv::TikvSettings;
 use braid_tikv::testing::{Effect, Filter};
 use braid_types::{Code, RequestId};
 use futures::future::join_all;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_catalog::{
     BranchAddress, Catalog, CommitText, ImportRequest, ImportSource, ImportState, ImportStore, Importable,
     RequestContext,
@@ -27,7 +27,7 @@ const BETWEEN: [Duration; 2] = [Duration::from_millis(20), Duration::from_secs(1
 /// Every directory but the empty one has the same files, with its own name as their entity tag.
 struct Bucket;
 
-#[async_trait]
+#[boxed]
 impl ImportStore for Bucket {
     fn check(&self, _namespace: &str, _source: &ImportSource) -> Result<()> {
         Ok(())

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_catalog::{Catalog, Components, PartWorkers, RefsManifest, Settings, Storage};
-use braid_kv::{Kv, TestPlace, TikvSettings};
+use braid_kv::Kv;
+use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_tikv::testing::{Call, Effect, Filter, Lifeline, Options, RegionFault, TestCluster};
 use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{RangeStore, TreeFormat};
@@ -34,7 +35,7 @@ struct Worker {
     tasks: AtomicU64,
 }
 
-#[async_trait]
+#[boxed]
 impl PartWorkers for Worker {
     fn parts(&self) -> usize {
         3
@@ -235,7 +236,7 @@ impl Clock for PausedClock {
 /// Maps every namespace to the same store.
 struct OneNamespace(Arc<MemoryRangeStore>);
 
-#[async_trait]
+#[boxed]
 impl Storage for OneNamespace {
     async fn claim(&self, _namespace: &str) -> Result<()> {
         Ok(())

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeCache, RangeMemory};
 use braid_catalog::{
     Catalog, Components, CreateRepository, ListRequest, Listing, LogRequest, RequestContext,
@@ -32,7 +32,7 @@ pub(super) type Content = BTreeMap<String, String>;
 
 struct Ranges(Arc<RangeCache>);
 
-#[async_trait]
+#[boxed]
 impl Storage for Ranges {
     async fn claim(&self, _namespace: &str) -> Result<()> {
         Ok(())

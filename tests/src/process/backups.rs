@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use braid_kv::{KeyRange, Kv, ScanOptions, Snapshot, TestPlace, Tikv, TikvSettings};
+use braid_kv::{KeyRange, Kv, ScanOptions, Snapshot};
+use braid_kv_tikv::{TestPlace, Tikv, TikvSettings};
 use braid_types::{SystemClock, SystemRandom};
 use bytes::Bytes;
 

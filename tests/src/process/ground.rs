@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use braid::StoreServer;
-use braid_kv::{TestPlace, Tikv, TikvSettings};
+use braid_kv_tikv::{TestPlace, Tikv, TikvSettings};
 use braid_tikv::testing::Options;
 use braid_types::{SystemClock, SystemRandom};
 

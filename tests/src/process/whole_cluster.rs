@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_client::Client;
 use braid_dev_s3::{ACCESS_KEY_ID, DevS3, Options, Outage, SECRET_ACCESS_KEY, Settings};
-use braid_kv::TestPlace;
+use braid_kv_tikv::TestPlace;
 use braid_types::{SystemClock, SystemRandom};
 
 use super::binary::run;

@@ -9,11 +9,10 @@ use braid_client::CommitBranch;
 use braid_types::{BranchName, ObjectPath, RepositoryName, RequestId};
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::processes::Process;
 use super::stores::Cluster;
 use crate::data::{self, Addresses};
 use crate::figures::Figures;
-use crate::machine::process_time;
+use crate::service::processes::Process;
 
 /// Number of staged entries, unless `STAGED` overrides it.
 const STAGED: usize = 500_000;
@@ -104,7 +103,7 @@ impl Cluster {
         tokio::time::sleep(Duration::from_secs(2)).await;
 
         let computed = || started.iter().map(Process::computed).collect::<anyhow::Result<Vec<_>>>();
-        let (workers_before, node_before, stores_before) = (computed()?, node.computed()?, process_time());
+        let (workers_before, node_before, stores_before) = (computed()?, node.computed()?, self.computed()?);
         self.s3.reset_counts();
         let begun = Instant::now();
         let commit = CommitBranch {
@@ -122,7 +121,7 @@ impl Cluster {
             time,
             node: node.computed()? - node_before,
             workers: computed()?.iter().zip(workers_before).map(|(after, before)| *after - before).collect(),
-            stores: process_time() - stores_before,
+            stores: self.computed()? - stores_before,
             store_bytes: counts.operations.iter().map(|count| count.bytes_in + count.bytes_out).sum(),
         })
     }

@@ -12,10 +12,10 @@ use braid_dev_s3::Settings;
 use braid_types::{BranchName, Garbage, GcOptions, GcState, RefExpression, RepositoryName, TagName};
 use futures::TryStreamExt;
 
-use super::processes::Process;
 use super::stores::Cluster;
 use crate::figures::Figures;
 use crate::service::express::{Lake, stores};
+use crate::service::processes::Process;
 
 const COMMITS: usize = 2_000;
 const CHANGES: usize = 100;

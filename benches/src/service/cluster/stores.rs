@@ -1,16 +1,19 @@
 //! The stores that the processes of a cluster share.
 
-use super::processes::Process;
+use crate::child::Child;
+use crate::machine::process_time;
+use crate::service::processes::Process;
 use braid_auth::{Keys, MasterKey};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_client::{Client, ClientConfig, Credentials};
 use braid_dev_s3::{ACCESS_KEY_ID, DevS3, Options, SECRET_ACCESS_KEY, Settings};
-use braid_kv::{Kv, Tikv, TikvSettings};
+use braid_kv::Kv;
+use braid_kv_tikv::{Tikv, TikvSettings};
 use braid_metadata::{Metadata, Parts};
 use braid_objects::{S3Buckets, StoreSet};
-use braid_tikv::testing::TestCluster;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The stores of a cluster, and the means to set up repositories in them.
 pub(super) struct Cluster {
@@ -18,23 +21,18 @@ pub(super) struct Cluster {
     pub(super) metadata: Metadata,
     client: ClientConfig,
     pub(super) environment: Vec<(&'static str, String)>,
-    _tikv: TestCluster,
+    tikv: Child,
 }
 
 impl Cluster {
     pub(super) async fn start() -> anyhow::Result<Self> {
-        let tikv = TestCluster::start(braid_tikv::testing::Options {
-            stores: 3,
-            split_above: Some(100_000),
-            ..braid_tikv::testing::Options::default()
-        });
-        let tikv = tikv.await?;
+        let (tikv, pd) = Child::tikv_mock(&["--split-above", "100000"]).await?;
         let buckets = vec!["lake".parse()?];
         let options = Options { buckets, settings: Settings::default(), ..Options::default() };
         let (clock, random): (Arc<dyn Clock>, Arc<dyn Random>) =
             (Arc::new(SystemClock), Arc::new(SystemRandom));
         let s3 = DevS3::start(options, Arc::clone(&clock), Arc::clone(&random)).await?;
-        let kv = format!("tikv://{}", tikv.endpoints().join(","));
+        let kv = format!("tikv://{pd}");
         let digits = "5".repeat(64);
         let environment = vec![
             ("BRAID_MASTER_KEY", digits.clone()),
@@ -69,7 +67,12 @@ impl Cluster {
         };
         let metadata = Metadata::new(parts, braid_metadata::Settings::default())?;
         let client = ClientConfig { credentials, ..ClientConfig::new("") };
-        Ok(Self { s3, metadata, client, environment, _tikv: tikv })
+        Ok(Self { s3, metadata, client, environment, tikv })
+    }
+
+    /// Returns the CPU time that the stores have used so far.
+    pub(super) fn computed(&self) -> anyhow::Result<Duration> {
+        Ok(process_time() + braid_bench::processor_time(self.tikv.id()?)?)
     }
 
     pub(super) fn client_of(&self, node: &Process) -> anyhow::Result<Client> {

@@ -8,8 +8,8 @@ use braid_types::ObjectPath;
 
 use super::super::backend::Backend;
 use super::super::fleet::Fleet;
-use super::super::mutations::Mutations;
 use super::lake::{Lake, prefix};
+use crate::counts::MUTATIONS;
 use crate::data;
 use crate::figures::Figures;
 use crate::timing::{ROUNDS, middle};
@@ -32,11 +32,10 @@ pub(super) async fn measure(
     backend: &Backend,
     fleet: &Fleet,
     lake: &Lake,
-    mutations: &Mutations,
 ) -> anyhow::Result<()> {
     let first = data::path(0);
     let below = |name: &str| name.strip_prefix("lake/").map(str::to_owned).context("all is in one directory");
-    let all = rename(fleet, lake, mutations, ("lake/", "moved/"), &below(&first)?).await?;
+    let all = rename(fleet, lake, ("lake/", "moved/"), &below(&first)?).await?;
     figures.time(&backend.name("rename_1m_ms"), all.time)?;
     figures.count(&backend.name("rename_kv_mutations"), all.mutations, "keys")?;
     figures.time(&backend.name("after_rename_ms"), all.after)?;
@@ -44,7 +43,7 @@ pub(super) async fn measure(
         let from = format!("small-{count}/");
         let made = lake.make_directory(fleet, &from, count).await?;
         let to = format!("moved-{count}/");
-        let renames = rename(fleet, lake, mutations, (&from, &to), &made).await?;
+        let renames = rename(fleet, lake, (&from, &to), &made).await?;
         let name = if count == 1000 { "rename_1k_ms".to_owned() } else { format!("rename_{count}_ms") };
         figures.time(&backend.name(&name), renames.time)?;
         anyhow::ensure!(
@@ -61,14 +60,13 @@ pub(super) async fn measure(
 async fn rename(
     fleet: &Fleet,
     lake: &Lake,
-    mutations: &Mutations,
     (from, to): (&str, &str),
     inside: &str,
 ) -> anyhow::Result<Renames> {
     let (mut times, mut after, mut counts) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..ROUNDS {
         for (from, to) in [(from, to), (to, from)] {
-            let before = mutations.so_far();
+            let before = MUTATIONS.so_far();
             let started = Instant::now();
             let request = MoveDirectory {
                 repository: lake.repository.clone(),
@@ -80,7 +78,7 @@ async fn rename(
             fleet.first().move_directory(request).await?;
             times.push(started.elapsed());
             // Background tasks may also have written, so the minimum is the rename's own count.
-            counts.push(mutations.so_far() - before);
+            counts.push(MUTATIONS.so_far() - before);
             after.push(read_and_list(fleet, lake, to, inside).await?);
         }
     }

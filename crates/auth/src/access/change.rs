@@ -1,6 +1,6 @@
 //! Changes of groups, policies and grants.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_policy::{Document, Grant};
 use braid_types::{Code, Error, Reason};
@@ -54,12 +54,13 @@ impl Keys {
     ///
     /// # Errors
     /// [`Reason::LastAdministrator`]; those for names that exist, do not exist or are built in.
+    #[boxed]
     pub async fn change_access(&self, change: &AccessChange) -> Result<(), AuthError> {
         self.revise("rights", change).await
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Edit for AccessChange {
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let created_seconds = keys.clock.now().seconds;

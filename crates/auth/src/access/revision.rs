@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Mode, Transaction};
 use bytes::Bytes;
 
@@ -16,7 +16,7 @@ const LOCK_WAIT: Duration = Duration::from_secs(20);
 const REMEMBERED: usize = 256;
 
 /// A change of who may do what.
-#[async_trait]
+#[boxed]
 pub(crate) trait Edit: Sync {
     /// Whether it is refused if it removes the last administrator.
     const KEEPS_ADMINISTRATOR: bool = true;
@@ -41,7 +41,7 @@ struct Revise<'a, E> {
     id: u64,
 }
 
-#[async_trait]
+#[boxed]
 impl<E: Edit> Change for Revise<'_, E> {
     type Answer = u64;
 

@@ -147,7 +147,7 @@ struct ForgetfulTransaction {
     answers_lost: Arc<Mutex<u32>>,
 }
 
-#[async_trait::async_trait]
+#[braid_boxed::boxed]
 impl Kv for Forgetful {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.inner.snapshot().await
@@ -179,7 +179,7 @@ impl Kv for Forgetful {
     }
 }
 
-#[async_trait::async_trait]
+#[braid_boxed::boxed]
 impl Transaction for ForgetfulTransaction {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()

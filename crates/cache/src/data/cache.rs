@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_objects::Stores;
 use braid_types::{Clock, Code, Error};
 use bytes::Bytes;
@@ -62,6 +63,7 @@ impl DataCache {
     ///
     /// # Errors
     /// If the folder cannot be used.
+    #[boxed]
     pub async fn open(
         options: DataCacheOptions,
         stores: Arc<dyn Stores>,
@@ -126,6 +128,7 @@ impl DataCache {
     ///
     /// # Errors
     /// Those of [`read_piece`](Self::read_piece), and of the object store.
+    #[boxed]
     pub async fn warm(&self, object: DataObject, blocks: Range<u64>) -> Result<WarmedBlocks, Error> {
         check_piece(&object, &blocks)?;
         let mut warmed = WarmedBlocks { fetched_bytes: 0, are_kept: true };

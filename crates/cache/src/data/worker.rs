@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Error;
 use bytes::Bytes;
 use futures::stream::BoxStream;
@@ -32,7 +32,7 @@ pub struct WarmedBlocks {
 }
 
 /// A connection to a worker that caches data. The worker answers from its disk or the object store, and asks no other worker.
-#[async_trait]
+#[boxed]
 pub trait DataWorker: fmt::Debug + Send + Sync + 'static {
     /// Streams blocks of an object, by their numbers.
     async fn read(&self, object: &DataObject, blocks: Range<u64>) -> Result<Blocks, Error>;

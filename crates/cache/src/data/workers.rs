@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_types::{Code, Error, Time};
 use parking_lot::RwLock;
 
@@ -115,6 +116,7 @@ impl DataWorkers {
     ///
     /// # Errors
     /// That of the last owner.
+    #[boxed]
     pub async fn warm(&self, object: &DataObject, piece: Range<u64>) -> Result<WarmedBlocks, Error> {
         let mut warmed = Err(Error::new(Code::Unavailable, "workers", "no worker that caches data is left"));
         for owner in self.owners(&object.id().extent(piece.start / EXTENT_BLOCKS)) {

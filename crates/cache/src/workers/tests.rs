@@ -8,7 +8,7 @@ use crate::hot_files::HOT_READS;
 #[derive(Debug)]
 struct Asked(String, Arc<Mutex<Vec<String>>>);
 
-#[async_trait]
+#[boxed]
 impl Worker for Asked {
     async fn read(&self, _: &TreeFile, _: Option<ByteRange>) -> Result<Option<Bytes>, Error> {
         self.1.lock().push(self.0.clone());

@@ -1,5 +1,6 @@
 //! Operations under the [rules of a file system](crate::file_rules).
 
+use braid_boxed::boxed;
 use braid_types::{BranchName, RepositoryName, Result};
 
 use super::Catalog;
@@ -15,6 +16,7 @@ use crate::request_context::RequestContext;
 impl Catalog {
     /// Applies a change of files in one transaction, with the `link` of the file that it creates. Returns `false` if there was
     /// nothing to delete. Its cost does not depend on the size of a directory.
+    #[boxed]
     pub async fn change_files(
         &self,
         repository: &RepositoryRecord,
@@ -40,6 +42,7 @@ impl Catalog {
     }
 
     /// Returns the error that a change of a file would have now. Changes nothing.
+    #[boxed]
     pub async fn check_file_change(
         &self,
         repository: &RepositoryName,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, ImportId, RefExpression, RepositoryName, Result};
 
 use super::Catalog;
@@ -22,6 +23,7 @@ impl Catalog {
     ///
     /// # Errors
     /// [`Code::NothingToCommit`](braid_types::Code::NothingToCommit) if nothing differs from the head.
+    #[boxed]
     pub async fn commit(
         &self,
         repository: &RepositoryName,
@@ -36,6 +38,7 @@ impl Catalog {
     /// # Errors
     /// [`Code::NothingToCommit`](braid_types::Code::NothingToCommit) if none of the paths differs from the head;
     /// [`Code::ObjectNotFound`](braid_types::Code::ObjectNotFound) for a path that neither the branch nor its head has.
+    #[boxed]
     pub async fn commit_paths(
         &self,
         repository: &RepositoryName,
@@ -52,6 +55,7 @@ impl Catalog {
     /// [`Code::MetarangeNotFound`](braid_types::Code::MetarangeNotFound), [`Code::DirtyBranch`](braid_types::Code::DirtyBranch),
     /// [`Code::ProtectedBranch`](braid_types::Code::ProtectedBranch); [`Code::InvalidArgument`](braid_types::Code::InvalidArgument)
     /// for a tree without objects on a branch that has some.
+    #[boxed]
     pub async fn commit_tree(
         &self,
         repository: &RepositoryName,
@@ -68,6 +72,7 @@ impl Catalog {
     /// [`merge_conflicts`](crate::Context::merge_conflicts) lists all of them.
     /// [`Code::NothingToMerge`](braid_types::Code::NothingToMerge), [`Code::DirtyBranch`](braid_types::Code::DirtyBranch),
     /// [`Code::SameBranch`](braid_types::Code::SameBranch).
+    #[boxed]
     pub async fn merge(
         &self,
         repository: &RepositoryName,
@@ -83,6 +88,7 @@ impl Catalog {
     /// Those of [`merge`](Self::merge); [`Code::PullRequestNotOpen`](braid_types::Code::PullRequestNotOpen),
     /// [`Code::PullRequestNotFound`](braid_types::Code::PullRequestNotFound),
     /// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound) if a branch of it was deleted.
+    #[boxed]
     pub async fn merge_pull(
         &self,
         repository: &RepositoryName,
@@ -94,6 +100,7 @@ impl Catalog {
     }
 
     /// Reverts a commit's changes on a branch.
+    #[boxed]
     pub async fn revert(
         &self,
         repository: &RepositoryName,
@@ -104,6 +111,7 @@ impl Catalog {
     }
 
     /// Applies a commit's changes to a branch.
+    #[boxed]
     pub async fn cherry_pick(
         &self,
         repository: &RepositoryName,
@@ -118,6 +126,7 @@ impl Catalog {
     ///
     /// # Errors
     /// [`Code::DirtyBranch`](braid_types::Code::DirtyBranch) if anything is uncommitted on the branch.
+    #[boxed]
     pub async fn hard_reset(
         &self,
         repository: &RepositoryName,
@@ -134,11 +143,13 @@ impl Catalog {
     /// # Errors
     /// Those of the members, with the number and kind of the one that failed;
     /// [`Code::LimitExceeded`](braid_types::Code::LimitExceeded) for too many members.
+    #[boxed]
     pub async fn commit_set(&self, members: &[SetMember], by: &RequestContext) -> Result<Vec<CommitId>> {
         self.heads.commit_set(self, members, by).await
     }
 
     /// Prepares a commit for a trial of checks, and changes no ref. Returns `None` if the branch has no checks.
+    #[boxed]
     pub async fn try_commit(
         &self,
         repository: &RepositoryName,
@@ -150,6 +161,7 @@ impl Catalog {
     }
 
     /// The same for a merge.
+    #[boxed]
     pub async fn try_merge(
         &self,
         repository: &RepositoryName,
@@ -161,6 +173,7 @@ impl Catalog {
     }
 
     /// The same for the merge of a pull request.
+    #[boxed]
     pub async fn try_merge_pull(
         &self,
         repository: &RepositoryName,
@@ -177,6 +190,7 @@ impl Catalog {
     ///
     /// # Errors
     /// Store errors. After a transient failure the import is left to a later run.
+    #[boxed]
     pub async fn run_import(
         &self,
         repository: &RepositoryName,

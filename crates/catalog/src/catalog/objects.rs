@@ -1,5 +1,6 @@
 //! Operations that stage changes of single objects.
 
+use braid_boxed::boxed;
 use braid_types::{BranchName, ObjectPath, RepositoryName, Result};
 
 use super::Catalog;
@@ -15,6 +16,7 @@ impl Catalog {
     /// # Errors
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) names the first path whose condition does not
     /// hold.
+    #[boxed]
     pub async fn stage(
         &self,
         repository: &RepositoryName,
@@ -35,6 +37,7 @@ impl Catalog {
     /// # Errors
     /// [`Code::RepositoryNotFound`](braid_types::Code::RepositoryNotFound) if it was deleted, even if another
     /// of the same name was created since.
+    #[boxed]
     pub async fn stage_in(
         &self,
         repository: &RepositoryRecord,
@@ -53,6 +56,7 @@ impl Catalog {
     /// Applies changes independently, as separate calls of [`stage_in`](Self::stage_in) would, and returns
     /// the results in order. Takes at most [`limits::LINK_EACH_CALLS`](braid_types::limits::LINK_EACH_CALLS)
     /// changes.
+    #[boxed]
     pub async fn stage_each(&self, changes: Vec<StagedChange>) -> Vec<Result<Vec<Applied>>> {
         let of_hooks = changes.iter().enumerate().filter(|(_, change)| writes_hook_file(&change.operation));
         let of_hooks: Vec<_> =
@@ -70,6 +74,7 @@ impl Catalog {
     /// # Errors
     /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) names the first precondition or operation whose condition
     /// does not hold.
+    #[boxed]
     pub async fn apply(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
         let applied = self.staging.run_job(request.job(by)?).await?;
         if let Some(write) = request.operations.iter().find(|write| writes_hook_file(&write.operation)) {
@@ -84,6 +89,7 @@ impl Catalog {
     /// [`Code::IntoItself`](braid_types::Code::IntoItself); [`Code::ObjectNotFound`](braid_types::Code::ObjectNotFound) if there is no
     /// object; [`Code::DestinationExists`](braid_types::Code::DestinationExists) if there is one at the destination, which may not be
     /// overwritten.
+    #[boxed]
     pub async fn move_object(
         &self,
         repository: &RepositoryName,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, Result};
 use bytes::Bytes;
@@ -37,6 +38,7 @@ impl CheckSettings {
 
 impl Context {
     /// Returns a repository's checks.
+    #[boxed]
     pub async fn checks(&self, name: &RepositoryName) -> Result<Arc<CheckSettings>> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
@@ -50,6 +52,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the present [revision](CheckSettings::revision) is not `expected`.
+    #[boxed]
     pub async fn set_checks(
         &self,
         name: &RepositoryName,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Code, Commit, CommitId, Error, Random, Result, SeededRandom, Time};
 
 use super::Commits;
@@ -80,7 +80,7 @@ impl Graph {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Commits for Graph {
     async fn commit(&self, id: &CommitId) -> Result<Arc<Commit>> {
         let found = self.commits.get(id).cloned();

@@ -9,6 +9,7 @@ mod task;
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{
     Bounds, Change, Folded, Merge, MergeResult, Part, PartJob, RangeStore, TreeError, TreeFormat, TreeId,
@@ -31,6 +32,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::UnsupportedFormat`] if that process runs another version of Braid; store errors.
+    #[boxed]
     pub async fn compute_part(&self, task: Bytes) -> Result<Bytes> {
         let task = PartTask::decode(task)?;
         let ranges = self.parts.storage.ranges(&task.namespace).await?;

@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use braid_kv::{Embedded, EmbeddedSettings, Kv, Memory, MemorySettings, TestPlace, TikvSettings};
+use braid_kv::{Embedded, EmbeddedSettings, Kv, Memory, MemorySettings};
+use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_types::{Clock, SeededRandom};
 use redb::backends::InMemoryBackend;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{AddressType, Code, Entry, Result};
 use futures::{StreamExt, TryStreamExt};
 use parking_lot::Mutex;
@@ -15,7 +15,7 @@ use crate::*;
 #[derive(Default)]
 struct Objects(Mutex<BTreeMap<String, u64>>);
 
-#[async_trait]
+#[boxed]
 impl DataStore for Objects {
     async fn check_holder(&self, _namespace: &str) -> Result<()> {
         Ok(())

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Code, Error, ImportId, Random, Result, SeededRandom, Time};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
@@ -47,7 +47,7 @@ impl Bucket {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ImportStore for Bucket {
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()> {
         assert_eq!(namespace, "mem://lake");

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::Code;
 use bytes::Bytes;
@@ -124,7 +124,7 @@ async fn a_fence_outlives_its_token_by_the_retention_and_still_stops_a_late_writ
 /// Whether there are workers to do the tasks.
 struct Others(AtomicBool);
 
-#[async_trait]
+#[boxed]
 impl PartWorkers for Others {
     fn parts(&self) -> usize {
         0

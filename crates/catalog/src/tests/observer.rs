@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::Strategy;
 use braid_types::{Code, CommitId, Entry, Result};
 use parking_lot::Mutex;
@@ -39,7 +39,7 @@ impl Observer for Recorder {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl TableStore for Recorder {
     async fn combine_logs(&self, _: &TableMerge<'_>, directory: &str) -> Result<Combination> {
         self.calls.lock().push(format!("combine {directory}"));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::Strategy;
 use braid_types::{Code, CommitId, DiffMode, Error, PathPattern, Result};
 use bytes::Bytes;
@@ -33,7 +33,7 @@ impl Helpers {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl PartWorkers for Helpers {
     fn parts(&self) -> usize {
         4

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use braid_tree::TreeFormat;
 use braid_types::{ManualClock, SeededRandom, Time};
@@ -306,7 +306,7 @@ impl World {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Kv for TestKv {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         self.world.burn()?;
@@ -359,7 +359,7 @@ impl Kv for TestKv {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Snapshot for TestSnapshot {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
@@ -385,7 +385,7 @@ impl Snapshot for TestSnapshot {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transaction for TestTransaction {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()

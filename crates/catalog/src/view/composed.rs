@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{Cursor, RangeStore, Record, TreeCursor, TreeError, TreeId, Wanted};
 use bytes::Bytes;
@@ -77,7 +77,7 @@ impl Sources {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Cursor for Composed {
     async fn seek(&mut self, key: &[u8]) -> Result<(), TreeError> {
         let at = self.pieces.partition_point(|piece| piece.end().is_some_and(|end| end <= key));

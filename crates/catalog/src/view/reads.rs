@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp, Transaction};
 use braid_types::Error;
 use bytes::Bytes;
@@ -12,7 +12,7 @@ use futures::stream::BoxStream;
 use crate::write::Write;
 
 /// A reader of one state of the store.
-#[async_trait]
+#[boxed]
 pub(crate) trait Reads: Send + Sync {
     async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
     async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError>;
@@ -21,7 +21,7 @@ pub(crate) trait Reads: Send + Sync {
 
 macro_rules! reads {
     ($reader:ty) => {
-        #[async_trait]
+        #[boxed]
         impl Reads for $reader {
             async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
                 (**self).get(key).await
@@ -83,7 +83,7 @@ pub(crate) async fn scan_all<T>(
 /// A transaction that has written nothing, as a snapshot for cursors.
 pub(crate) struct TransactionState(pub(crate) Write);
 
-#[async_trait]
+#[boxed]
 impl Snapshot for TransactionState {
     fn timestamp(&self) -> Timestamp {
         self.0.timestamp()

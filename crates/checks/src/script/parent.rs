@@ -4,6 +4,7 @@ use std::io;
 use std::process::Stdio;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use futures::TryStreamExt;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -103,6 +104,7 @@ fn broken(error: io::Error) -> String {
 }
 
 /// Completes when a process has more memory than `limit`. Only Linux tells.
+#[boxed]
 pub async fn outgrows(process: u32, limit: usize) {
     let resident = || {
         let sizes = std::fs::read_to_string(format!("/proc/{process}/statm")).ok()?;

@@ -39,7 +39,7 @@ async fn a_sealer_gets_its_turn_under_64_busy_lanes() {
     let (backend, random) = (in_memory(), SeededRandom::new(1));
     let store = Embedded::open_on(backend, "in memory", settings, clock(), &random).unwrap();
     let store: Arc<dyn Kv> = Arc::new(store);
-    let mut busy = crate::fence::tests::busy_lanes([Arc::clone(&store), store]).await;
+    let mut busy = crate::conformance::busy::busy_lanes([Arc::clone(&store), store]).await;
     let open = busy.held().await;
     drop(open);
     // An abandoned seal does not harm the writers, and the next sealer also gets the fence.

@@ -6,7 +6,7 @@ use super::{
     shared::Shared,
 };
 use crate::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Time;
 use bytes::{Bytes, BytesMut};
 use redb::{AccessGuard, Database, ReadOnlyTable, ReadableDatabase, StorageError};
@@ -171,7 +171,7 @@ pub(super) struct EmbeddedSnapshot {
     pub(super) taken: Time,
 }
 
-#[async_trait]
+#[boxed]
 impl Snapshot for EmbeddedSnapshot {
     fn timestamp(&self) -> Timestamp {
         self.view.timestamp

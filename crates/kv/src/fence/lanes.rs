@@ -1,5 +1,6 @@
 //! Assignment of lanes to the transactions of this process.
 
+use braid_boxed::boxed;
 use parking_lot::Mutex;
 use std::{collections::VecDeque, sync::Arc};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -35,6 +36,7 @@ impl LanePool {
     }
 
     /// Waits for a lane. Callers are served in order of arrival.
+    #[boxed]
     pub async fn acquire(&self) -> LaneGuard {
         let permit = Arc::clone(&self.permits).acquire_owned().await.expect("the semaphore is never closed");
         let lane = self.free.lock().pop_front().expect("a permit stands for a free lane");

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 use super::change::Condition;
@@ -48,7 +48,7 @@ pub(super) struct LocalBucket {
     pub(super) presigner: Presigner,
 }
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for LocalBucket {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         let mut upload = self.store.upload(key)?;

@@ -3,6 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::Stream;
 
@@ -66,6 +67,7 @@ impl Content {
     }
 
     /// Reads `range` into memory.
+    #[boxed]
     pub async fn read(self, range: Range<u64>) -> Result<Bytes, ObjectError> {
         if let Some(small) = self.small {
             return Ok(small.slice(in_memory(range.start)..in_memory(range.end)));

@@ -1,5 +1,7 @@
 //! Multipart uploads. Parts are durable on arrival, and completion makes them an object's content.
 
+use braid_boxed::boxed;
+
 use super::change::{Change, Completion, Condition};
 use super::error::LocalError;
 use super::record::{Attributes, StoredPart, StoredUpload, decode};
@@ -33,6 +35,7 @@ pub struct UploadInfo {
 
 impl LocalStore {
     /// Starts an upload and returns its id.
+    #[boxed]
     pub async fn start_upload(
         &self,
         bucket: &str,
@@ -49,6 +52,7 @@ impl LocalStore {
 
     /// Stores content as a part of an upload, replacing any part with the same number. Returns its entity
     /// tag.
+    #[boxed]
     pub async fn put_part(
         &self,
         bucket: &str,
@@ -72,6 +76,7 @@ impl LocalStore {
 
     /// Creates an object from parts (number and entity tag) if `condition` holds. Returns its entity tag,
     /// which is `tag` or derived from those of the parts. Unlisted parts are deleted.
+    #[boxed]
     pub async fn complete_upload(
         &self,
         bucket: &str,
@@ -88,12 +93,14 @@ impl LocalStore {
     }
 
     /// Drops an upload and its parts.
+    #[boxed]
     pub async fn abort_upload(&self, bucket: &str, key: &str, upload: &str) -> Result<(), LocalError> {
         self.change(Change::AbortUpload { place: place(bucket, key), upload: upload.to_owned() }).await?;
         Ok(())
     }
 
     /// Returns the parts of an upload with numbers above `after`, in order.
+    #[boxed]
     pub async fn parts(
         &self,
         bucket: &str,
@@ -116,6 +123,7 @@ impl LocalStore {
 
     /// Returns a bucket's uploads whose keys start with `prefix`, in order, after the given key and upload
     /// id.
+    #[boxed]
     pub async fn uploads(
         &self,
         bucket: &str,

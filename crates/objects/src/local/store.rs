@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 
+use braid_boxed::boxed;
 use braid_types::Clock;
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -91,6 +92,7 @@ impl LocalStore {
 
     /// Waits until all unreferenced files without readers are removed: leftovers of earlier processes, and
     /// content replaced or deleted so far.
+    #[boxed]
     pub async fn settled(&self) {
         self.pins.settled().await;
     }
@@ -112,6 +114,7 @@ impl LocalStore {
     }
 
     /// Stores content as an object if `condition` holds. Returns its entity tag.
+    #[boxed]
     pub async fn put(
         &self,
         bucket: &str,
@@ -160,6 +163,7 @@ impl LocalStore {
     }
 
     /// Deletes an object if `condition` holds.
+    #[boxed]
     pub async fn delete(&self, bucket: &str, key: &str, condition: Condition) -> Result<(), LocalError> {
         check_key(key)?;
         self.change(Change::Delete { place: place(bucket, key), condition }).await?;
@@ -167,6 +171,7 @@ impl LocalStore {
     }
 
     /// Lists a bucket.
+    #[boxed]
     pub async fn list(&self, bucket: &str, mut query: ListingQuery) -> Result<Page<Listed>, ObjectError> {
         query.limit = query.limit.clamp(1, MAX_PAGE);
         let (limit, prefix, bucket) = (query.limit, query.prefix.clone(), bucket.to_owned());
@@ -175,6 +180,7 @@ impl LocalStore {
     }
 
     /// Returns the names of all non-empty buckets.
+    #[boxed]
     pub async fn buckets(&self) -> Result<Vec<String>, ObjectError> {
         self.look("", listing::buckets).await
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use futures::{Stream, StreamExt};
 
 use super::bucket::{LocalBucket, meta, object_error};
@@ -52,7 +52,7 @@ impl LocalBucket {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transfers for LocalBucket {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let content = self.store.content(&self.bucket, key)?;

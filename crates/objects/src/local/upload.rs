@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use md5::{Digest, Md5};
 
@@ -70,6 +71,7 @@ impl Upload {
     ///
     /// # Errors
     /// [`ObjectError::NoSpace`] or another disk error; nothing more can be appended then.
+    #[boxed]
     pub async fn write(&mut self, bytes: Bytes) -> Result<(), ObjectError> {
         self.bytes += bytes.len();
         self.gathered.push(bytes);
@@ -96,6 +98,7 @@ impl Upload {
     }
 
     /// Makes the content durable. Small object content becomes durable later, with the index.
+    #[boxed]
     pub async fn finish(mut self) -> Result<Written, ObjectError> {
         if self.has_begun || self.bytes == 0 || self.bytes > self.small {
             return self.finish_file().await;

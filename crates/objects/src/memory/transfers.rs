@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
@@ -75,7 +75,7 @@ async fn collect(key: &str, source: Source) -> Result<Bytes, ObjectError> {
     Ok(chunks.map_err(broken)?.concat().into())
 }
 
-#[async_trait]
+#[boxed]
 impl Transfers for MemoryStore {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let (meta, body) = self.part_of(key, range)?;

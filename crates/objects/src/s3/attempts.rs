@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 
 use crate::ObjectError;
 
@@ -17,7 +17,7 @@ pub(super) type Attempt = Result<String, ObjectError>;
 pub(super) type Found = Result<(String, Option<String>), ObjectError>;
 
 /// The requests needed to create an object.
-#[async_trait]
+#[boxed]
 pub(super) trait Creation: Sync {
     /// Sends the write, once.
     async fn attempt(&self) -> Attempt;
@@ -116,7 +116,7 @@ mod tests {
     /// Scripted results of the attempts, in reverse order, and of the lookup.
     struct Script(Mutex<Vec<Attempt>>, Mutex<Option<Found>>);
 
-    #[async_trait]
+    #[boxed]
     impl Creation for Script {
         async fn attempt(&self) -> Attempt {
             self.0.lock().pop().expect("an attempt of the script")

@@ -3,7 +3,6 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use async_trait::async_trait;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Region;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
@@ -11,6 +10,7 @@ use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
 use aws_sdk_s3::types::ServerSideEncryption;
+use braid_boxed::boxed;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
 use tokio::sync::OnceCell;
@@ -188,7 +188,7 @@ impl S3Bucket {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for S3Bucket {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         check_key(key)?;

@@ -8,6 +8,7 @@ use aws_config::{BehaviorVersion, Region, SdkConfig};
 use aws_credential_types::provider::error::CredentialsError;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider};
 use aws_sdk_s3::error::DisplayErrorContext;
+use braid_boxed::boxed;
 
 use super::client::http_client;
 use super::error::root;
@@ -34,6 +35,7 @@ impl S3Config {
     /// # Errors
     /// [`NoCredentials`] if there are none, or their settings are invalid. A temporary failure of a source is
     /// not an error: requests retry it.
+    #[boxed]
     pub async fn from_environment(
         region: Option<String>,
         endpoint_url: Option<String>,

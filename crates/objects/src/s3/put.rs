@@ -1,9 +1,9 @@
 //! Writes of objects from memory, in one request.
 
-use async_trait::async_trait;
 use aws_sdk_s3::config::retry::RetryConfig;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use tracing::{Instrument, debug_span};
 
@@ -91,7 +91,7 @@ impl Put<'_> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Creation for Put<'_> {
     async fn attempt(&self) -> Attempt {
         match &self.route.sender {

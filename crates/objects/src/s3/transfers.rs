@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use async_trait::async_trait;
 use aws_sdk_s3::config::RequestChecksumCalculation;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
@@ -10,6 +9,7 @@ use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart, EncodingType};
 use aws_smithy_types::DateTime;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use md5::{Digest, Md5};
 
@@ -73,7 +73,7 @@ impl S3Bucket {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transfers for S3Bucket {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         check_key(key)?;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use aws_credential_types::provider::ProvideCredentials;
 use axum::Router;
+use braid_boxed::boxed;
 use braid_types::{Clock, SeededRandom};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -51,6 +52,7 @@ pub(crate) async fn serve_behind(clock: Arc<dyn Clock>, layer: impl FnOnce(Route
 }
 
 /// Serves a test's own router.
+#[boxed]
 pub async fn serve_router(router: Router) -> Served {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port is free");
     let url = format!("http://{}", listener.local_addr().expect("it is bound"));

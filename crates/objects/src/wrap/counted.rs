@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::TryStreamExt;
 
@@ -134,7 +134,7 @@ fn add(counter: &AtomicU64, count: u64) {
     counter.fetch_add(count, Ordering::Relaxed);
 }
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for Counted {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         add(&self.counters.puts, 1);
@@ -199,7 +199,7 @@ impl ObjectStore for Counted {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transfers for Counted {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         add(&self.counters.gets, 1);

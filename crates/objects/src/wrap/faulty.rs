@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use parking_lot::Mutex;
@@ -137,7 +137,7 @@ fn with_a_flipped_bit(body: &Bytes) -> Bytes {
     body.into()
 }
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for Faulty {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         self.run(Operation::Put, key, self.inner.put(key, body, options)).await
@@ -185,7 +185,7 @@ impl ObjectStore for Faulty {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transfers for Faulty {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let failure = self.next(Operation::Get, key);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::TryStreamExt;
 
@@ -51,7 +51,7 @@ impl Prefixed {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for Prefixed {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         self.inner.put(&self.full(key)?, body, options).await.map_err(|error| error.renamed(key))
@@ -119,7 +119,7 @@ impl ObjectStore for Prefixed {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transfers for Prefixed {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let reading = self.inner.read(&self.full(key)?, range).await.map_err(|error| error.renamed(key))?;

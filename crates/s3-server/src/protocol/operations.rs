@@ -32,15 +32,26 @@ macro_rules! s3_operations {
         }
     };
     (@of $service:ty: $($operation:ident => $method:ident($input:ident) -> $output:ident;)*) => {
-        #[async_trait::async_trait]
         impl s3s::S3 for $service {
             $(
-                async fn $operation(
-                    &self,
+                // The library's `#[async_trait]` prescribes these bounds. The future is made outside of them: see `braid_boxed`.
+                fn $operation<'service, 'call>(
+                    &'service self,
                     request: s3s::S3Request<s3s::dto::$input>,
-                ) -> s3s::S3Result<s3s::S3Response<s3s::dto::$output>> {
-                    $crate::protocol::name_span(stringify!($input));
-                    self.$method(request).await
+                ) -> futures::future::BoxFuture<'call, s3s::S3Result<s3s::S3Response<s3s::dto::$output>>>
+                where
+                    'service: 'call,
+                    Self: 'call,
+                {
+                    #[braid_boxed::boxed]
+                    async fn call(
+                        service: &$service,
+                        request: s3s::S3Request<s3s::dto::$input>,
+                    ) -> s3s::S3Result<s3s::S3Response<s3s::dto::$output>> {
+                        $crate::protocol::name_span(stringify!($input));
+                        service.$method(request).await
+                    }
+                    call(self, request)
                 }
             )*
         }

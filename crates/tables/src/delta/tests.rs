@@ -17,7 +17,7 @@ struct Tree(BTreeMap<String, String>);
 
 struct Merge<'a>([&'a Tree; 3]);
 
-#[async_trait]
+#[boxed]
 impl Trees for Merge<'_> {
     async fn entry(&self, side: Side, path: &str) -> Result<Option<Entry>> {
         Ok(self.0[side as usize].0.get(path).map(|content| Entry {

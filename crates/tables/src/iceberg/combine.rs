@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use braid_boxed::boxed;
 use braid_types::Result;
 use futures::try_join;
 use serde_json::Map;
@@ -47,6 +48,7 @@ struct Draft<'a> {
 ///
 /// # Errors
 /// [`Code::MergeConflict`](braid_types::Code::MergeConflict) with the reason, if it is not safe.
+#[boxed]
 pub async fn combine(
     files: &dyn Files,
     versions: [&Metadata; 3],

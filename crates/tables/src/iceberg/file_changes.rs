@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Result;
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -16,7 +16,7 @@ use crate::error::conflict;
 const READ_AT_ONCE: usize = 16;
 
 /// Reads the files of a table.
-#[async_trait]
+#[boxed]
 pub trait Files: Sync {
     /// Returns the file at a URI. Fails for one that is larger than [`FILE_BYTES`](crate::FILE_BYTES).
     async fn read(&self, uri: &str) -> Result<Bytes>;

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Result, SeededRandom, Time};
 use bytes::Bytes;
 use futures::FutureExt;
@@ -26,7 +26,7 @@ struct Lake {
     random: SeededRandom,
 }
 
-#[async_trait]
+#[boxed]
 impl Files for Lake {
     async fn read(&self, uri: &str) -> Result<Bytes> {
         self.reads.fetch_add(1, Ordering::Relaxed);

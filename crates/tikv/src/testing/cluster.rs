@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -77,6 +78,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// If a port is unavailable or a certificate is invalid.
+    #[boxed]
     pub async fn start(options: Options) -> io::Result<Self> {
         let shared = Arc::new(Shared::new(&options));
         let home = SocketAddr::new(options.listen.ip(), 0);
@@ -112,6 +114,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// Same as [`Client::connect`].
+    #[boxed]
     pub async fn client(&self, settings: Settings, seed: u64) -> Result<Client, Error> {
         Ok(self.mortal_client(settings, seed).await?.0)
     }
@@ -121,6 +124,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// Same as [`Client::connect`].
+    #[boxed]
     pub async fn mortal_client(&self, settings: Settings, seed: u64) -> Result<(Client, Lifeline), Error> {
         let lifeline = Lifeline(CancellationToken::new());
         let channels = match &self.shared.wires {
@@ -135,6 +139,7 @@ impl TestCluster {
     }
 
     /// Stops everything and waits for it.
+    #[boxed]
     pub async fn shutdown(self) {
         let servers: Vec<Server> = {
             let (mut pd, mut stores) = (self.pd.lock(), self.stores.lock());
@@ -229,6 +234,7 @@ impl TestCluster {
     }
 
     /// Waits until no key is locked.
+    #[boxed]
     pub async fn unlocked(&self) {
         let mut changes = self.shared.changes();
         while !self.locks().is_empty() {
@@ -350,6 +356,7 @@ impl TestCluster {
 impl TestCluster {
     /// Stops a store: its connections break, new ones fail, and the pessimistic locks of its regions are
     /// lost. Its regions keep their leader; see `fail_over`.
+    #[boxed]
     pub async fn stop_store(&self, id: u64) {
         self.shared.state().crash(id);
         let server = self.stores.lock().remove(&id);
@@ -367,6 +374,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// If the port is now in use, or the store never existed.
+    #[boxed]
     pub async fn start_store(&self, id: u64) -> io::Result<()> {
         let address = self.store_address(id).ok_or(io::ErrorKind::NotFound)?;
         self.listen_store(id, address.parse().map_err(io::Error::other)?).await
@@ -376,11 +384,13 @@ impl TestCluster {
     ///
     /// # Errors
     /// If no port is free.
+    #[boxed]
     pub async fn start_store_elsewhere(&self, id: u64) -> io::Result<()> {
         self.listen_store(id, self.home).await
     }
 
     /// Stops a member of PD.
+    #[boxed]
     pub async fn stop_pd(&self, member: usize) {
         let server = self.pd.lock().remove(&member);
         if let Some(server) = server {
@@ -392,6 +402,7 @@ impl TestCluster {
     ///
     /// # Errors
     /// If the port is now in use, or the member never existed.
+    #[boxed]
     pub async fn start_pd(&self, member: usize) -> io::Result<()> {
         let address = self.endpoints().get(member).cloned().ok_or(io::ErrorKind::NotFound)?;
         self.listen_pd(member, address.parse().map_err(io::Error::other)?).await

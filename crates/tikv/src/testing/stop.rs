@@ -1,5 +1,6 @@
 //! Points at which a test can hold a call.
 
+use braid_boxed::boxed;
 use tokio::sync::{mpsc, oneshot};
 
 /// The point at which a call is held.
@@ -47,6 +48,7 @@ impl Stop {
     ///
     /// # Panics
     /// If the faults were withdrawn, so that no call can be held any more.
+    #[boxed]
     pub async fn reached(&mut self) -> Held {
         self.0.recv().await.expect("the stop is in force")
     }

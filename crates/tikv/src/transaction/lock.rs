@@ -4,6 +4,7 @@ use std::slice;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future::join_all;
 
@@ -36,6 +37,7 @@ impl Transaction {
     ///
     /// # Panics
     /// If the transaction is optimistic.
+    #[boxed]
     pub async fn lock_for_update(&mut self, key: &[u8], wait: Duration) -> Result<Option<Bytes>, Error> {
         let key = Bytes::copy_from_slice(key);
         if let Some(value) = self.lock_together(slice::from_ref(&key)).await?.pop() {
@@ -93,6 +95,7 @@ impl Transaction {
     ///
     /// # Panics
     /// If the transaction is optimistic.
+    #[boxed]
     pub async fn lock_all_for_update(
         &mut self,
         keys: &[Bytes],

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use futures::future::BoxFuture;
 
 use super::DirectoryDiff;
@@ -26,6 +27,7 @@ pub trait DiffParts: Send + Sync + 'static {
 ///
 /// # Errors
 /// Errors of the store.
+#[boxed]
 pub async fn diff_part(
     store: Arc<dyn RangeStore>,
     pool: &Pool,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use bytes::Bytes;
 
 use crate::intervals::ChangedIntervals;
@@ -15,6 +16,7 @@ use crate::{Merge, Pool, RangeStore, TreeError};
 ///
 /// # Errors
 /// Errors of the store.
+#[boxed]
 pub async fn merge_cuts(
     store: &Arc<dyn RangeStore>,
     pool: &Pool,

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_sstable::{DataBlock, Table, TableIndex};
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -56,7 +56,7 @@ impl CountingRangeStore {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for CountingRangeStore {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         self.counts.lock().ranges_read += 1;

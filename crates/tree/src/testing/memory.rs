@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_sstable::Table;
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -43,7 +43,7 @@ impl MemoryRangeStore {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for MemoryRangeStore {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         open_range(id, self.existing((*id).into())?)

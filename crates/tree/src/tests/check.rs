@@ -264,7 +264,7 @@ struct Flaky {
     broken: FileId,
 }
 
-#[async_trait::async_trait]
+#[braid_boxed::boxed]
 impl RangeStore for Flaky {
     async fn range(&self, id: &braid_types::RangeId) -> Result<Table, TreeError> {
         self.inner.range(id).await

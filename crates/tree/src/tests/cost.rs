@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::Poll;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_sstable::Table;
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -137,7 +137,7 @@ struct SlowStore {
     ranges: AtomicU64,
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for SlowStore {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         self.inner.range(id).await

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_sstable::Table;
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -21,7 +21,7 @@ struct RemoteStore {
     missing: Option<RangeId>,
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for RemoteStore {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         let mut is_sent = false;

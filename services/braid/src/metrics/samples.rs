@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::sync::{Arc, Weak};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use parking_lot::Mutex;
 
 /// Sampled values by metric and labels. Values from several sources are summed.
@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 pub(crate) struct Samples(BTreeMap<&'static str, BTreeMap<String, f64>>);
 
 /// A component with its own counters.
-#[async_trait]
+#[boxed]
 pub(crate) trait Source: Send + Sync {
     /// Adds the current values to `samples`.
     async fn read(&self, samples: &mut Samples);

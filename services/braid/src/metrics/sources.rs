@@ -1,6 +1,6 @@
 //! Metric sources for components with their own counters.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{RangeMemory, Workers};
 use braid_coordinator::Observer;
 use braid_objects::StoreSet;
@@ -8,7 +8,7 @@ use braid_worker::WorkerServer;
 
 use super::samples::{Samples, Source};
 
-#[async_trait]
+#[boxed]
 impl Source for RangeMemory {
     async fn read(&self, samples: &mut Samples) {
         let (counts, limits) = (self.counts(), self.options());
@@ -29,7 +29,7 @@ impl Source for RangeMemory {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Source for StoreSet {
     async fn read(&self, samples: &mut Samples) {
         let (local, remote) = self.traffic();
@@ -52,7 +52,7 @@ impl Source for StoreSet {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Source for Workers {
     async fn read(&self, samples: &mut Samples) {
         let (used, resting) = self.used_and_resting();
@@ -61,7 +61,7 @@ impl Source for Workers {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Source for WorkerServer {
     async fn read(&self, samples: &mut Samples) {
         let figures = self.figures().await;
@@ -75,7 +75,7 @@ impl Source for WorkerServer {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Source for Observer {
     async fn read(&self, samples: &mut Samples) {
         let Some(state) = self.state() else { return };

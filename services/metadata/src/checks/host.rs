@@ -2,8 +2,8 @@
 
 use std::sync::Weak;
 
-use async_trait::async_trait;
 use braid_auth::Principal;
+use braid_boxed::boxed;
 use braid_checks::{Host, Request, Response};
 use braid_types::{Clock, Random};
 use bytes::Bytes;
@@ -16,7 +16,7 @@ use super::run::Run;
 use crate::webhooks::unanswered;
 
 /// lakeFS's REST API in this process.
-#[async_trait]
+#[boxed]
 pub trait RestApi: Send + Sync {
     /// Answers a request of an authenticated user, in the caller's task.
     async fn call(
@@ -37,7 +37,7 @@ fn response(
     move |body| Response { status: status.as_u16(), reason, headers, body }
 }
 
-#[async_trait]
+#[boxed]
 impl Host for Run<'_> {
     async fn send(&self, Request { method, url, headers, body }: Request) -> Result<Response, String> {
         let sender = &self.service.webhooks;

@@ -90,7 +90,7 @@ fn extent(object: &DataObject, offset: u64) -> u64 {
 mod tests {
     use std::ops::Range;
 
-    use async_trait::async_trait;
+    use braid_boxed::boxed;
     use braid_cache::{Blocks, DataMember, DataWorker, GrantKeys, WarmedBlocks};
     use braid_objects::{MemoryStore, SingleStore};
     use braid_types::{AddressType, Entry, Error, ManualClock, ObjectPath};
@@ -104,7 +104,7 @@ mod tests {
     #[derive(Debug)]
     struct NeverAsked;
 
-    #[async_trait]
+    #[boxed]
     impl DataWorker for NeverAsked {
         async fn read(&self, _: &DataObject, _: Range<u64>) -> Result<Blocks, Error> {
             panic!("a URL needs no request")

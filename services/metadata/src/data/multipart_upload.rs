@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use braid_boxed::boxed;
 use braid_objects::{ObjectError, PartPlace, Source};
 use bytes::Bytes;
 
@@ -19,11 +20,13 @@ pub struct OpenMultipartUpload {
 
 impl OpenMultipartUpload {
     /// Writes a part, and returns its entity tag.
+    #[boxed]
     pub async fn write_part(&self, number: u16, source: Source) -> Result<String, ObjectError> {
         Ok(self.location.store.put_part(self.part(number), source).await?.etag)
     }
 
     /// Copies the data of an object, or a range of it, into a part, and returns its entity tag.
+    #[boxed]
     pub async fn copy_part(
         &self,
         number: u16,

@@ -4,6 +4,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_cache::{Recorded, is_own};
 use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, PartPlace, PutResult, Source, Stores};
 use braid_types::{Code, Error, inline};
@@ -87,6 +88,7 @@ impl ObjectData {
     /// # Errors
     /// [`Code::PreconditionFailed`] if the object was imported, and its source has other data now; [`ObjectError::Damaged`] if the
     /// object store holds more or less than was uploaded.
+    #[boxed]
     pub async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
         // The store has no empty range, and may not have an empty object, so no request is made.
         if self.size() == 0 || range.as_ref().is_some_and(Range::is_empty) {
@@ -170,6 +172,7 @@ impl ObjectData {
     }
 
     /// Checks the source of a copy that does not read it, unless it cannot have been replaced.
+    #[boxed]
     pub async fn check_source(&self) -> Result<(), DataError> {
         let Data::At(place) = self.data()? else { return Ok(()) };
         if self.is_own() {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use braid_boxed::boxed;
 use braid_objects::Source;
 use braid_types::{BranchName, Code, Error, RepositoryName, inline};
 use braid_wire::{Link, LinkUpload, Upload};
@@ -54,6 +55,7 @@ impl PendingUpload {
     }
 
     /// Writes the data.
+    #[boxed]
     pub async fn write(&mut self, source: Source) -> Result<(), DataError> {
         let Some(location) = &self.location else { return self.write_inline(source).await };
         let (source, size) = counted(source);
@@ -63,6 +65,7 @@ impl PendingUpload {
     }
 
     /// Copies the data of another object.
+    #[boxed]
     pub async fn copy(&mut self, from: &ObjectData) -> Result<(), DataError> {
         let Some(location) = &self.location else { return self.write_inline(from.source(None).await?).await };
         self.etag = from.copy(location, self.stored_type()).await?.etag;

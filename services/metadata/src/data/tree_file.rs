@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_objects::{PresignGetOptions, Reading};
 use braid_types::Error;
 
@@ -19,16 +20,19 @@ pub struct TreeFile {
 
 impl TreeFile {
     /// Checks that the file exists.
+    #[boxed]
     pub async fn check(&self) -> Result<(), Error> {
         self.location.store.head(&self.location.key).await.map(drop).map_err(|error| error.about(&self.id))
     }
 
     /// Streams the file.
+    #[boxed]
     pub async fn read(&self) -> Result<Reading, Error> {
         self.location.store.read(&self.location.key, None).await.map_err(|error| error.about(&self.id))
     }
 
     /// Returns a presigned URL for the file.
+    #[boxed]
     pub async fn presign(&self) -> Result<String, Error> {
         let BucketLocation { store, key, .. } = &self.location;
         let signed = store.presign_get(key, self.url_lifetime, PresignGetOptions::default()).await;

@@ -7,6 +7,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use braid_auth::Principal;
+use braid_boxed::boxed;
 use braid_catalog::RepositoryRecord;
 use braid_objects::{
     ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PartPlace, PutOptions, Reading, Source,
@@ -166,16 +167,19 @@ impl Service {
 
 impl TableObject {
     /// Returns its size, time and entity tag.
+    #[boxed]
     pub async fn head(&self) -> Result<ObjectMeta, ObjectError> {
         self.store.head(&self.key).await
     }
 
     /// Streams it, or a range of it.
+    #[boxed]
     pub async fn read(&self, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         self.store.read(&self.key, range).await
     }
 
     /// Lists the files with it as their prefix. Keys and `after` are what follows the prefix.
+    #[boxed]
     pub async fn list(&self, after: Option<&str>, limit: usize) -> Result<Page<ObjectMeta>, ObjectError> {
         let after = after.map(|after| [&self.key, after].concat());
         let Page { items, next } = self.store.list(&self.key, after.as_deref(), limit).await?;
@@ -188,6 +192,7 @@ impl TableObject {
     ///
     /// # Errors
     /// [`ObjectError::AlreadyExists`]: every branch that has a file relies on its content.
+    #[boxed]
     pub async fn write(&self, source: Source) -> Result<String, ObjectError> {
         if source.length().is_some_and(|length| length <= BUFFERED_BYTES) {
             let broken = |error: std::io::Error| ObjectError::BrokenOff {
@@ -222,16 +227,19 @@ impl TableObject {
     }
 
     /// Starts an upload in parts, and returns its id.
+    #[boxed]
     pub async fn start_upload(&self) -> Result<String, ObjectError> {
         self.writable()?.start_upload(&self.key, None).await
     }
 
     /// Writes a part, and returns its entity tag.
+    #[boxed]
     pub async fn put_part(&self, upload: &str, number: u16, source: Source) -> Result<String, ObjectError> {
         Ok(self.writable()?.put_part(PartPlace { key: &self.key, upload, number }, source).await?.etag)
     }
 
     /// Creates it from parts, unless it exists. Returns its entity tag.
+    #[boxed]
     pub async fn complete_upload(
         &self,
         upload: &str,
@@ -252,6 +260,7 @@ impl TableObject {
     }
 
     /// Ends an upload, and deletes its parts.
+    #[boxed]
     pub async fn abort_upload(&self, upload: &str) -> Result<(), ObjectError> {
         self.writable()?.abort_upload(&self.key, upload).await
     }

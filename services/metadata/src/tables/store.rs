@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_catalog::{
     Combination, Folder, MergedTree, TableFile, TableFileKind, TableGarbage, TableMerge, TableStore,
 };
@@ -58,7 +58,7 @@ struct Merging<'a> {
     namespace: &'a str,
 }
 
-#[async_trait]
+#[boxed]
 impl iceberg::Files for Merging<'_> {
     async fn read(&self, uri: &str) -> Result<Bytes> {
         self.files.read(self.namespace, (uri.to_owned(), None), |_| Ok(())).await
@@ -73,7 +73,7 @@ fn tree(side: delta::Side) -> MergedTree {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl delta::Trees for Merging<'_> {
     async fn entry(&self, side: delta::Side, path: &str) -> Result<Option<Entry>> {
         self.merge.entry(tree(side), path).await
@@ -171,7 +171,7 @@ fn files_at(uri: &str, kind: TableFileKind) -> Vec<TableFile> {
     [TableFile { key: key.to_owned(), kind }].into_iter().chain(decoded).collect()
 }
 
-#[async_trait]
+#[boxed]
 impl TableStore for TableFiles {
     async fn combine_entries(
         &self,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_objects::{
     ByteRange, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
     Presigned, PutOptions, PutResult, Transfers,
@@ -74,7 +74,7 @@ impl Drop for Question {
 
 impl Transfers for Held {}
 
-#[async_trait]
+#[boxed]
 impl ObjectStore for Held {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
         self.inner.put(key, body, options).await

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{FileCache, FileCacheOptions, Workers};
 use braid_catalog::{
     CommitRequest, CommitText, Condition, CreateRepository, RequestContext, StagedOperation,
@@ -22,7 +22,7 @@ const KEY: [u8; 32] = [7; 32];
 /// Computes parts, and counts them.
 struct Counted(PartComputer, Arc<AtomicU64>);
 
-#[async_trait]
+#[boxed]
 impl Computer for Counted {
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
         let part = self.0.compute(task).await?;

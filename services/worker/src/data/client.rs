@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Range;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{Block, Blocks, DataObject, DataWorker, WarmedBlocks};
 use braid_peers::{InstallationKey, InvalidAddress};
 use braid_types::Error;
@@ -63,7 +63,7 @@ pub(super) async fn within<T>(
     next.map_err(|status| error_from_status(&status, Call::Read))
 }
 
-#[async_trait]
+#[boxed]
 impl DataWorker for RemoteCache {
     async fn read(&self, object: &DataObject, blocks: Range<u64>) -> Result<Blocks, Error> {
         let request = ReadBlocksRequest { piece: Some(piece_to_wire(object, &blocks)) };

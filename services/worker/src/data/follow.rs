@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_cache::{DataMember, DataWorkers, Workers};
 use braid_peers::InstallationKey;
 use braid_types::{Code, Error};
@@ -33,6 +34,7 @@ const LONG_PAUSE: Duration = Duration::from_secs(30);
 const REMINDER: Duration = Duration::from_secs(30);
 
 /// Keeps in `caching` those of `workers` that cache data and respond. Never returns.
+#[boxed]
 pub async fn follow_data_caches(workers: Arc<Workers>, caching: Arc<DataWorkers>, key: InstallationKey) {
     let known = Arc::new(Known { caching, changes: watch::Sender::new(()) });
     let mut followed: HashMap<String, AbortOnDropHandle<()>> = HashMap::new();

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_cache::{
     Block, Blocks, DataMember, DataObject, DataWorker, DataWorkers, EXTENT_BYTES, Grant, WarmedBlocks,
 };
@@ -119,7 +119,7 @@ async fn a_lost_worker_costs_only_time() {
 #[derive(Debug)]
 struct Failing(Bytes);
 
-#[async_trait]
+#[boxed]
 impl DataWorker for Failing {
     async fn read(&self, _: &DataObject, _: Range<u64>) -> Result<Blocks, Error> {
         let first = Block { content: self.0.clone(), may_keep: true };

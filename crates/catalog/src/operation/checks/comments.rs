@@ -1,5 +1,6 @@
 //! Comments on pull requests. Each is a row of its own, so that they never conflict.
 
+use braid_boxed::boxed;
 use braid_types::{Code, Error, PullId, RepositoryName, Result, Time, xid};
 
 use super::reviews::check_room;
@@ -17,6 +18,7 @@ const COMMENT_BYTES: usize = 16 << 10;
 
 impl Context {
     /// Adds a comment to a pull request, which need not be open.
+    #[boxed]
     pub async fn add_comment(
         &self,
         name: &RepositoryName,
@@ -46,6 +48,7 @@ impl Context {
     }
 
     /// Deletes one of the caller's own comments.
+    #[boxed]
     pub async fn delete_comment(
         &self,
         name: &RepositoryName,
@@ -71,6 +74,7 @@ impl Context {
     }
 
     /// Returns the comments on a pull request, the oldest first.
+    #[boxed]
     pub async fn comments(&self, name: &RepositoryName, pull: PullId) -> Result<Vec<Comment>> {
         let snapshot = self.snapshot().await?;
         let range = CheckKey::Comment.range(&load_repository(&snapshot, name).await?.id, &[pull.as_bytes()]);

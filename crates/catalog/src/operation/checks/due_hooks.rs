@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_types::{Code, Error, Event, EventKind, RepositoryName, RequestId, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -33,6 +34,7 @@ struct Follower<'a> {
 
 impl Context {
     /// Returns the next few repositories whose hooks are on, and run nowhere now. Calls go round all of them.
+    #[boxed]
     pub async fn repositories_with_hooks(&self) -> Result<Vec<RepositoryName>> {
         let all = self.next_checked("hooks").await?;
         let idle = all
@@ -42,6 +44,7 @@ impl Context {
     }
 
     /// Runs the hooks that are due after the changes so far. Returns `false` if another process is running them.
+    #[boxed]
     pub async fn run_due_hooks(&self, name: &RepositoryName, checker: &dyn Checker) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;

@@ -1,5 +1,6 @@
 //! What others say of a change: approvals of pull requests, and statuses of commits. Each user writes rows of its own.
 
+use braid_boxed::boxed;
 use braid_kv::KeyRange;
 use braid_types::{Code, CommitId, Error, PullId, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
@@ -19,6 +20,7 @@ const MOST: usize = 1_000;
 
 impl Context {
     /// Approves the head of a pull request's source, which must be `expected` if that is given. Or withdraws the approval.
+    #[boxed]
     pub async fn approve_pull(
         &self,
         name: &RepositoryName,
@@ -72,6 +74,7 @@ impl Context {
     }
 
     /// Returns the approvals of a pull request by user, also those of earlier commits.
+    #[boxed]
     pub async fn approvals(&self, name: &RepositoryName, id: PullId) -> Result<Vec<Approval>> {
         let snapshot = self.snapshot().await?;
         let range = CheckKey::Approval.range(&load_repository(&snapshot, name).await?.id, &[id.as_bytes()]);
@@ -79,6 +82,7 @@ impl Context {
     }
 
     /// Sets the caller's status of this name on a commit, and returns that commit.
+    #[boxed]
     pub async fn report_status(
         &self,
         name: &RepositoryName,
@@ -107,6 +111,7 @@ impl Context {
     }
 
     /// Returns the statuses of a commit, by name and user.
+    #[boxed]
     pub async fn statuses(&self, name: &RepositoryName, commit: CommitId) -> Result<Vec<CommitStatus>> {
         let snapshot = self.snapshot().await?;
         let range = CheckKey::Status.range(&load_repository(&snapshot, name).await?.id, &[commit.as_bytes()]);

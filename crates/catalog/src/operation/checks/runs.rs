@@ -1,5 +1,6 @@
 //! Reading the runs of checks.
 
+use braid_boxed::boxed;
 use braid_kv::ScanOptions;
 use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, Result};
 
@@ -22,6 +23,7 @@ pub enum RunFilter {
 
 impl Context {
     /// Lists runs without their logs, the newest first. The token of a page is the id of the run before it.
+    #[boxed]
     pub async fn check_runs(
         &self,
         name: &RepositoryName,
@@ -47,6 +49,7 @@ impl Context {
     }
 
     /// Returns a run with its logs, which are empty once they have expired.
+    #[boxed]
     pub async fn check_run(&self, name: &RepositoryName, run: &str) -> Result<CheckRun> {
         let snapshot = self.snapshot().await?;
         let id = load_repository(&snapshot, name).await?.id;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_tree::{Diff, Pool, RangeStore, Record, TreeId, Usage, prefix_end};
 use braid_types::{CommitId, Result};
 
@@ -27,6 +28,7 @@ pub struct CommitDiff {
 
 impl Context {
     /// Opens a commit, which may be prepared. Without one there are no objects.
+    #[boxed]
     pub async fn commit_files(
         &self,
         repository: &RepositoryRecord,
@@ -47,6 +49,7 @@ impl Context {
 
 impl CommitFiles {
     /// Returns the totals of the paths that begin with `prefix`.
+    #[boxed]
     pub async fn usage(&self, prefix: &str) -> Result<Usage> {
         Ok(braid_tree::usage(&*self.ranges, self.tree, prefix.as_bytes()).await?)
     }

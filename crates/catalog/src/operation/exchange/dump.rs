@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Snapshot};
 use braid_tree::{LabelledReader, LabelledWriter, Labels, RangeStore, Record, TreeFormat};
 use braid_types::{BranchName, Code, Error, MetarangeId, RefsProgress, RepositoryName, Result};
@@ -100,6 +101,7 @@ impl Kind {
 
 impl Context {
     /// Starts a dump of a repository's current refs.
+    #[boxed]
     pub async fn dump(&self, repository: &RepositoryName) -> Result<Dump> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;

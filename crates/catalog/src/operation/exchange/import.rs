@@ -23,7 +23,7 @@ mod order;
 mod publish;
 mod run;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, Time, limits};
 
@@ -39,7 +39,7 @@ use crate::record::{ImportRecord, ImportSource, ImportState, import};
 use crate::request_context::RequestContext;
 
 /// An object store to import from.
-#[async_trait]
+#[boxed]
 pub trait ImportStore: Send + Sync + 'static {
     /// Rejects a source that is unreachable or in `namespace`, the repository's own.
     ///
@@ -102,6 +102,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::InvalidArgument`] if a source cannot be imported, [`Code::LimitExceeded`] if there are too many.
+    #[boxed]
     pub async fn start_import(
         &self,
         repository: &RepositoryName,
@@ -149,6 +150,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::ImportNotFound`].
+    #[boxed]
     pub async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<ImportRecord> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -157,6 +159,7 @@ impl Context {
     }
 
     /// Lists the imports of a repository, in unspecified order. Ended imports are removed after a few days.
+    #[boxed]
     pub async fn list_imports(
         &self,
         repository: &RepositoryName,
@@ -182,6 +185,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::ImportOver`] if it has finished or failed.
+    #[boxed]
     pub async fn cancel_import(&self, repository: &RepositoryName, id: ImportId) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;

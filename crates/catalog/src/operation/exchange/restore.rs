@@ -16,6 +16,7 @@ mod source;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_types::{
     BranchName, CommitId, IdentityHasher, RefsProgress, RepositoryId, RepositoryName, RepositoryOptions,
     Result,
@@ -113,6 +114,7 @@ impl Context {
     /// [`Code::DumpNotFound`](braid_types::Code::DumpNotFound);
     /// [`Code::InvalidDump`](braid_types::Code::InvalidDump) for a dump without the default branch; the
     /// errors of creating a repository, if one is created.
+    #[boxed]
     pub async fn restore(&self, request: RestoreRequest, by: &RequestContext) -> Result<Restore> {
         let txn = self.begin().await?;
         if asked(&request, by).replay(self, &txn).await?.is_some() {

@@ -1,5 +1,6 @@
 //! Named consumers: positions that the catalog keeps.
 
+use braid_boxed::boxed;
 use braid_types::{Code, Consumer, ConsumerName, Error, Position, RepositoryName, Result};
 
 use super::read::check_position;
@@ -13,6 +14,7 @@ use crate::view::scan_all;
 
 impl Context {
     /// Stores a consumer's position, or with `None` deletes the consumer. Works in read-only repositories too.
+    #[boxed]
     pub async fn set_consumer(
         &self,
         repository: &RepositoryName,
@@ -45,6 +47,7 @@ impl Context {
     }
 
     /// Returns the consumers of a repository, ordered by name.
+    #[boxed]
     pub async fn consumers(&self, repository: &RepositoryRecord) -> Result<Vec<Consumer>> {
         let end = self.catch_up(repository).await?;
         scan_all(&self.snapshot().await?, FeedKey::Consumer.range(&repository.id), |_, row| {

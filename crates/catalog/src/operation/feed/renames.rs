@@ -1,5 +1,6 @@
 //! Where a file has gone, by the newest events.
 
+use braid_boxed::boxed;
 use braid_types::{BranchName, Entry, Event, EventKind, ObjectPath, Result, Time};
 
 use super::read::earliest;
@@ -12,6 +13,7 @@ const RECENT: u64 = 10_000;
 impl Context {
     /// Returns the path that renames since a time have given to one version of an object, if they are among the newest events.
     /// Clocks differ, so a write there must still name the generation.
+    #[boxed]
     pub async fn renamed_since(
         &self,
         repository: &RepositoryRecord,

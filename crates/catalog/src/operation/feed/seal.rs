@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_events::{Batch, Segment, SegmentFormat, encode_segment};
 use braid_kv::ScanOptions;
 use braid_types::{Result, Time};
@@ -32,6 +33,7 @@ impl Context {
     ///
     /// # Errors
     /// The last failure. The other repositories are still processed.
+    #[boxed]
     pub async fn seal_feeds(&self) -> Result<bool> {
         self.mark_changed().await?;
         let Some(mut lease) = self.take_lease(Task::Events).await? else { return Ok(false) };

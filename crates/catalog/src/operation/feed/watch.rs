@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_types::{ConsumerName, Event, EventFilter, EventKind, Position, Result, WatchFrom};
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
@@ -38,6 +39,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention.
+    #[boxed]
     pub async fn watch(
         &self,
         repository: RepositoryRecord,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_kv::{ScanOptions, Transaction};
 use braid_types::{
     Code, ConsumerName, DeadLetter, Error, IdentityHasher, Position, Reason, RepositoryName, Result, Time,
@@ -47,6 +48,7 @@ pub struct WebhookHandle {
 
 impl Context {
     /// Creates a webhook.
+    #[boxed]
     pub async fn create_webhook(
         &self,
         repository: &RepositoryRecord,
@@ -113,6 +115,7 @@ impl Context {
     }
 
     /// Deletes a webhook and its dead letters.
+    #[boxed]
     pub async fn delete_webhook(
         &self,
         repository: &RepositoryRecord,
@@ -142,6 +145,7 @@ impl Context {
     }
 
     /// Returns the webhooks of a repository, ordered by name.
+    #[boxed]
     pub async fn webhooks(&self, repository: &RepositoryRecord) -> Result<Vec<WebhookStatus>> {
         let end = self.catch_up(repository).await?;
         scan_all(&self.snapshot().await?, webhook::range(Some(&repository.id)), |_, row| {
@@ -158,6 +162,7 @@ impl Context {
     }
 
     /// Returns one webhook.
+    #[boxed]
     pub async fn webhook(&self, repository: &RepositoryName, name: &ConsumerName) -> Result<WebhookHandle> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -168,6 +173,7 @@ impl Context {
     }
 
     /// Returns the webhooks of all repositories whose lease is free.
+    #[boxed]
     pub async fn idle_webhooks(&self) -> Result<Vec<(RepositoryName, ConsumerName)>> {
         let mut all =
             scan_all(&self.snapshot().await?, webhook::range(None), |_, row| WebhookRecord::from_row(row))
@@ -200,6 +206,7 @@ impl WebhookHandle {
     }
 
     /// Takes the lease, unless another process has it. Returns where delivery resumes.
+    #[boxed]
     pub async fn claim(&mut self) -> Result<Option<WatchFrom>> {
         if self.record.leased_until > self.context.now().seconds {
             return Ok(None);
@@ -210,6 +217,7 @@ impl WebhookHandle {
     }
 
     /// Renews the lease, and stores the progress and the last attempt's error.
+    #[boxed]
     pub async fn save(&self, from: &WatchFrom, error: Option<String>) -> Result<()> {
         self.change(|_, record| (record.from, record.error) = (from.to_string(), error.clone()))
             .await
@@ -217,11 +225,13 @@ impl WebhookHandle {
     }
 
     /// Stores the progress and releases the lease.
+    #[boxed]
     pub async fn release(&self, from: &WatchFrom) -> Result<()> {
         self.change(|_, record| (record.from, record.leased_until) = (from.to_string(), 0)).await.map(drop)
     }
 
     /// Stores the progress and the reason why delivery ends. The lease never ends, so no process resumes it.
+    #[boxed]
     pub async fn stop(&self, from: &WatchFrom, error: String) -> Result<()> {
         self.change(|_, record| {
             (record.from, record.error, record.leased_until) =
@@ -232,6 +242,7 @@ impl WebhookHandle {
     }
 
     /// Stores a dead letter together with the progress after it. Returns `false` if there is no room for it.
+    #[boxed]
     pub async fn give_up(&mut self, letter: &DeadLetter, from: &WatchFrom) -> Result<bool> {
         let (DeadLetter { id, time, error, body }, number) =
             (letter.clone(), self.record.last_dead_letter + 1);
@@ -250,6 +261,7 @@ impl WebhookHandle {
     }
 
     /// Returns the first dead letter after `number`, with its number.
+    #[boxed]
     pub async fn dead_letter_after(&self, number: u64) -> Result<Option<(u64, DeadLetter)>> {
         let range = FeedKey::DeadLetter.after(&self.repository.id, &self.record.name, number);
         let found = load_first(&self.context.snapshot().await?, &range).await?;
@@ -259,6 +271,7 @@ impl WebhookHandle {
     }
 
     /// Removes a dead letter, if it is there. Needs no lease.
+    #[boxed]
     pub async fn remove_dead_letter(&self, number: u64) -> Result<()> {
         retry(&self.context, || async {
             let (mut txn, mut record) = self.begin().await?;

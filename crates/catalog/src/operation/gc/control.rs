@@ -1,5 +1,6 @@
 //! Starting, watching, pausing and undoing collections.
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{
     Code, Error, Garbage, GcOptions, GcState, GcStatus, IdentityHasher, Reason, RepositoryName, Result, Time,
@@ -27,6 +28,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if one is running.
+    #[boxed]
     pub async fn start_gc(
         &self,
         name: &RepositoryName,
@@ -53,6 +55,7 @@ impl Context {
     }
 
     /// Asks the running collection to stop after its current step.
+    #[boxed]
     pub async fn pause_gc(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
         let message = format!("no garbage collection is running in repository '{name}'");
         self.change_run(name, &by.of("pause gc", &[name.as_str()]), &|found| match found {
@@ -82,6 +85,7 @@ impl Context {
     }
 
     /// Returns the state of the running collection, or of the last one.
+    #[boxed]
     pub async fn gc_status(&self, name: &RepositoryName) -> Result<GcStatus> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
@@ -108,6 +112,7 @@ impl Context {
     }
 
     /// Restores the commits in quarantine and those whose missing trees are back, and returns their number. Unless the rules change, the next collection expires them again.
+    #[boxed]
     pub async fn undo_gc(&self, name: &RepositoryName) -> Result<u64> {
         let snapshot = self.snapshot().await?;
         let repository = load_writable(&snapshot, name).await?;
@@ -145,6 +150,7 @@ impl Context {
     }
 
     /// Returns the repositories with a collection that no process is running.
+    #[boxed]
     pub async fn collections_to_run(&self) -> Result<Vec<RepositoryName>> {
         let runs = scan_all(&self.snapshot().await?, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
         runs.into_iter()

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use braid_boxed::boxed;
 use braid_gc::{Address, commits_csv, uncommitted_parquet};
 use braid_tree::TreeError;
 use braid_types::{Result, xid};
@@ -15,6 +16,7 @@ use crate::storage::Folder;
 
 impl Context {
     /// Writes a list of the retained commits, or of the uncommitted objects. Returns its id, and its key in the storage namespace.
+    #[boxed]
     pub async fn export_gc_roots(
         &self,
         repository: &RepositoryRecord,

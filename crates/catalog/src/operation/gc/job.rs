@@ -1,6 +1,6 @@
 //! A process's lease of a collection. Each transaction of the run checks it, renews it, and stores the progress.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_gc::Progress;
 use braid_kv::Transaction;
 use braid_types::{Code, Error, RepositoryName, Result};
@@ -137,7 +137,7 @@ fn lease_end(context: &Context) -> i64 {
     context.now().plus(context.settings.lease_lifetime).seconds
 }
 
-#[async_trait]
+#[boxed]
 impl Progress for Job<'_> {
     /// Stores the progress once a second, and stops the work if it is paused.
     async fn step(&self, files_read: u64) -> Result<()> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_gc::{Ledger, Manifest, Progress};
 use braid_types::{GcPlan, RepositoryName, Result};
@@ -21,7 +21,7 @@ use crate::record::RepositoryRecord;
 #[derive(Default)]
 pub(super) struct FilesRead(AtomicU64);
 
-#[async_trait]
+#[boxed]
 impl Progress for FilesRead {
     async fn step(&self, files_read: u64) -> Result<()> {
         self.0.fetch_add(files_read, Ordering::Relaxed);

@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_gc::{Ledger, Manifest};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
@@ -24,6 +25,7 @@ impl Context {
     /// # Errors
     /// Transient errors. The collection is retried when its lease expires; by then no deletion of this
     /// attempt is in flight.
+    #[boxed]
     pub async fn run_gc(&self, name: &RepositoryName, store: &dyn GcStore) -> Result<bool> {
         let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
         let mut ended = Box::pin(collect(&job, store)).await;

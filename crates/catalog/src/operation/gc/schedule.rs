@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_types::{GcOptions, RequestId, Result};
 
 use super::mark::load_gc;
@@ -13,6 +14,7 @@ use crate::request_context::RequestContext;
 
 impl Context {
     /// Advances a round of all repositories. Starts a collection in each that has retention rules, and had none for `interval`.
+    #[boxed]
     pub async fn start_due_collections(&self, interval: Duration) -> Result<()> {
         if self.is_standby().await? || self.take_lease(Task::Collections).await?.is_none() {
             return Ok(());

@@ -1,6 +1,6 @@
 //! Commits: seal, fold, publish. Writers are never blocked, and a retry repeats only the necessary work.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
@@ -20,7 +20,7 @@ pub struct CommitRequest {
     pub allow_empty: bool,
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for CommitRequest {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.branch)

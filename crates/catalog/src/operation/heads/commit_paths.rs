@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_policy::PathFilter;
 use braid_tree::{Cursor, RangeStore, TreeCursor, TreeId, Wanted};
 use braid_types::{
@@ -35,7 +35,7 @@ pub struct CommitPaths {
     pub paths: Vec<PathPrefix>,
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for CommitPaths {
     fn branch(&self) -> Option<&BranchName> {
         self.commit.branch()

@@ -1,6 +1,6 @@
 //! Commits of trees that are already in the repository's storage, for tools that write trees themselves.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{Metarange, TreeError};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, MetarangeId, RepositoryName, Result};
 
@@ -22,7 +22,7 @@ pub struct CommitTree {
     pub text: CommitText,
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for CommitTree {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.branch)

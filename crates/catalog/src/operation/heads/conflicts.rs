@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_tree::{Conflict, Conflicts, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName, Result};
 
@@ -82,6 +83,7 @@ impl MergeConflicts {
 
 impl Context {
     /// Lists the conflicts of merging `source` into `destination`.
+    #[boxed]
     pub async fn ref_conflicts(
         &self,
         repository: &RepositoryName,
@@ -94,6 +96,7 @@ impl Context {
 
     /// Lists the paths for which [`Catalog::merge`](crate::Catalog::merge) would fail with
     /// [`Code::MergeConflict`].
+    #[boxed]
     pub async fn merge_conflicts(
         &self,
         repository: &RepositoryName,
@@ -106,6 +109,7 @@ impl Context {
     }
 
     /// Lists the conflicts of [`Catalog::cherry_pick`](crate::Catalog::cherry_pick).
+    #[boxed]
     pub async fn cherry_pick_conflicts(
         &self,
         repository: &RepositoryName,
@@ -115,6 +119,7 @@ impl Context {
     }
 
     /// Lists the conflicts of [`Catalog::revert`](crate::Catalog::revert).
+    #[boxed]
     pub async fn revert_conflicts(
         &self,
         repository: &RepositoryName,

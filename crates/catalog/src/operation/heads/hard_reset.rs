@@ -1,6 +1,6 @@
 //! Hard reset: a branch's head moves to another commit.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
@@ -16,7 +16,7 @@ pub(crate) struct HardReset {
     pub(crate) to: RefExpression,
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for HardReset {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.branch)

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, IdentityHasher, PullId, RefExpression, RepositoryName, Result};
 
 use super::merge::MergeRequest;
@@ -12,7 +12,7 @@ use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
 
 /// An update of a ref, as a step of a plan.
-#[async_trait]
+#[boxed]
 pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
     /// Returns the branch whose head moves, if any.
     fn branch(&self) -> Option<&BranchName>;

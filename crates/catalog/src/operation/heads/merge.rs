@@ -1,6 +1,6 @@
 //! Merging a commit into a branch.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{MergeResult, Side, Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
 use futures::{StreamExt, stream};
@@ -98,7 +98,7 @@ impl Context {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for MergeRequest {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.destination)

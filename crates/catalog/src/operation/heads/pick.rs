@@ -2,7 +2,7 @@
 
 use std::sync::OnceLock;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{Strategy, TreeId};
 use braid_types::{
     BranchName, Code, Commit, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result,
@@ -82,7 +82,7 @@ impl Pick {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for Pick {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.request.branch)

@@ -1,6 +1,6 @@
 //! Creating, reading, listing and deleting tags.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions, Transaction};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName,
@@ -36,6 +36,7 @@ pub struct TagInfo {
 
 impl Context {
     /// Creates a tag for the commit that `target` names.
+    #[boxed]
     pub async fn create_tag(
         &self,
         repository: &RepositoryName,
@@ -83,6 +84,7 @@ impl Context {
     }
 
     /// Returns the tag of this name.
+    #[boxed]
     pub async fn tag(&self, repository: &RepositoryName, name: &TagName) -> Result<TagInfo> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -111,6 +113,7 @@ impl Context {
     }
 
     /// Deletes a tag. Its commit stays.
+    #[boxed]
     pub async fn delete_tag(
         &self,
         repository: &RepositoryName,
@@ -148,7 +151,7 @@ pub(crate) struct NewTag {
     pub(crate) reference: RefExpression,
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for NewTag {
     fn branch(&self) -> Option<&BranchName> {
         None

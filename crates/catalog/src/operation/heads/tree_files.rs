@@ -11,7 +11,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{
     DataBlock, FileId, Metarange, RangeStore, Table, TableIndex, TreeError, open_range, range_blocks,
 };
@@ -177,7 +177,7 @@ async fn write(store: &dyn RangeStore, file: FileId, bytes: Bytes) -> Result<(),
     }
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for UploadStore {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         match self.under_way((*id).into())? {

@@ -4,6 +4,7 @@ mod candidates;
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{Diff, RangeStore, TreeId, lookup};
 use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, Time};
@@ -50,6 +51,7 @@ pub struct History {
 
 impl Context {
     /// Returns the history that `request` selects.
+    #[boxed]
     pub async fn log(&self, repository: &RepositoryName, request: LogRequest) -> Result<History> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;

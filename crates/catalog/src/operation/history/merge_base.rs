@@ -1,5 +1,6 @@
 //! The merge base of two refs.
 
+use braid_boxed::boxed;
 use braid_types::{CommitId, RefExpression, RepositoryName, Result};
 
 use crate::context::Context;
@@ -12,6 +13,7 @@ impl Context {
     ///
     /// # Errors
     /// [`braid_types::Code::NoMergeBase`] if they share no history.
+    #[boxed]
     pub async fn merge_base(
         &self,
         repository: &RepositoryName,

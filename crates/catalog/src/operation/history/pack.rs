@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::pin::pin;
 
+use braid_boxed::boxed;
 use braid_files::{FileStore, is_damage};
 use braid_kv::ScanOptions;
 use braid_packs::{Builder, Manifest, Packs, PathChange, PathSpan, Rank};
@@ -53,6 +54,7 @@ impl Context {
     ///
     /// # Errors
     /// The last failure. The other repositories are still packed.
+    #[boxed]
     pub async fn pack_due(&self) -> Result<bool> {
         self.mark_changed().await?;
         let Some(mut lease) = self.take_lease(Task::Packs).await? else { return Ok(false) };

@@ -8,6 +8,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::TreeId;
 use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
@@ -24,6 +25,7 @@ use crate::view::Stack;
 impl Context {
     /// Waits for a branch whose uncommitted changes slow down reads. Each is returned once until it is
     /// detected again.
+    #[boxed]
     pub async fn next_to_flatten(&self) -> BranchAddress {
         self.hints().fold_queue().next().await
     }
@@ -34,6 +36,7 @@ impl Context {
     ///
     /// # Errors
     /// Store errors. The content that readers see never changes.
+    #[boxed]
     pub async fn fold_if_needed(&self, repository: &RepositoryName, branch: &BranchName) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let repository = load_writable(&snapshot, repository).await?;

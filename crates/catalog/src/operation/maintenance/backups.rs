@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -24,6 +25,7 @@ const SUBJECT: &str = "backup";
 
 impl Context {
     /// Returns all backups, the oldest first.
+    #[boxed]
     pub async fn backups(&self) -> Result<Vec<BackupRecord>> {
         load_backups(&self.snapshot().await?).await
     }
@@ -33,6 +35,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if one is running.
+    #[boxed]
     pub async fn begin_backup(
         &self,
         prefix: &str,
@@ -100,6 +103,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if it was deleted, or was not saved for so long that its state may not have been kept.
+    #[boxed]
     pub async fn save_backup(&self, backup: &BackupRecord) -> Result<()> {
         let (key, lifetime) = (backup::key(&backup.name), self.settings.lease_lifetime);
         retry(self, || async {
@@ -124,11 +128,13 @@ impl Context {
     }
 
     /// Deletes the record of a backup, and so its hold on collections.
+    #[boxed]
     pub async fn forget_backup(&self, name: &str) -> Result<()> {
         self.write_rows(vec![(backup::key(name), None)]).await
     }
 
     /// Makes the rows of the backup `name` those of an installation of its own, which is on standby. No server may use them yet.
+    #[boxed]
     pub async fn adopt_backup(&self, name: &str, rows: u64, bytes: u64) -> Result<()> {
         let snapshot = self.snapshot().await?;
         let mut changes = Vec::new();
@@ -171,6 +177,7 @@ impl Context {
     }
 
     /// Makes this installation the only one that deletes in the storage namespaces and backups that it knows.
+    #[boxed]
     pub async fn take_over(&self) -> Result<()> {
         let snapshot = self.snapshot().await?;
         let ownership = load_ownership(&snapshot).await?;

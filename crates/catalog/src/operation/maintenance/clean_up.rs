@@ -13,6 +13,7 @@ mod change_log;
 mod checks;
 mod requests;
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{Code, RepositoryId, Result, StagingToken};
 use bytes::Bytes;
@@ -51,6 +52,7 @@ impl Context {
     /// # Errors
     /// [`Code::Conflict`] if another node took over; nothing was done after that. [`Code::Unavailable`] if
     /// the store could not destroy a range; the rest was cleaned up.
+    #[boxed]
     pub async fn clean_up(&self) -> Result<Option<CleanUpReport>> {
         match self.take_lease(Task::CleanUp).await? {
             Some(lease) => self.clean_up_under(lease).await.map(Some),

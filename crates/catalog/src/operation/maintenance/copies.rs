@@ -3,6 +3,7 @@
 use std::pin::pin;
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_kv::ScanOptions;
 use braid_types::{Code, Error, RefExpression, RepositoryName, Result, Time};
 use bytes::Bytes;
@@ -45,6 +46,7 @@ pub struct CopyReport {
 
 impl Context {
     /// Returns what waits to be made durable, whichever process copies it.
+    #[boxed]
     pub async fn copy_backlog(&self) -> Result<CopyBacklog> {
         let (mut txn, kv) = (self.begin().await?, &self.parts.kv);
         let floor: QueueFloor = load_row(&txn, &pending_copy::floor_key()).await?.unwrap_or_default();
@@ -70,6 +72,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::Conflict`] when another node took over meanwhile.
+    #[boxed]
     pub async fn copy_committed(&self) -> Result<Option<CopyReport>> {
         let Some(mut lease) = self.take_lease(Task::Copies).await? else { return Ok(None) };
         let (mut range, mut report) = (copy_queue(&self.snapshot().await?).await?, CopyReport::default());
@@ -137,6 +140,7 @@ impl Context {
     }
 
     /// Tries to copy what is outside the queue: files that were not found, and those of older versions.
+    #[boxed]
     pub async fn copy_leftovers(&self) -> Result<()> {
         let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), PendingCopy::decode(row)?));
         for (key, pending) in scan_all(&self.snapshot().await?, pending_copy::range(None), decode).await? {
@@ -157,6 +161,7 @@ impl Context {
     }
 
     /// Returns whether all data of a commit and its ancestors is durable.
+    #[boxed]
     pub async fn is_durable(&self, repository: &RepositoryName, reference: &RefExpression) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;

@@ -13,7 +13,7 @@ mod references;
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{RepositoryName, Result, Time};
 use futures::Stream;
 
@@ -34,7 +34,7 @@ pub struct StoredObject {
 }
 
 /// The object store from which a repository's data is deleted.
-#[async_trait]
+#[boxed]
 pub trait DataStore: Send + Sync + 'static {
     /// Rejects a namespace that another installation holds. An unclaimed one is accepted.
     ///

@@ -12,6 +12,7 @@ mod trees;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_tree::{CheckEvent, CheckProgress, FileId};
 use braid_types::{BranchName, CommitId, FsckProgress, RefExpression, RepositoryName, Result, TagName};
 
@@ -84,6 +85,7 @@ pub struct Fsck {
 
 impl Context {
     /// Starts a read-only check of a repository.
+    #[boxed]
     pub async fn fsck(&self, repository: &RepositoryName, request: &FsckRequest) -> Result<Fsck> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;

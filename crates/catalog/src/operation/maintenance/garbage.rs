@@ -1,5 +1,6 @@
 //! Garbage collection of old versions in the key-value store.
 
+use braid_boxed::boxed;
 use braid_types::Result;
 
 use crate::attempt::finish;
@@ -9,6 +10,7 @@ use crate::lease::Task;
 impl Context {
     /// Discards the versions that are past the key-value store's retention, unless another node has this
     /// task. Returns whether it ran here. A clustered store does not do this by itself.
+    #[boxed]
     pub async fn collect_garbage(&self) -> Result<bool> {
         let Some(lease) = self.take_lease(Task::OldVersions).await? else {
             return Ok(false);

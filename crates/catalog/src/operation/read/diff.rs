@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{DirectoryQuery, TreeId};
 use braid_types::{BranchName, DiffMode, RefExpression, RepositoryName, Result, View as RefView};
@@ -31,12 +32,14 @@ pub struct DiffRequest {
 
 impl Context {
     /// Returns the differences between two refs.
+    #[boxed]
     pub async fn diff(&self, repository: &RepositoryName, request: &DiffRequest) -> Result<Differences> {
         let query = directory_query(&request.query);
         self.diff_in(self.snapshot().await?, repository, request, &query).await
     }
 
     /// Returns one page of the differences between two refs. All pages read the same snapshot.
+    #[boxed]
     pub async fn list_diff(
         &self,
         repository: &RepositoryName,
@@ -47,6 +50,7 @@ impl Context {
     }
 
     /// As [`list_diff`](Self::list_diff), for a caller that needs no objects.
+    #[boxed]
     pub async fn list_diff_summaries(
         &self,
         repository: &RepositoryName,
@@ -87,6 +91,7 @@ impl Context {
     }
 
     /// Returns the uncommitted changes of a branch.
+    #[boxed]
     pub async fn diff_branch(
         &self,
         repository: &RepositoryName,

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_policy::PathFilter;
 use braid_tree::Usage;
@@ -42,6 +43,7 @@ pub struct DirectoryUsages {
 
 impl Context {
     /// Returns the usage at `reference` of the paths that begin with `prefix`.
+    #[boxed]
     pub async fn usage(
         &self,
         repository: &RepositoryName,
@@ -56,6 +58,7 @@ impl Context {
 
     /// Returns the usage of each common prefix below `prefix`, up to and including the `delimiter`, followed
     /// by the total. All values come from one snapshot.
+    #[boxed]
     pub async fn usage_by_directory(
         &self,
         repository: &RepositoryName,
@@ -83,6 +86,7 @@ impl Context {
 
 impl DirectoryUsages {
     /// Returns the next batch, which is empty at the end. Do not call again after an error.
+    #[boxed]
     pub async fn next_items(&mut self) -> Result<Vec<PrefixUsage>> {
         while let Some(listing) = &mut self.listing {
             let items = listing.next_items(LISTED_AT_ONCE).await?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_policy::PathFilter;
 use braid_tree::{Cursor, ListQuery, Listed, Record, list_page};
@@ -74,6 +75,7 @@ impl Context {
     }
 
     /// Returns the file or the directory at a path.
+    #[boxed]
     pub async fn file_status(
         &self,
         repository: &RepositoryName,
@@ -84,6 +86,7 @@ impl Context {
     }
 
     /// Lists a directory, beginning after the name `after`.
+    #[boxed]
     pub async fn list_directory(
         &self,
         repository: &RepositoryName,
@@ -110,6 +113,7 @@ impl Context {
     }
 
     /// Counts the files and directories at a path. Reads each of them.
+    #[boxed]
     pub async fn count_files(
         &self,
         repository: &RepositoryName,
@@ -200,6 +204,7 @@ impl Files {
 
 impl DirectoryCursor {
     /// Returns the next entries; empty at the end.
+    #[boxed]
     pub async fn next_entries(&mut self) -> Result<Vec<FileStatus>> {
         let mut entries = Vec::from_iter(self.file.take());
         while entries.is_empty()

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_tree::{Cursor, EntryView, ListQuery, Listed, ListedItems, list_page};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
@@ -97,11 +98,13 @@ impl StoredListings {
 
 impl ObjectCursor {
     /// Returns at most `limit` further items; empty at the end.
+    #[boxed]
     pub async fn next_items(&mut self, limit: usize) -> Result<Vec<Listing>> {
         self.next_stored(limit).await?.decode()
     }
 
     /// As [`next_items`](Self::next_items), for a caller that needs no copies of them.
+    #[boxed]
     pub async fn next_stored(&mut self, limit: usize) -> Result<StoredListings> {
         let namespace = Arc::clone(&self.namespace);
         if self.done {
@@ -119,6 +122,7 @@ impl ObjectCursor {
 
 impl Context {
     /// Returns one page of the objects at `reference`.
+    #[boxed]
     pub async fn list_objects(
         &self,
         repository: &RepositoryName,
@@ -131,6 +135,7 @@ impl Context {
     }
 
     /// As [`list_objects`](Self::list_objects), for a caller that needs no copies. Returns the items and [`Page::next_token`].
+    #[boxed]
     pub async fn list_stored_objects(
         &self,
         repository: &RepositoryName,
@@ -160,6 +165,7 @@ impl Context {
     }
 
     /// Returns a cursor over all objects at `reference`, from one snapshot.
+    #[boxed]
     pub async fn object_cursor(
         &self,
         repository: &RepositoryName,

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_policy::PathScan;
 use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results, Scope};
@@ -36,6 +37,7 @@ pub struct SearchRequest {
 
 impl Context {
     /// Returns one page of the matching objects, and their total number. All pages read the same snapshot.
+    #[boxed]
     pub async fn search(
         &self,
         repository: &RepositoryName,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_tree::Record;
 use braid_types::{Code, Commit, CommitId, Error, ObjectPath, RefExpression, RepositoryName, Result};
@@ -21,6 +22,7 @@ const PARALLEL_LOOKUPS: usize = 16;
 
 impl Context {
     /// Returns the object at `path`, in a commit or in a branch including its staged entries.
+    #[boxed]
     pub async fn stat(
         &self,
         repository: &RepositoryName,
@@ -32,6 +34,7 @@ impl Context {
     }
 
     /// As [`stat`](Self::stat), with the object's [checksums](braid_tree::Value::checksums).
+    #[boxed]
     pub async fn stat_with_checksums(
         &self,
         repository: &RepositoryName,
@@ -80,6 +83,7 @@ impl Context {
     /// Returns the objects at `paths`, in order and from one snapshot; `None` for a missing object.
     ///
     /// Costs one read of the key-value store for all staged entries, and each range of the tree once.
+    #[boxed]
     pub async fn stat_many(
         &self,
         repository: &RepositoryName,
@@ -93,6 +97,7 @@ impl Context {
     }
 
     /// Returns the commit that `reference` names, and its id.
+    #[boxed]
     pub async fn commit_at(
         &self,
         repository: &RepositoryName,
@@ -105,6 +110,7 @@ impl Context {
     }
 
     /// Returns a commit that a request has just created or named. One that this process created costs no read.
+    #[boxed]
     pub async fn created_commit(&self, repository: &RepositoryName, id: CommitId) -> Result<Arc<Commit>> {
         let known = self.known_repository(repository);
         match known.and_then(|known| self.cached_commits().get(&(known.id, id))) {
@@ -114,6 +120,7 @@ impl Context {
     }
 
     /// Resolves `reference`.
+    #[boxed]
     pub async fn resolve_ref(
         &self,
         repository: &RepositoryName,

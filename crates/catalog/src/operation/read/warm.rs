@@ -1,5 +1,6 @@
 //! Cache warming for the committed ranges under a prefix.
 
+use braid_boxed::boxed;
 use braid_tree::{open_tree, prefix_end};
 use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -13,6 +14,7 @@ const AT_ONCE: usize = 16;
 impl Context {
     /// Loads the committed ranges that have paths under `prefix` into the workers' cache, or into this
     /// process's if there are no workers. Returns their number.
+    #[boxed]
     pub async fn warm(
         &self,
         repository: &RepositoryName,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{
     AttributeEdit, IdentityHasher, RefExpression, RepositoryName, Result, View, check_metadata,
@@ -29,6 +30,7 @@ struct Subject {
 
 impl Context {
     /// Returns the attributes of a branch if `reference` is its bare name, else those of the commit.
+    #[boxed]
     pub async fn ref_attributes(
         &self,
         repository: &RepositoryName,
@@ -43,6 +45,7 @@ impl Context {
     }
 
     /// Edits the attributes of a branch or commit, and returns all of them.
+    #[boxed]
     pub async fn edit_ref_attributes(
         &self,
         repository: &RepositoryName,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, Code, CommitId, Error, Incarnation, RefExpression, RepositoryName, Result, TagName,
@@ -40,6 +41,7 @@ pub struct BranchInfo {
 
 impl Context {
     /// Creates a branch at the commit that `source` names.
+    #[boxed]
     pub async fn create_branch(
         &self,
         repository: &RepositoryName,
@@ -51,6 +53,7 @@ impl Context {
     }
 
     /// Like `create_branch`, but a `hidden` branch is listed only on request.
+    #[boxed]
     pub async fn make_branch(
         &self,
         repository: &RepositoryName,
@@ -139,6 +142,7 @@ impl Context {
     }
 
     /// Returns the branch of this name.
+    #[boxed]
     pub async fn branch(&self, repository: &RepositoryName, name: &BranchName) -> Result<BranchInfo> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -166,6 +170,7 @@ impl Context {
     }
 
     /// Deletes a branch and its uncommitted changes. Its commits stay.
+    #[boxed]
     pub async fn delete_branch(
         &self,
         repository: &RepositoryName,

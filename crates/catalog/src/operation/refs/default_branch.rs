@@ -3,6 +3,7 @@
 //! It cannot be deleted. Setting it passes the branch's fence, and deleting a branch holds that fence, so the
 //! later operation sees the earlier one.
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{BranchName, RepositoryName, Result};
 
@@ -20,6 +21,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::BranchNotFound`](braid_types::Code::BranchNotFound).
+    #[boxed]
     pub async fn set_default_branch(
         &self,
         name: &RepositoryName,

@@ -6,6 +6,7 @@
 
 mod merge;
 
+use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
 use braid_types::{
     BranchName, Code, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
@@ -71,6 +72,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::BranchNotFound`], [`Code::SameBranch`], [`Code::LimitExceeded`].
+    #[boxed]
     pub async fn create_pull(
         &self,
         repository: &RepositoryName,
@@ -104,6 +106,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PullRequestNotFound`].
+    #[boxed]
     pub async fn pull(&self, repository: &RepositoryName, id: PullId) -> Result<PullRecord> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
@@ -150,6 +153,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PullRequestNotOpen`] if it was merged, [`Code::PullRequestNotFound`], [`Code::LimitExceeded`].
+    #[boxed]
     pub async fn update_pull(
         &self,
         repository: &RepositoryName,

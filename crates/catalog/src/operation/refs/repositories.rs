@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use braid_boxed::boxed;
 use braid_kv::{Mode, Prefetch, ScanOptions, Transaction};
 use braid_types::{
     BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
@@ -35,6 +36,7 @@ pub struct CreateRepository {
 
 impl Context {
     /// Creates a repository with an empty first commit on its default branch.
+    #[boxed]
     pub async fn create_repository(
         &self,
         create: CreateRepository,
@@ -137,17 +139,20 @@ impl Context {
     }
 
     /// Returns the repository of this name.
+    #[boxed]
     pub async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         load_repository(&self.snapshot().await?, name).await
     }
 
     /// Returns the repository of this name, unless it is read-only.
+    #[boxed]
     pub async fn writable_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         load_writable(&self.snapshot().await?, name).await
     }
 
     /// Returns the repository if an object could be staged on the branch now. Staging makes the final check; this one avoids a
     /// wasted upload.
+    #[boxed]
     pub async fn check_upload(&self, name: &RepositoryName, branch: &BranchName) -> Result<RepositoryRecord> {
         let mut snapshot = self.snapshot().await?;
         if let Some(known) = self.known_repository(name) {
@@ -177,6 +182,7 @@ impl Context {
     }
 
     /// Deletes a repository. Its data stays in its storage namespace; its refs and commits are cleaned up later.
+    #[boxed]
     pub async fn delete_repository(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
         let request = by.of("delete repository", &[name.as_str()]);
         retry(self, || async {

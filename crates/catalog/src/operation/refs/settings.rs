@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, RepositoryOptions, Result, limits};
 use bytes::Bytes;
@@ -21,6 +22,7 @@ use crate::write::Write;
 
 impl Context {
     /// Sets whether a repository is read-only. An in-flight change may still commit.
+    #[boxed]
     pub async fn set_read_only(
         &self,
         name: &RepositoryName,
@@ -41,6 +43,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::PreconditionFailed`] if the revision differs.
+    #[boxed]
     pub async fn set_branch_protection(
         &self,
         name: &RepositoryName,
@@ -60,6 +63,7 @@ impl Context {
     }
 
     /// Sets the given options, and returns all options.
+    #[boxed]
     pub async fn update_options(
         &self,
         name: &RepositoryName,
@@ -106,6 +110,7 @@ impl Context {
     }
 
     /// Returns a repository's metadata.
+    #[boxed]
     pub async fn repository_metadata(&self, name: &RepositoryName) -> Result<BTreeMap<String, String>> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
@@ -116,6 +121,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] if the result would be too large.
+    #[boxed]
     pub async fn update_repository_metadata(
         &self,
         name: &RepositoryName,
@@ -148,6 +154,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::SettingNotFound`] if none are set.
+    #[boxed]
     pub async fn retention(&self, name: &RepositoryName) -> Result<RetentionRules> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
@@ -159,6 +166,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::LimitExceeded`] if there are too many rules.
+    #[boxed]
     pub async fn set_retention(
         &self,
         name: &RepositoryName,

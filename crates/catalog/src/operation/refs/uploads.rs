@@ -1,5 +1,6 @@
 //! Records of multipart uploads, and notes on uploads. The parts are in the object store, which this module does not access.
 
+use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, RepositoryId, Result, Time};
 use bytes::Bytes;
@@ -45,6 +46,7 @@ impl ListUploads {
 
 impl Context {
     /// Creates or updates the record of an upload.
+    #[boxed]
     pub async fn put_upload(&self, place: &UploadPlace, record: &UploadRecord) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
@@ -58,12 +60,14 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::UploadNotFound`].
+    #[boxed]
     pub async fn upload(&self, place: &UploadPlace) -> Result<UploadRecord> {
         let row = self.snapshot().await?.get(&place.key()).await?;
         UploadRecord::decode(&row.ok_or_else(|| no_upload(place))?)
     }
 
     /// Lists the in-progress uploads to a branch, ordered by path and then by id.
+    #[boxed]
     pub async fn list_uploads(&self, list: &ListUploads) -> Result<Vec<(UploadPlace, UploadRecord)>> {
         let mut found = Vec::new();
         let mut range = list.range()?;
@@ -85,6 +89,7 @@ impl Context {
 
     /// Returns a batch of uploads, completed or not, of all repositories that began before `started`; empty
     /// if there are no more.
+    #[boxed]
     pub async fn uploads_before(&self, started: Time) -> Result<Vec<(UploadPlace, UploadRecord)>> {
         let mut found = Vec::new();
         let mut range = upload::range();
@@ -104,6 +109,7 @@ impl Context {
     }
 
     /// Keeps the checksums of a part, given by number and entity tag, until its upload to `address` expires.
+    #[boxed]
     pub async fn note_part(
         &self,
         repository: &RepositoryId,
@@ -121,6 +127,7 @@ impl Context {
     }
 
     /// Returns what [`note_part`](Self::note_part) has kept of each of these parts; empty if nothing.
+    #[boxed]
     pub async fn noted_parts(
         &self,
         repository: &RepositoryId,
@@ -135,6 +142,7 @@ impl Context {
     }
 
     /// Removes the notes on uploads that have expired, and returns their number. Stops if another node is doing the same.
+    #[boxed]
     pub async fn remove_expired_upload_notes(&self) -> Result<usize> {
         let (mut range, mut removed) = (note::expired_range(self.now()), 0);
         loop {
@@ -153,6 +161,7 @@ impl Context {
     }
 
     /// Removes the record of an upload.
+    #[boxed]
     pub async fn remove_upload(&self, place: &UploadPlace) -> Result<()> {
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;

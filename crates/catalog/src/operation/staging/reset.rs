@@ -1,5 +1,6 @@
 //! Resets, which drop all uncommitted changes or those of a path or prefix.
 
+use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{BranchName, ObjectPath, RepositoryName, ResetScope, Result};
 use bytes::Bytes;
@@ -24,6 +25,7 @@ use crate::write::Opened;
 
 impl Context {
     /// Drops uncommitted changes of a branch.
+    #[boxed]
     pub async fn reset(
         &self,
         repository: &RepositoryName,

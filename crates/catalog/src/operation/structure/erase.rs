@@ -1,6 +1,6 @@
 //! Deleting everything under a prefix.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
 
 use super::restructure::{BranchSnapshot, Decision, StructuralChange};
@@ -18,6 +18,7 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::Busy`](braid_types::Code::Busy) if the branch has too many layers already.
+    #[boxed]
     pub async fn delete_prefix(
         &self,
         repository: &RepositoryName,
@@ -31,7 +32,7 @@ impl Context {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl StructuralChange for Erase<'_> {
     fn directories(&self) -> Option<Vec<&[u8]>> {
         Some(vec![self.0.as_bytes()])

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{ListQuery, Value, list_page};
 use braid_types::{BranchName, Code, Error, FilePath, PathPrefix, Reason, RepositoryId, Result};
 use bytes::Bytes;
@@ -52,7 +52,7 @@ impl<'a> ChangeFiles<'a> {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl StructuralChange for ChangeFiles<'_> {
     fn directories(&self) -> Option<Vec<&[u8]>> {
         Some(self.prefixes.iter().map(String::as_bytes).collect())

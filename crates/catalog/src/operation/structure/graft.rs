@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::{TreeId, Value};
 use braid_types::{BranchName, MetarangeId, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
@@ -33,6 +33,7 @@ impl Context {
     /// # Errors
     /// [`Code::InvalidPath`](braid_types::Code::InvalidPath) if the prefix does not end in `/`;
     /// [`Code::Busy`](braid_types::Code::Busy) if the branch has too many layers already.
+    #[boxed]
     pub async fn graft(
         &self,
         repository: &RepositoryName,
@@ -61,7 +62,7 @@ impl Context {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl StructuralChange for Graft<'_> {
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
         let tree = match self.tree {

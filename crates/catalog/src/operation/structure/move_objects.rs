@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::Value;
 use braid_types::{BranchName, Code, Error, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
@@ -36,6 +36,7 @@ impl Context {
     /// [`Code::InvalidPath`] if a name is not a directory name, or a path would become too long;
     /// [`Code::IntoItself`]; [`Code::ObjectNotFound`] if the source is empty; [`Code::DestinationExists`];
     /// [`Code::Busy`] if the branch has too many layers already.
+    #[boxed]
     pub async fn move_directory(
         &self,
         repository: &RepositoryName,
@@ -57,7 +58,7 @@ impl Context {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl StructuralChange for MoveDirectory {
     fn directories(&self) -> Option<Vec<&[u8]>> {
         Some(vec![self.source.as_bytes(), self.destination.as_bytes()])

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Held, Mode, Prefetch, Snapshot, Transaction};
 use braid_tree::Value;
 use braid_types::{BranchName, Code, Error, Reason, RepositoryId, RepositoryName, Result, Time, limits};
@@ -65,7 +65,7 @@ pub(crate) enum Decision {
 }
 
 /// A change of a branch's structure.
-#[async_trait]
+#[boxed]
 pub(crate) trait StructuralChange: Send + Sync {
     /// Decides what to do. Writes nothing; may be called again on another state.
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision>;

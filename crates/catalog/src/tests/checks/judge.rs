@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::Result;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -60,7 +60,7 @@ pub(super) fn is_wrong(paths: &[String]) -> bool {
     has("bad") || (has("left") && has("right"))
 }
 
-#[async_trait]
+#[boxed]
 impl Checker for Judge {
     async fn check(&self, change: &Change) -> Result<Verdict> {
         let phase = match change.phase {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Code, Error, GcOptions, GcState, GcStatus, RangeId, Result, Time, xid};
 use parking_lot::Mutex;
 
@@ -113,7 +113,7 @@ impl Bucket {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl DataStore for Bucket {
     async fn check_holder(&self, _: &str) -> Result<()> {
         self.lake.world.fuse.step()
@@ -146,7 +146,7 @@ impl DataStore for Bucket {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ImportStore for Bucket {
     fn check(&self, _: &str, _: &ImportSource) -> Result<()> {
         Ok(())

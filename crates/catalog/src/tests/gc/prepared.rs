@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{RepositoryName, Result};
 use futures::future::join;
 use parking_lot::Mutex;
@@ -20,7 +20,7 @@ struct Slow {
     released: Notify,
 }
 
-#[async_trait]
+#[boxed]
 impl Checker for Slow {
     async fn check(&self, change: &Change) -> Result<Verdict> {
         self.commits.lock().extend(change.after.map(|id| id.to_hex()));

@@ -90,7 +90,7 @@ async fn an_import_counts_what_its_destinations_had() {
 /// An object store that cannot be reached.
 struct Unreachable;
 
-#[async_trait]
+#[boxed]
 impl ImportStore for Unreachable {
     fn check(&self, _: &str, _: &ImportSource) -> Result<()> {
         Ok(())

@@ -5,7 +5,7 @@ use super::*;
 /// A bucket that orders addresses name by name, as a walk through directories does.
 struct ByDirectories(Bucket);
 
-#[async_trait]
+#[boxed]
 impl ImportStore for ByDirectories {
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()> {
         self.0.check(namespace, source)

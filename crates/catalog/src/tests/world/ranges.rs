@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_files::FileStore;
 use braid_files::testing::MemoryFiles;
 use braid_sstable::Table;
@@ -20,7 +20,7 @@ use crate::{RefsManifest, Storage};
 
 pub(in crate::tests) struct TestStorage(pub(in crate::tests) Arc<TestRanges>);
 
-#[async_trait]
+#[boxed]
 impl Storage for TestStorage {
     async fn claim(&self, _namespace: &str) -> Result<()> {
         Ok(())
@@ -65,7 +65,7 @@ impl TestFiles {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl FileStore for TestFiles {
     async fn read(&self, name: &str, span: Range<u64>) -> Result<Bytes> {
         self.alive()?.read(name, span).await
@@ -154,7 +154,7 @@ fn store_dead(file: FileId) -> TreeError {
     TreeError::Store { file, code: Code::Unavailable, reason: "the process is dead".into() }
 }
 
-#[async_trait]
+#[boxed]
 impl RangeStore for TestRanges {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         self.counters.ranges.fetch_add(1, Ordering::Relaxed);

@@ -70,7 +70,7 @@ fn joined<T>(ended: Result<Result<T>, JoinError>, uri: &str) -> Result<T> {
 
 #[cfg(test)]
 mod tests {
-    use async_trait::async_trait;
+    use braid_boxed::boxed;
     use futures::TryStreamExt;
 
     use super::super::Importable;
@@ -79,7 +79,7 @@ mod tests {
 
     struct Panicking;
 
-    #[async_trait]
+    #[boxed]
     impl ImportStore for Panicking {
         fn check(&self, _: &str, _: &ImportSource) -> Result<()> {
             Ok(())

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_types::{Code, Error, Result};
 
 use super::{ImportStore, Importable};
@@ -57,7 +57,7 @@ impl OrderedStore {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl ImportStore for OrderedStore {
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()> {
         self.inner.check(namespace, source)

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_kv::{Snapshot, Transaction};
 use braid_tree::{Change, TreeId, Value, insert_tree};
 use braid_types::{BranchName, CommitId, IdentityHasher, PathPrefix, RepositoryName, Result};
@@ -92,7 +92,7 @@ impl Context {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for ImportStep {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.branch)
@@ -182,7 +182,7 @@ impl Gathered {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl restructure::StructuralChange for Uncommitted<'_> {
     async fn decide(&self, _: &BranchSnapshot<'_>) -> Result<Decision> {
         let (beside, layers) = (self.gathered.beside.clone(), self.gathered.layers());

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use braid_boxed::boxed;
 use braid_kv::ScanOptions;
 use braid_tree::TreeError;
 use braid_types::{
@@ -136,6 +137,7 @@ impl Context {
     }
 
     /// Returns the imports that no node is running. Also removes those that ended long ago.
+    #[boxed]
     pub async fn imports_to_run(&self) -> Result<Vec<(RepositoryName, ImportId)>> {
         let snapshot = self.snapshot().await?;
         let (mut range, mut found) = (import::range(None), Vec::new());

@@ -1,7 +1,7 @@
 //! Merges of pull requests. The merge is a step in the destination's queue, and the transaction that
 //! publishes it also marks the pull request as merged, so the two always agree.
 
-use async_trait::async_trait;
+use braid_boxed::boxed;
 use braid_tree::Strategy;
 use braid_types::{BranchName, CommitId, IdentityHasher, PullId, RefExpression, RepositoryName, Result};
 
@@ -81,7 +81,7 @@ impl MergePull {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl HeadUpdate for PullStep {
     fn branch(&self) -> Option<&BranchName> {
         Some(&self.destination)

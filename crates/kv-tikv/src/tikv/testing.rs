@@ -1,7 +1,8 @@
 //! Stores for tests: in a protocol server, or in the real cluster that `BRAID_TEST_PD` names.
 
 use super::{Tikv, TikvSettings, TikvUri, convert, settings::keys};
-use crate::KvError;
+use braid_boxed::boxed;
+use braid_kv::KvError;
 use braid_tikv::testing::{Lifeline, Options, TestCluster};
 use braid_types::{Clock, Random, SystemRandom};
 use std::{
@@ -45,6 +46,7 @@ impl TestPlace {
     ///
     /// # Panics
     /// If the server cannot be started, or the variable names no cluster.
+    #[boxed]
     pub async fn new() -> Self {
         match std::env::var(REAL_CLUSTER) {
             Ok(hosts) => Self::real(&hosts),
@@ -68,6 +70,7 @@ impl TestPlace {
     ///
     /// # Panics
     /// If the server cannot be started.
+    #[boxed]
     pub async fn started(options: Options) -> Self {
         let server = TestCluster::start(options).await.expect("loopback has free ports");
         let uri = format!("tikv://{}", server.endpoints().join(","));
@@ -94,6 +97,7 @@ impl TestPlace {
     ///
     /// # Panics
     /// If the cluster does not respond.
+    #[boxed]
     pub async fn open(&self, settings: TikvSettings, clock: Arc<dyn Clock>) -> Tikv {
         let client = settings.client(&self.uri);
         // A real cluster's history is shared with other users.

@@ -1,6 +1,6 @@
 //! A fence with all lanes busy, for the tests of stores that share one.
 
-use super::{Fence, FenceError, Held};
+use crate::{Fence, FenceError, Held};
 use crate::{Kv, Mode, Outcome, Transaction};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -10,7 +10,7 @@ use tokio::{sync::watch, task::JoinHandle};
 const LANES: u16 = 64;
 
 /// Writers that pass through the lanes of a fence, one in each, until it is sealed.
-pub(crate) struct Busy {
+pub struct Busy {
     nodes: [Arc<dyn Kv>; 2],
     writers: Vec<JoinHandle<()>>,
     passes: Vec<watch::Receiver<u64>>,
@@ -21,7 +21,7 @@ fn fence() -> Fence {
 }
 
 /// Starts 64 writers on two nodes that share a store, and waits until each has passed more than once.
-pub(crate) async fn busy_lanes(nodes: [Arc<dyn Kv>; 2]) -> Busy {
+pub async fn busy_lanes(nodes: [Arc<dyn Kv>; 2]) -> Busy {
     let (mut writers, mut passes) = (Vec::new(), Vec::new());
     for lane in 0..LANES {
         let (passed, seen) = watch::channel(0);
@@ -52,7 +52,7 @@ async fn keep_busy(store: Arc<dyn Kv>, lane: u16, passed: watch::Sender<u64>) {
 
 impl Busy {
     /// Waits until every writer has passed twice more.
-    pub(crate) async fn go_on(&mut self) {
+    pub async fn go_on(&mut self) {
         for passes in &mut self.passes {
             let before = *passes.borrow();
             passes.wait_for(|&now| now >= before + 2).await.unwrap();
@@ -60,14 +60,14 @@ impl Busy {
     }
 
     /// Takes the fence while all lanes are busy. The first transaction that tries must succeed.
-    pub(crate) async fn held(&self) -> (Box<dyn Transaction>, Held) {
+    pub async fn held(&self) -> (Box<dyn Transaction>, Held) {
         let mut txn = self.nodes[0].begin(Mode::Pessimistic).await.unwrap();
         let held = fence().exclusive(&mut *txn, Duration::from_secs(60)).await.unwrap();
         (txn, held)
     }
 
     /// Seals the fence. The transaction must not conflict, and every writer must end.
-    pub(crate) async fn seal(self, (mut txn, held): (Box<dyn Transaction>, Held)) {
+    pub async fn seal(self, (mut txn, held): (Box<dyn Transaction>, Held)) {
         let given = held.numbers_given();
         held.seal(&mut *txn);
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));

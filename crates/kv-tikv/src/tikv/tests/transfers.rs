@@ -6,7 +6,7 @@ use futures::future::join_all;
 use tokio::time::Instant;
 
 use super::*;
-use crate::{Mode, Outcome, ScanOptions};
+use braid_kv::{Mode, Outcome, ScanOptions};
 
 const ACCOUNTS: u8 = 26;
 const TELLERS: u8 = 6;

@@ -1,6 +1,6 @@
 //! The prefix of the store's keys within the cluster or keyspace.
 
-use crate::KeyRange;
+use braid_kv::KeyRange;
 use bytes::{BufMut, Bytes, BytesMut};
 
 /// The prefix of all keys.

@@ -1,8 +1,8 @@
 //! Transactions of a TiKV store.
 
 use super::{age::Age, convert, shared::Shared};
-use crate::{KeyRange, KvError, Outcome, ScanOptions, Timestamp, Transaction};
-use async_trait::async_trait;
+use braid_boxed::boxed;
+use braid_kv::{KeyRange, KvError, Outcome, ScanOptions, Timestamp, Transaction};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::sync::OwnedSemaphorePermit;
@@ -45,7 +45,7 @@ impl TikvTransaction {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Transaction for TikvTransaction {
     fn timestamp(&self) -> Timestamp {
         u64::from(self.inner.timestamp()).into()

@@ -1,7 +1,7 @@
 //! Settings of the TiKV backend.
 
 use super::{TikvUri, keys::Keys};
-use crate::Limits;
+use braid_kv::Limits;
 use bytes::Bytes;
 use std::time::Duration;
 
@@ -13,16 +13,16 @@ const PREFIX: &[u8] = b"B";
 pub struct TikvSettings {
     /// Limits on the size and number of transactions.
     pub limits: Limits,
-    /// See [`Kv::max_snapshot_age`](crate::Kv::max_snapshot_age). Must be less than the retention of the
+    /// See [`Kv::max_snapshot_age`](braid_kv::Kv::max_snapshot_age). Must be less than the retention of the
     /// cluster's garbage collection.
     pub max_snapshot_age: Duration,
-    /// Retention of old versions when [`Kv::collect_garbage`](crate::Kv::collect_garbage) is called. Must
+    /// Retention of old versions when [`Kv::collect_garbage`](braid_kv::Kv::collect_garbage) is called. Must
     /// exceed the age of any snapshot, and applies to the whole cluster. `None`: another service collects
     /// garbage.
     pub retention: Option<Duration>,
     /// Number of states whose local creation time is remembered.
     pub pins: usize,
-    /// See [`Kv::lanes`](crate::Kv::lanes). On a busy branch, sealing takes one round trip per lane. Writers
+    /// See [`Kv::lanes`](braid_kv::Kv::lanes). On a busy branch, sealing takes one round trip per lane. Writers
     /// conflict if there are fewer lanes than nodes that write to one branch.
     pub lanes: u16,
 }

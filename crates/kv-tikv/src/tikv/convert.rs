@@ -1,7 +1,7 @@
 //! Conversion of the client's types to the port's.
 
 use super::keys::Keys;
-use crate::{Conflict, ConflictReason, KvError, Measure, Mode, Outcome, ScanOptions};
+use braid_kv::{Conflict, ConflictReason, KvError, Measure, Mode, Outcome, ScanOptions};
 
 pub(super) fn error(error: braid_tikv::Error, keys: &Keys) -> KvError {
     use braid_tikv::Error;

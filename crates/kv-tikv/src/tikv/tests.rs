@@ -2,7 +2,7 @@ mod transfers;
 
 use super::testing::TestPlace;
 use super::*;
-use crate::{Limits, conformance::Subject};
+use braid_kv::{Limits, conformance::Subject};
 use braid_types::{ManualClock, Time};
 use bytes::Bytes;
 
@@ -32,12 +32,12 @@ mod conformance {
         })
     }
 
-    crate::conformance_tests!(subject);
+    braid_kv::conformance_tests!(subject);
 }
 
 #[tokio::test]
 async fn what_is_older_than_the_retention_is_forgotten_and_no_younger_state() {
-    use crate::{Mode, Outcome};
+    use braid_kv::{Mode, Outcome};
 
     let place = TestPlace::started(braid_tikv::testing::Options::default()).await;
     let server = place.server().expect("it was started");
@@ -65,7 +65,7 @@ async fn what_is_older_than_the_retention_is_forgotten_and_no_younger_state() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_sealer_gets_its_turn_under_64_busy_lanes_with_a_few_requests_a_lane() {
-    use crate::fence::tests::busy_lanes;
+    use braid_kv::conformance::busy::busy_lanes;
     use braid_tikv::testing::{Call, Options};
 
     let place = TestPlace::started(Options::default()).await;
@@ -84,7 +84,7 @@ async fn a_sealer_gets_its_turn_under_64_busy_lanes_with_a_few_requests_a_lane()
 
 #[tokio::test]
 async fn a_quiet_fence_is_taken_with_one_request() {
-    use crate::{Fence, Mode, Outcome};
+    use braid_kv::{Fence, Mode, Outcome};
     use braid_tikv::testing::{Call, Options};
 
     let place = TestPlace::started(Options::default()).await;
@@ -109,7 +109,7 @@ async fn a_transaction_whose_decisive_key_goes_with_a_destroyed_range_stays_comm
 }
 
 async fn decisive_key_is_destroyed(mode: Mode) {
-    use crate::Outcome;
+    use braid_kv::Outcome;
     use braid_tikv::testing::{Call, Effect, Filter, Options};
 
     let place = TestPlace::started(Options::default()).await;
@@ -141,7 +141,7 @@ async fn decisive_key_is_destroyed(mode: Mode) {
 #[tokio::test]
 #[ignore = "only for runs that have a name"]
 async fn keys_of_this_run_are_removed() {
-    use crate::Outcome;
+    use braid_kv::Outcome;
 
     let run = testing::run().expect("BRAID_TEST_RUN names the run");
     let store = TestPlace::new().await.open(settings(), clock()).await;

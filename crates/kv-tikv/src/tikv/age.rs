@@ -4,10 +4,7 @@
 //! A snapshot taken here is aged by this process's clock. One whose timestamp came from elsewhere is aged by
 //! the cluster's clock, which timestamps contain, so the two clocks need not agree.
 
-use crate::{
-    KvError,
-    pins::{Pin, Pins},
-};
+use braid_kv::{KvError, Pin, Pins};
 use braid_tikv::Timestamp;
 use braid_types::{Clock, Time};
 use parking_lot::Mutex;

@@ -5,7 +5,7 @@ use super::{
     convert,
     keys::Keys,
 };
-use crate::{KeyRange, KvError, Limits};
+use braid_kv::{KeyRange, KvError, Limits};
 use braid_tikv::{Client, Timestamp};
 use std::{
     sync::{

@@ -23,9 +23,9 @@ pub use settings::TikvSettings;
 pub use testing::TestPlace;
 pub use uri::{InvalidTikvUri, TikvTls, TikvUri};
 
-use crate::{KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction};
 use age::Ages;
-use async_trait::async_trait;
+use braid_boxed::boxed;
+use braid_kv::{KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction};
 use braid_tikv::Client;
 use braid_types::{Clock, Random};
 use shared::Shared;
@@ -48,6 +48,7 @@ impl Tikv {
     /// # Errors
     /// [`KvError::Unavailable`] if the cluster does not respond, [`KvError::Cluster`] if it is unsuitable: it
     /// has no such keyspace, or its servers belong to different clusters.
+    #[boxed]
     pub async fn connect(
         uri: &TikvUri,
         settings: TikvSettings,
@@ -95,7 +96,7 @@ impl fmt::Debug for Tikv {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Kv for Tikv {
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         let (timestamp, age) = self.shared.now().await?;

@@ -1,8 +1,8 @@
 //! Snapshots of a TiKV store.
 
 use super::{age::Age, convert, hold::Hold, shared::Shared};
-use crate::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
-use async_trait::async_trait;
+use braid_boxed::boxed;
+use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ impl TikvSnapshot {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Snapshot for TikvSnapshot {
     fn timestamp(&self) -> Timestamp {
         u64::from(self.inner.timestamp()).into()

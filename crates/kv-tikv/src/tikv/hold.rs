@@ -6,7 +6,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::shared::Shared;
-use crate::KvError;
+use braid_kv::KvError;
 
 /// Interval for renewing the hold. PD keeps it for an hour.
 const RENEWAL: Duration = Duration::from_secs(60);
