@@ -25,9 +25,6 @@ mod usage_error;
 mod view;
 mod working_copy;
 
-#[cfg(test)]
-mod tests;
-
 pub use command::{Cli, Command};
 pub use commands::backup::BackupAction;
 pub use exit::Exit;

@@ -1,12 +1,21 @@
 //! The background tasks of a node, whichever APIs it serves.
 
+pub(crate) mod backups;
+pub(crate) mod blocking;
+pub(crate) mod clean_up;
+pub(crate) mod durable_copies;
+pub(crate) mod flattening;
+pub(crate) mod gc;
+pub(crate) mod imports;
+pub(crate) mod webhooks;
+
 use std::sync::Arc;
 
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
+use crate::audit;
 use crate::service::Service;
-use crate::{audit, clean_up, flattening};
 
 /// The tasks of one node. They end soon after their token is cancelled.
 pub(crate) struct Background {

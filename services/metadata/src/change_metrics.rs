@@ -43,7 +43,7 @@ mod tests {
     };
 
     use super::*;
-    use crate::tests::{Installation, metadata};
+    use crate::installation::{Installation, metadata};
     use crate::{Metadata, Settings};
 
     /// Recorded counts, by name and change.

@@ -18,11 +18,11 @@ use crate::audit::{ended, record};
 use crate::caller::Caller;
 use crate::convert;
 use crate::data::CachedUrls;
-use crate::inline_copies::InlineCopies;
-use crate::namespaces::Namespaces;
 use crate::permissions::{Sight, authorize};
 use crate::service::Service;
-use crate::store_error::store_error;
+use crate::storage::inline_copies::InlineCopies;
+use crate::storage::namespaces::Namespaces;
+use crate::storage::store_error::store_error;
 
 /// Number of URLs signed before the first is sent. Signing is cheap and needs no request.
 pub(crate) const READ_AHEAD: usize = 16;

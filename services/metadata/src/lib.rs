@@ -1,59 +1,48 @@
 //! The metadata service: one typed [`Service`] over the catalog, and gRPC over that.
 
-mod address;
 mod admission;
 mod apply;
 mod audit;
 mod background;
-mod backups;
-mod blocking;
 mod caller;
 mod change_metrics;
 mod checks;
-mod clean_up;
 mod cluster;
 mod convert;
 mod copies;
 mod data;
 mod deadline;
 mod downloads;
-mod durable_copies;
 mod events;
-mod flattening;
-mod folder_files;
 mod foreign_links;
-mod gc;
 mod grpc;
-mod imports;
-mod inline_copies;
-mod intact;
 mod intent;
 mod list_options;
-mod markers;
 mod metadata;
 mod multipart;
-mod namespaces;
 mod outcome;
-mod own_objects;
 mod part_workers;
 mod permissions;
 mod refs_dump;
 mod service;
-mod store_error;
+mod storage;
 mod stored_items;
 mod stream;
 mod tables;
+#[cfg(feature = "testing")]
+mod testing;
 mod uploads;
 mod visible_page;
-mod webhooks;
 mod weight;
 
 #[cfg(test)]
-mod tests;
+#[expect(dead_code, reason = "unit tests use a part of it")]
+#[path = "../tests/metadata/installation.rs"]
+mod installation;
 
 pub use admission::LoadSettings;
 pub use audit::AuditSettings;
-pub use backups::Schedule;
+pub use background::backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{Comment, Settings as CatalogSettings, spread_layout};
 pub use braid_checks::HookSettings;

@@ -16,23 +16,23 @@ use braid_types::{Clock, Code, Error, Random};
 use braid_wire::RequestIds;
 use ipnet::IpNet;
 
-use crate::address::Addresses;
 use crate::admission::{Admission, LoadSettings, probe_of};
 use crate::audit::AuditSettings;
-use crate::backups::Schedule;
+use crate::background::backups::Schedule;
+use crate::background::imports::Imports;
+use crate::background::webhooks::WebhookSender;
 use crate::change_metrics::ChangeMetrics;
 use crate::checks::{Checks, RestApi};
 use crate::cluster::Cluster;
-use crate::imports::Imports;
-use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
-use crate::markers::Markers;
-use crate::namespaces::Namespaces;
 use crate::part_workers::RemoteParts;
 use crate::service::Service;
 use crate::service::call::Shutdown;
+use crate::storage::address::Addresses;
+use crate::storage::inline_copies::InlineCopies;
+use crate::storage::markers::Markers;
+use crate::storage::namespaces::Namespaces;
 use crate::tables::TableFiles;
-use crate::webhooks::WebhookSender;
 
 /// Dependencies of the service.
 #[derive(Clone)]

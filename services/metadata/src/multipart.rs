@@ -15,9 +15,9 @@ use braid_wire::{
 };
 use bytes::Bytes;
 
-use crate::namespaces::{Location, upload_address_type};
 use crate::service::Service;
-use crate::store_error::store_error;
+use crate::storage::namespaces::{Location, upload_address_type};
+use crate::storage::store_error::store_error;
 use crate::uploads::{check_count, check_new_path, staged, whole_address, write_condition};
 
 /// An upload and the location of its parts.

@@ -6,7 +6,7 @@ use braid_wire as wire;
 use serde::{Deserialize, Serialize};
 
 use crate::convert;
-use crate::namespaces::{canonical, parse};
+use crate::storage::namespaces::{canonical, parse};
 
 /// lakeFS's location for the manifest of the newest dump in a storage namespace.
 pub(crate) const MANIFEST: &str = "_lakefs/refs_manifest.json";

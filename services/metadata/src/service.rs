@@ -54,19 +54,19 @@ pub use self::call::Reply;
 use self::call::Shutdown;
 pub use self::data::ListedDownload;
 pub use self::login::{BrowserLogin, BrowserRedirect};
-use crate::address::Addresses;
 use crate::admission::Admission;
+use crate::background::imports::Imports;
+use crate::background::webhooks::WebhookSender;
 use crate::checks::Checks;
 use crate::cluster::Cluster;
-use crate::imports::Imports;
-use crate::inline_copies::InlineCopies;
 use crate::intent::Intents;
-use crate::markers::Markers;
 use crate::metadata::Settings;
-use crate::namespaces::Namespaces;
+use crate::storage::address::Addresses;
+use crate::storage::inline_copies::InlineCopies;
+use crate::storage::markers::Markers;
+use crate::storage::namespaces::Namespaces;
 use crate::stream::items_of;
 use crate::tables::TableFiles;
-use crate::webhooks::WebhookSender;
 
 /// Number of items read from a listing at once.
 const READ_ITEMS: usize = 500;

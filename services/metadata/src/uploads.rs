@@ -12,9 +12,9 @@ use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
 use crate::intent::{Intent, Place};
-use crate::namespaces::{Location, Namespace, upload_address_type};
 use crate::service::Service;
-use crate::store_error::store_error;
+use crate::storage::namespaces::{Location, Namespace, upload_address_type};
+use crate::storage::store_error::store_error;
 
 /// Maximum number of concurrent HEAD requests to the object store for one call.
 pub(crate) const PARALLEL_HEADS: usize = 64;

@@ -13,7 +13,7 @@ use http::{HeaderMap, Method, StatusCode};
 
 use super::DEPTH;
 use super::run::Run;
-use crate::webhooks::unanswered;
+use crate::background::webhooks::unanswered;
 
 /// lakeFS's REST API in this process.
 #[boxed]

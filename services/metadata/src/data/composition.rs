@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::{BucketLocation, DataError, ObjectData};
-use crate::intact::is_intact;
+use crate::storage::intact::is_intact;
 
 /// The smallest part of S3, other than the last.
 pub(super) const LEAST_PART: u64 = 5 << 20;

@@ -517,7 +517,7 @@ mod tests {
     use super::*;
     use crate::Settings;
     use crate::caller::{MessageSize, Remote};
-    use crate::tests::{Installation, metadata};
+    use crate::installation::{Installation, metadata};
 
     async fn service() -> Arc<Service> {
         metadata(&Installation::new(), Settings::default()).await.service()

@@ -9,11 +9,11 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use super::Service;
 use super::call::{Reply, call};
+use crate::background::webhooks::dead_letters;
 use crate::caller::Caller;
 use crate::events::events;
 use crate::permissions::VisibleEvents;
 use crate::stream::Batches;
-use crate::webhooks::dead_letters;
 
 impl Service {
     /// Streams the events of a repository.

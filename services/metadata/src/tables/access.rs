@@ -23,8 +23,8 @@ use serde::{Deserialize, Serialize};
 use super::folder::TableFolder;
 use super::requests::{OpenTableFile, Warehouse};
 use crate::caller::Caller;
-use crate::namespaces::Location;
 use crate::service::{Reply, Service};
+use crate::storage::namespaces::Location;
 
 /// What the ids of keys for tables begin with.
 pub const TABLE_KEY_PREFIX: &str = "BRDT";

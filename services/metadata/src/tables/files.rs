@@ -14,10 +14,10 @@ use futures::future::try_join;
 use md5::{Digest, Md5};
 
 use super::folder::TableFolder;
-use crate::address::Addresses;
-use crate::intact::is_intact;
-use crate::namespaces::{Location, Namespaces, upload_address_type};
-use crate::store_error::store_error;
+use crate::storage::address::Addresses;
+use crate::storage::intact::is_intact;
+use crate::storage::namespaces::{Location, Namespaces, upload_address_type};
+use crate::storage::store_error::store_error;
 use crate::uploads::whole_address;
 
 /// Memory for metadata files, manifests and versions of logs.

@@ -17,8 +17,8 @@ use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 
 use super::files::{TableFiles, kind_of};
-use crate::namespaces::Location;
-use crate::store_error::store_error;
+use crate::storage::namespaces::Location;
+use crate::storage::store_error::store_error;
 use crate::uploads::whole_address;
 
 /// The list of garbage, beside the folders of tables, and its version.

@@ -1,0 +1,24 @@
+//! End-to-end tests of the command line against an in-process server: they check output and exit codes.
+
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod administering;
+mod applying;
+mod arguments;
+mod continuing;
+mod deleting;
+mod fetching;
+mod importing;
+mod lake;
+mod listing;
+mod moving;
+mod output;
+mod pulling;
+mod refs_dump;
+mod refusing;
+mod running;
+mod sending;
+mod settings;
+mod storage;
+mod unmatched;
+mod users;

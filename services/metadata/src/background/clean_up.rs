@@ -1,0 +1,205 @@
+//! Periodic background tasks. Every process attempts them, and one runs each under a lease: the worker it is
+//! assigned to, if there is one. Each abandoned import is a separate task.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_types::Error;
+use tokio_util::sync::CancellationToken;
+
+use crate::background::blocking::may_block;
+use crate::background::imports;
+use crate::service::Service;
+
+/// Timeout for releasing leases at shutdown.
+const RELEASE: Duration = Duration::from_secs(2);
+
+/// A background task.
+#[derive(Clone, Copy)]
+enum Task {
+    CleanUp,
+    OldVersions,
+    Imports,
+    Packs,
+    Events,
+    Webhooks,
+}
+
+impl Task {
+    fn interval(self, service: &Service) -> Duration {
+        match self {
+            Self::CleanUp => service.settings.clean_up_interval,
+            Self::OldVersions => service.settings.garbage_interval,
+            Self::Imports => service.settings.import_interval,
+            Self::Packs => service.settings.pack_interval,
+            Self::Events => service.settings.event_interval,
+            Self::Webhooks => service.settings.webhook_interval,
+        }
+    }
+
+    async fn run(self, service: &Service) {
+        match self {
+            Self::CleanUp => clean_up(service).await,
+            Self::OldVersions => collect_garbage(service).await,
+            Self::Imports => imports::take_over(service).await,
+            Self::Packs => pack_history(service).await,
+            Self::Events => seal_feeds(service).await,
+            Self::Webhooks => {
+                if let Err(error) = service.resume_webhooks().await {
+                    tracing::warn!(%error, "cannot list webhooks; the next run tries again");
+                }
+                if let Err(error) = service.resume_hooks().await {
+                    tracing::warn!(%error, "cannot look for hooks that are due; the next run tries again");
+                }
+            }
+        }
+    }
+}
+
+/// Runs due tasks periodically until `stop`, then leaves them to the other nodes.
+pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
+    let each = [Task::CleanUp, Task::OldVersions, Task::Imports, Task::Packs, Task::Events, Task::Webhooks];
+    let copies = stop.run_until_cancelled(Box::pin(crate::background::durable_copies::run(&service)));
+    tokio::join!(futures::future::join_all(each.map(|task| every(&service, task, &stop))), copies);
+    service.webhooks.deliveries.close();
+    let release =
+        async { tokio::join!(service.catalog.release_leases(), service.webhooks.deliveries.wait()).0 };
+    match tokio::time::timeout(RELEASE, release).await {
+        Ok(Ok(())) => {}
+        Ok(Err(error)) => tracing::debug!(%error, "leaving leases to expire"),
+        Err(_) => tracing::debug!("leaving leases to expire"),
+    }
+}
+
+async fn every(service: &Service, task: Task, stop: &CancellationToken) {
+    loop {
+        let pause = jittered(task.interval(service), u16::from_be_bytes(service.random.bytes()));
+        let tick = async {
+            tokio::time::sleep(pause).await;
+            if !matches!(task, Task::Imports | Task::Webhooks) {
+                service.admission.yield_to_requests().await;
+            }
+            may_block(Box::pin(task.run(service))).await;
+        };
+        tokio::select! {
+            () = stop.cancelled() => return,
+            () = tick => {}
+        }
+    }
+}
+
+async fn clean_up(service: &Service) {
+    Box::pin(service.follow_schedule()).await;
+    service.resume_collections().await;
+    let cleaned = service.catalog.clean_up().await;
+    count("clean_up", cleaned.as_ref().map(Option::is_some));
+    match cleaned {
+        Ok(Some(report)) => {
+            tracing::debug!(?report, "cleaned up");
+            if let Err(error) = service.catalog.copy_leftovers().await {
+                tracing::warn!(%error, "committed data is not durable yet; the next run tries again");
+            }
+        }
+        Ok(None) => tracing::trace!("another node is running the clean-up"),
+        Err(error) => tracing::warn!(%error, "the clean-up failed; the next run resumes it"),
+    }
+    if let Err(error) = service.keys.save_last_uses().await {
+        tracing::warn!(%error, "cannot write when access keys were used; the next run tries again");
+    }
+    if let Err(error) = service.expire_audit().await {
+        tracing::warn!(%error, "cannot delete old records of the audit log; the next run tries again");
+    }
+    let ended = service.end_old_multiparts().await;
+    count("old_uploads", ended.as_ref().map(|_| true));
+    match ended {
+        Ok(uploads) => tracing::debug!(uploads, "aborted old multipart uploads"),
+        Err(error) => tracing::warn!(%error, "cannot abort old multipart uploads; the next run tries again"),
+    }
+}
+
+async fn pack_history(service: &Service) {
+    let packed = service.catalog.pack_due().await;
+    count("packs", packed.as_ref().copied());
+    if let Err(error) = packed {
+        tracing::warn!(%error, "history was not packed; the next run resumes packing");
+    }
+}
+
+async fn seal_feeds(service: &Service) {
+    let sealed = Box::pin(service.catalog.seal_feeds()).await;
+    count("events", sealed.as_ref().copied());
+    if let Err(error) = sealed {
+        tracing::warn!(%error, "events were not sealed; the next run resumes sealing");
+    }
+}
+
+async fn collect_garbage(service: &Service) {
+    let collected = service.catalog.collect_garbage().await;
+    count("old_versions", collected.as_ref().copied());
+    match collected {
+        Ok(true) => tracing::debug!("released old versions"),
+        Ok(false) => tracing::trace!("another node is releasing old versions"),
+        Err(error) => tracing::warn!(%error, "cannot release old versions; the next run tries again"),
+    }
+}
+
+/// Counts a run of a background task. If it did not run here, another process runs it.
+pub(crate) fn count(task: &'static str, is_done_here: Result<bool, &Error>) {
+    let result = match is_done_here {
+        Ok(true) => "done",
+        Ok(false) => "elsewhere",
+        Err(_) => "failed",
+    };
+    metrics::counter!("braid_background_runs_total", "task" => task, "result" => result).increment(1);
+}
+
+/// Returns between 3/4 and 5/4 of `interval`, so that nodes do not run in lockstep.
+pub(crate) fn jittered(interval: Duration, chance: u16) -> Duration {
+    interval.mul_f64(0.75 + 0.5 * f64::from(chance) / f64::from(u16::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_catalog::{CreateRepository, RequestContext};
+    use braid_kv::{KeyRange, Kv, ScanOptions};
+    use braid_types::{BranchName, RepositoryName, RequestId};
+
+    use super::*;
+    use crate::installation::{Installation, metadata};
+    use crate::{Metadata, Settings};
+
+    async fn commits(kv: &dyn Kv) -> usize {
+        let snapshot = kv.snapshot().await.unwrap();
+        snapshot.scan(&KeyRange::prefix(b"c"), ScanOptions::first(10)).await.unwrap().len()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn what_was_deleted_goes_within_two_minutes() {
+        let installation = Installation::new();
+        let Metadata { service, .. } = metadata(&installation, Settings::default()).await;
+        let name = RepositoryName::new("lake").unwrap();
+        let create = CreateRepository {
+            name: name.clone(),
+            storage_namespace: "s3://lake".to_owned(),
+            default_branch: BranchName::new("main").unwrap(),
+        };
+        let by =
+            |id: &str| RequestContext { principal: "ada".to_owned(), request: RequestId::new(id).unwrap() };
+        service.catalog.create_repository(create, &by("r1")).await.unwrap();
+        service.catalog.delete_repository(&name, &by("r2")).await.unwrap();
+        assert_eq!(commits(&*installation.kv).await, 1);
+        let stop = CancellationToken::new();
+        let cleaning = tokio::spawn(run(service, stop.clone()));
+        tokio::time::sleep(Duration::from_secs(120)).await;
+        assert_eq!(commits(&*installation.kv).await, 0);
+        stop.cancel();
+        cleaning.await.unwrap();
+    }
+
+    #[test]
+    fn pauses_spread_around_the_interval() {
+        let minute = Duration::from_secs(60);
+        assert_eq!(jittered(minute, 0), Duration::from_secs(45));
+        assert_eq!(jittered(minute, u16::MAX), Duration::from_secs(75));
+    }
+}

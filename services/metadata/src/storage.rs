@@ -1,0 +1,10 @@
+//! Access to the storage namespaces of repositories.
+
+pub(crate) mod address;
+pub(crate) mod folder_files;
+pub(crate) mod inline_copies;
+pub(crate) mod intact;
+pub(crate) mod markers;
+pub(crate) mod namespaces;
+pub(crate) mod own_objects;
+pub(crate) mod store_error;

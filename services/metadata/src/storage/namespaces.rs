@@ -1,0 +1,293 @@
+//! Storage namespaces: their ownership, object stores and ranges.
+
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
+use braid_catalog::{FileStore, Folder, RefsManifest, Storage};
+use braid_memory_cache::Cache;
+use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
+use braid_tree::{FileId, RangeStore};
+use braid_types::{AddressType, Code, Entry, Error, Result};
+use futures::{StreamExt, TryStreamExt, stream};
+
+use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
+use crate::storage::folder_files::FolderFiles;
+use crate::storage::own_objects::TREES;
+use crate::storage::store_error::store_error;
+
+/// The object that marks a namespace as claimed. lakeFS writes one with the same name.
+pub(crate) const MARKER: &str = "_lakefs/dummy";
+
+/// Number of files made durable concurrently.
+const COPIED_AT_ONCE: usize = 16;
+
+/// Maximum number of open namespaces.
+const OPEN_NAMESPACES: u64 = 10_000;
+
+/// All storage namespaces of an installation, opened as they are used.
+pub(crate) struct Namespaces {
+    stores: Arc<dyn Stores>,
+    range_memory: Arc<RangeMemory>,
+    copies: Arc<CopyState>,
+    workers: Option<Arc<Workers>>,
+    marker: String,
+    open: Cache<String, Arc<Namespace>, Error>,
+}
+
+/// One storage namespace.
+pub(crate) struct Namespace {
+    uri: StorageUri,
+    /// The objects in it, by keys relative to it.
+    pub(crate) store: Arc<dyn ObjectStore>,
+    /// A copy of committed trees, by the same keys.
+    pub(crate) copy: Option<Arc<dyn ObjectStore>>,
+    ranges: RangeCache,
+    durability: Durability,
+    /// Location of uploads, if not this namespace.
+    pub(crate) data: Option<DataPlace>,
+}
+
+/// A place for data outside of the namespace that it belongs to.
+pub(crate) struct DataPlace {
+    pub(crate) uri: StorageUri,
+    pub(crate) store: Arc<dyn ObjectStore>,
+}
+
+/// Location of an object's data.
+pub(crate) struct Location {
+    pub(crate) store: Arc<dyn ObjectStore>,
+    pub(crate) key: String,
+}
+
+impl Namespaces {
+    pub(crate) fn new(
+        stores: Arc<dyn Stores>,
+        range_memory: Arc<RangeMemory>,
+        workers: Option<Arc<Workers>>,
+        installation: &str,
+    ) -> Self {
+        let marker = format!("This storage namespace is held by Braid installation {installation}.\n");
+        let copies = Arc::default();
+        Self { stores, range_memory, copies, workers, marker, open: Cache::new(OPEN_NAMESPACES) }
+    }
+
+    /// Returns the namespace, which is opened once and shared.
+    pub(crate) fn open(&self, namespace: &str) -> Result<Arc<Namespace>> {
+        self.open.try_get_with(namespace, || self.open_anew(namespace).map(Arc::new))
+    }
+
+    fn open_anew(&self, namespace: &str) -> Result<Namespace> {
+        let uri = parse(namespace)?;
+        let store = self.stores.open(&uri).map_err(|_| out_of_reach(&uri))?;
+        let (copy, durability) = self.stores.fast_copy(&uri).unzip();
+        let mut ranges = RangeCache::open(&self.range_memory, &*self.stores, &uri, &self.copies)
+            .map_err(|_| out_of_reach(&uri))?;
+        if let Some(workers) = &self.workers {
+            ranges = ranges.with_workers(canonical(&uri), Arc::clone(workers));
+        }
+        let data = self.stores.data_place(&uri).map(|uri| match self.stores.open(&uri) {
+            Ok(store) => Ok(DataPlace { store, uri }),
+            Err(_) => Err(out_of_reach(&uri)),
+        });
+        let data = data.transpose()?;
+        Ok(Namespace { uri, store, copy, ranges, durability: durability.unwrap_or_default(), data })
+    }
+
+    /// Locates the data of an entry: in `namespace`, or at its full URI.
+    pub(crate) fn locate(&self, namespace: &Namespace, entry: &Entry) -> Result<Location> {
+        self.locate_address(namespace, &entry.address, entry.address_type)
+    }
+
+    /// Locates an upload to `namespace`.
+    pub(crate) fn locate_upload(&self, namespace: &Namespace, address: &str) -> Result<Location> {
+        self.locate_address(namespace, address, upload_address_type(address))
+    }
+
+    fn locate_address(
+        &self,
+        namespace: &Namespace,
+        address: &str,
+        address_type: AddressType,
+    ) -> Result<Location> {
+        let relative =
+            if address_type.is_whole(address) { namespace.uri.relative(address) } else { Some(address) };
+        if let Some(key) = relative {
+            return Ok(Location { store: Arc::clone(&namespace.store), key: key.to_owned() });
+        }
+        let (bucket, key) = split_address(address)?;
+        Ok(Location { store: self.bucket(bucket)?, key: key.to_owned() })
+    }
+
+    /// Opens a whole bucket, named as `s3://bucket`.
+    pub(crate) fn bucket(&self, bucket: &str) -> Result<Arc<dyn ObjectStore>> {
+        let uri = parse(bucket)?;
+        self.stores.open(&uri).map_err(|_| out_of_reach(&uri))
+    }
+
+    /// Refuses a namespace whose marker is not this installation's.
+    pub(crate) async fn check_holder(&self, store: &dyn ObjectStore, namespace: &str) -> Result<()> {
+        let found = store.get(MARKER, None).await.map_err(|error| store_error(&error, namespace))?;
+        if found == self.marker {
+            return Ok(());
+        }
+        let message =
+            format!("storage namespace '{namespace}' is held by another installation of Braid or lakeFS");
+        Err(Error::new(Code::NamespaceInUse, namespace, message))
+    }
+}
+
+impl Namespace {
+    /// Returns the address of an upload with the new `key`: the key itself, or a full URI if data is stored
+    /// elsewhere.
+    pub(crate) fn upload_address(&self, key: String) -> String {
+        match &self.data {
+            Some(data) => format!("{}{key}", data.uri),
+            None => key,
+        }
+    }
+}
+
+/// Returns the type with which an upload's address is stored in an entry.
+pub(crate) fn upload_address_type(address: &str) -> AddressType {
+    if address.starts_with("s3://") || address.starts_with(braid_types::inline::PREFIX) {
+        AddressType::Full
+    } else {
+        AddressType::Relative
+    }
+}
+
+#[boxed]
+impl Storage for Namespaces {
+    async fn claim(&self, namespace: &str) -> Result<()> {
+        let store = Arc::clone(&self.open(namespace)?.store);
+        let options = PutOptions { content_type: Some("text/plain".to_owned()), ..PutOptions::if_absent() };
+        let claimed = match store.check_conditions("_braid/condition-").await {
+            Ok(()) => store.put(MARKER, self.marker.clone().into(), options).await,
+            Err(error) => Err(error),
+        };
+        match claimed {
+            Ok(_) => Ok(()),
+            // Without conditional writes, the claim would not be exclusive, and upload URLs could overwrite
+            // committed data.
+            Err(ObjectError::Unsupported { .. }) => {
+                let message = format!(
+                    "storage namespace '{namespace}' cannot be used: its store does not support conditional writes \
+                     (If-None-Match)"
+                );
+                Err(Error::new(Code::InvalidArgument, namespace, message))
+            }
+            Err(ObjectError::AlreadyExists { .. }) => self.check_holder(&*store, namespace).await,
+            Err(error @ (ObjectError::NotFound { .. } | ObjectError::Denied { .. })) => {
+                let message = format!("storage namespace '{namespace}' cannot be written to: {error}");
+                Err(Error::new(Code::InvalidArgument, namespace, message))
+            }
+            Err(error) => Err(store_error(&error, namespace)),
+        }
+    }
+
+    async fn take_over(&self, namespace: &str) -> Result<()> {
+        let store = Arc::clone(&self.open(namespace)?.store);
+        let options = PutOptions { content_type: Some("text/plain".to_owned()), ..PutOptions::default() };
+        let put = store.put(MARKER, self.marker.clone().into(), options).await;
+        put.map(|_| ()).map_err(|error| store_error(&error, namespace))
+    }
+
+    async fn put_refs_manifest(&self, namespace: &str, manifest: &RefsManifest) -> Result<()> {
+        let store = Arc::clone(&self.open(namespace)?.store);
+        let options =
+            PutOptions { content_type: Some("application/json".to_owned()), ..PutOptions::default() };
+        let put = store.put(MANIFEST, encode_manifest(manifest).into(), options).await;
+        put.map(|_| ()).map_err(|error| store_error(&error, namespace))
+    }
+
+    async fn refs_manifest(&self, namespace: &str) -> Result<Option<RefsManifest>> {
+        let store = Arc::clone(&self.open(namespace)?.store);
+        match store.get(MANIFEST, None).await {
+            Ok(file) => decode_manifest(namespace, &file).map(Some),
+            Err(ObjectError::NotFound { .. }) => Ok(None),
+            Err(error) => Err(store_error(&error, namespace)),
+        }
+    }
+
+    async fn ranges(&self, namespace: &str) -> Result<Arc<dyn RangeStore>> {
+        Ok(Arc::new(self.open(namespace)?.ranges.clone()))
+    }
+
+    async fn has_file(&self, namespace: &str, file: FileId) -> Result<bool> {
+        let (opened, key) = (self.open(namespace)?, format!("{TREES}{}", file.to_hex()));
+        for store in std::iter::once(&opened.store).chain(&opened.copy) {
+            match store.head(&key).await {
+                Ok(_) => return Ok(true),
+                Err(ObjectError::NotFound { .. }) => {}
+                Err(error) => return Err(store_error(&error, namespace)),
+            }
+        }
+        Ok(false)
+    }
+
+    /// The places of a namespace in directory buckets end with its bucket and prefix.
+    fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
+        let places =
+            |uri: &StorageUri| self.stores.data_place(uri).into_iter().chain(self.stores.copy_place(uri));
+        let own = parse(namespace)?;
+        let tails = namespace
+            .match_indices('/')
+            .filter_map(|(at, _)| parse(&format!("s3:/{}", &namespace[at..])).ok());
+        let owners = tails.filter(|other| places(other).any(|place| place == own));
+        Ok(owners.chain(places(&own)).map(|uri| canonical(&uri)).collect())
+    }
+
+    async fn fast_ranges(&self, namespace: &str) -> Result<Option<Arc<dyn RangeStore>>> {
+        let opened = self.open(namespace)?;
+        let is_fast = opened.durability == Durability::Express;
+        Ok(is_fast.then(|| Arc::new(opened.ranges.answered_by_copy()) as Arc<dyn RangeStore>))
+    }
+
+    fn files(&self, namespace: &str, folder: Folder) -> Result<Arc<dyn FileStore>> {
+        Ok(Arc::new(FolderFiles { store: Arc::clone(&self.open(namespace)?.store), folder: folder.key() }))
+    }
+
+    async fn make_durable(&self, namespace: &str, files: &[FileId]) -> Result<()> {
+        let opened = self.open(namespace)?;
+        let copies: Vec<_> = files.iter().map(|file| opened.ranges.make_durable(*file)).collect();
+        Ok(stream::iter(copies).buffer_unordered(COPIED_AT_ONCE).try_collect().await?)
+    }
+}
+
+/// Returns the error for a location in a storage that the server is not configured for.
+fn out_of_reach(uri: &StorageUri) -> Error {
+    let namespace = canonical(uri);
+    let message = if uri.is_local() {
+        format!(
+            "this server has no local object store, which the dot in the bucket of '{namespace}' refers to"
+        )
+    } else {
+        format!(
+            "this server keeps its data in its own folder and has no access to '{namespace}': start it with --storage \
+             s3://BUCKET/PREFIX to use S3"
+        )
+    };
+    Error::new(Code::InvalidArgument, namespace, message)
+}
+
+/// Parses a storage namespace.
+pub(crate) fn parse(namespace: &str) -> Result<StorageUri> {
+    namespace.parse().map_err(|error: braid_objects::InvalidStorageUri| {
+        Error::new(Code::InvalidArgument, namespace, error.to_string())
+    })
+}
+
+/// Returns the canonical form of a namespace. The catalog would treat two spellings of one location as two
+/// namespaces.
+pub(crate) fn canonical(uri: &StorageUri) -> String {
+    uri.to_string().trim_end_matches('/').to_owned()
+}
+
+/// Splits `s3://bucket/key` into the bucket's namespace and the key.
+pub(crate) fn split_address(address: &str) -> Result<(&str, &str)> {
+    braid_objects::split_address(address).ok_or_else(|| {
+        let message = format!("physical address '{address}' is not in a storage that this server reaches");
+        Error::new(Code::InvalidArgument, address, message)
+    })
+}

@@ -1,0 +1,166 @@
+//! A repository's own objects in its storage namespace, for counting and deletion.
+
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_catalog::{DataStore, StoredObject};
+use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, PutOptions};
+use braid_types::{Code, Result, Time};
+use bytes::Bytes;
+use futures::{StreamExt, stream};
+
+use crate::storage::namespaces::{Location, MARKER, Namespace, Namespaces};
+use crate::storage::store_error::store_error;
+use crate::uploads::whole_address;
+
+/// The folder of trees in a namespace.
+pub(crate) const TREES: &str = "_lakefs/";
+
+/// The folder of Braid-specific files.
+const BRAID: &str = "_braid/";
+/// The folder of data.
+const DATA: &str = "data/";
+
+/// Number of objects deleted concurrently.
+const DELETED_AT_ONCE: usize = 32;
+
+#[boxed]
+impl DataStore for Namespaces {
+    async fn check_holder(&self, namespace: &str) -> Result<()> {
+        let found = self.check_holder(&*self.open(namespace)?.store, namespace).await;
+        found.or_else(|error| if error.code() == Code::DataNotFound { Ok(()) } else { Err(error) })
+    }
+
+    fn own_places(&self, namespace: &str) -> Result<Vec<String>> {
+        let folders = folders(&*self.open(namespace)?);
+        Ok(folders.iter().map(|folder| whole_address(namespace, &folder.address())).collect())
+    }
+
+    /// Writes an empty object, which goes with the ledger's unused files.
+    async fn now(&self, namespace: &str) -> Result<Option<Time>> {
+        let (store, key) =
+            (&self.open(namespace)?.store, [braid_catalog::Folder::Gc.key(), "clock"].concat());
+        let failed = |error| store_error(&error, namespace);
+        store.put(&key, Bytes::new(), PutOptions::default()).await.map_err(failed)?;
+        Ok(Some(Time::from_seconds(store.head(&key).await.map_err(failed)?.last_modified)))
+    }
+
+    async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>> {
+        for folder in folders(&*self.open(namespace)?) {
+            let address = folder.address();
+            if after.is_some_and(|after| !after.starts_with(&address) && *after > *address) {
+                continue;
+            }
+            let after = after.filter(|after| after.starts_with(&address));
+            let found = folder.own_objects(after.map(|after| &after[folder.place.len()..])).await;
+            let found = found.map_err(|error| store_error(&error, namespace))?;
+            if !found.is_empty() {
+                return Ok(found);
+            }
+        }
+        Ok(Vec::new())
+    }
+
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()> {
+        let opened = self.open(namespace)?;
+        if let Some(copy) = &opened.copy {
+            let copied = keys.iter().filter(|key| key.starts_with(TREES));
+            let copied = copied.map(|key| Location { store: Arc::clone(copy), key: key.clone() });
+            if let Err(error) = delete_all(copied.collect()).await {
+                tracing::warn!(namespace, %error, "copies of deleted trees are left in the directory bucket");
+            }
+        }
+        let objects = keys.iter().map(|key| self.locate_upload(&opened, key)).collect::<Result<_>>()?;
+        let deleted = delete_all(objects).await;
+        deleted.map_err(|error| store_error(&error, namespace))
+    }
+
+    async fn release(&self, namespace: &str) -> Result<()> {
+        DataStore::check_holder(self, namespace).await?;
+        DataStore::delete(self, namespace, vec![MARKER.to_owned()]).await
+    }
+}
+
+/// A folder of a repository's own objects.
+struct Folder {
+    /// Its base location: empty for the storage namespace, else a full URI.
+    place: String,
+    store: Arc<dyn ObjectStore>,
+    name: &'static str,
+}
+
+/// Returns all folders of a repository, in address order.
+fn folders(namespace: &Namespace) -> Vec<Folder> {
+    let inside = |name| Folder { place: String::new(), store: Arc::clone(&namespace.store), name };
+    let elsewhere = namespace.data.as_ref().map(|data| Folder {
+        place: data.uri.to_string(),
+        store: Arc::clone(&data.store),
+        name: DATA,
+    });
+    [inside(BRAID), inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
+}
+
+async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {
+    let deletions: Vec<_> = objects.iter().map(|object| object.store.delete(&object.key)).collect();
+    // No request is left in flight after a failure.
+    let ended: Vec<_> = stream::iter(deletions).buffer_unordered(DELETED_AT_ONCE).collect().await;
+    ended.into_iter().collect()
+}
+
+impl Folder {
+    fn address(&self) -> String {
+        format!("{}{}", self.place, self.name)
+    }
+
+    /// Returns the next own objects with keys after `after`; none if there are no more.
+    async fn own_objects(&self, after: Option<&str>) -> Result<Vec<StoredObject>, ObjectError> {
+        let mut after = after.map(str::to_owned);
+        loop {
+            let page = self.store.list(self.name, after.as_deref(), MAX_PAGE).await?;
+            let own = page.items.into_iter().filter(|object| is_own(&object.key));
+            let own: Vec<_> = own
+                .map(|ObjectMeta { key, size, .. }| StoredObject {
+                    key: format!("{}{key}", self.place),
+                    size,
+                })
+                .collect();
+            if !own.is_empty() || page.next.is_none() {
+                return Ok(own);
+            }
+            after = page.next;
+        }
+    }
+}
+
+/// Returns whether a key in one of the folders has a form that Braid or lakeFS generates. Other writers may
+/// have added objects there.
+fn is_own(key: &str) -> bool {
+    let is_id =
+        |part: &str| part.len() == 20 && part.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'v'));
+    match key.strip_prefix("data/") {
+        Some(address) => address.split_once('/').is_some_and(|(batch, id)| is_id(batch) && is_id(id)),
+        None => key != MARKER,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_of_others_are_left_alone() {
+        let id = "9m4e2mr0ui3e8a215n4g";
+        for own in [format!("data/{id}/{id}"), "_lakefs/retention/gc/rules".into(), format!("_lakefs/{id}")] {
+            assert!(is_own(&own), "{own}");
+        }
+        for other in [
+            format!("data/{id}"),
+            format!("data/{id}/{id}/x"),
+            format!("data/2024/{id}"),
+            format!("data/_lakefs/{id}"),
+            MARKER.to_owned(),
+        ] {
+            assert!(!is_own(&other), "{other}");
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Guards of garbage collection that depend on the object store.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_client::{Client, CreateRepository, GetGcStatus, StartGc};
+use braid_objects::{
+    Buckets, Durability, FastCopies, MemoryStore, ObjectStore, Prefixed, PutOptions, SingleStore, StoreSet,
+};
+use braid_types::{Code, GcOptions, GcState, GcStatus, ManualClock};
+
+use super::support::*;
+use braid_metadata::Settings;
+
+async fn collect(client: &Client) -> GcStatus {
+    let mut status =
+        client.start_gc(StartGc { repository: lake(), options: GcOptions::default() }).await.unwrap();
+    while matches!(status.state, GcState::Marking | GcState::Deleting) {
+        status = client.get_gc_status(GetGcStatus { repository: lake() }).await.unwrap();
+    }
+    status
+}
+
+#[tokio::test]
+async fn a_node_whose_clock_the_store_does_not_confirm_collects_nothing() {
+    let of_store = Arc::new(ManualClock::at(START));
+    let stores = Arc::new(SingleStore::new(Arc::new(MemoryStore::new(of_store.clone()))));
+    let node = Installation::new().with_stores(stores).start(Settings::default()).await;
+    let (client, hour) = (node.client(), Duration::from_secs(3600));
+    create_lake(&client).await;
+    for (clock, state) in [
+        (&node.installation.clock, GcState::Failed),
+        (&of_store, GcState::Finished),
+        (&of_store, GcState::Failed),
+    ] {
+        clock.advance(hour);
+        let status = collect(&client).await;
+        assert_eq!(
+            (status.state, status.note.is_some_and(|note| note.contains("clock"))),
+            (state, state == GcState::Failed)
+        );
+    }
+}
+
+#[tokio::test]
+async fn old_copies_of_inline_objects_go_whatever_the_options() {
+    let (node, client) = Node::with_lake().await;
+    let namespace = client.get_repository(&lake()).await.unwrap().storage_namespace;
+    let key = |name: &str| format!("{}/_braid/inline/1/{name}", &namespace["s3://".len()..]);
+    let (objects, [own, other]) = (&node.installation.objects, ["copy", "data/theirs"].map(key));
+    for key in [&own, &other] {
+        objects.put(key, "x".into(), PutOptions::default()).await.unwrap();
+    }
+    collect(&client).await;
+    let deleted = async {
+        while objects.head(&own).await.is_ok() {
+            tokio::task::yield_now().await;
+        }
+    };
+    tokio::time::timeout(TIMEOUT, deleted).await.unwrap();
+    objects.head(&other).await.unwrap();
+}
+
+#[derive(Debug)]
+struct InMemory(Arc<MemoryStore>);
+
+impl Buckets for InMemory {
+    fn bucket(&self, name: &str) -> Arc<dyn ObjectStore> {
+        Arc::new(Prefixed::new(self.0.clone(), format!("{name}/")))
+    }
+}
+
+#[tokio::test]
+async fn no_repository_is_created_where_another_keeps_express_data_or_copies() {
+    const FAST: &str = "s3://fast--use1-az4--x-s3";
+    let installation = Installation::new();
+    let copies =
+        FastCopies { storage: format!("{FAST}/copies").parse().unwrap(), durability: Durability::Durable };
+    let stores = StoreSet::new(None, Some(Arc::new(InMemory(installation.objects.clone()))));
+    let stores = stores.with_fast_copies(Some(copies)).with_data_in(Some(FAST.parse().unwrap()));
+    let node = installation.with_stores(Arc::new(stores)).start(Settings::default()).await;
+    let client = node.client();
+    let create = async |name, namespace: String| {
+        let create = CreateRepository {
+            name: repository(name),
+            storage_namespace: Some(namespace),
+            default_branch: None,
+        };
+        client.create_repository(create).await
+    };
+    create("lake", "s3://ours/lake".into()).await.unwrap();
+    create("pond", format!("{FAST}/ours/pond")).await.unwrap();
+    for taken in [format!("{FAST}/ours/lake"), format!("{FAST}/copies/ours/lake"), "s3://ours/pond".into()] {
+        assert_eq!(code(create("other", taken).await), Code::NamespaceInUse);
+    }
+}

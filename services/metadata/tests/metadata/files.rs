@@ -1,0 +1,82 @@
+//! A branch as a file system, through gRPC, and what its data costs.
+
+use std::sync::Arc;
+
+use braid_client::{
+    CountFiles, CreateFile, DeletePath, FileCounts, GetFileStatus, Link, ListDirectory, MakeDirectory,
+    RenamePath,
+};
+use braid_objects::{Counted, SingleStore};
+use braid_types::{Code, FilePath, Reason, RenameMode};
+use bytes::Bytes;
+use futures::TryStreamExt;
+
+use super::support::*;
+use braid_metadata::{Caller, FileAddress, Rewrite, Settings, WriteFile};
+
+fn file(text: &str) -> FilePath {
+    FilePath::new(text).unwrap()
+}
+
+#[tokio::test]
+async fn files_and_directories_are_made_listed_renamed_and_deleted() {
+    let (node, client) = Node::with_lake().await;
+    let create = async |at: &str, parents| {
+        let link = Link { if_absent: true, ..node.uploaded(&client, &main_branch(), at, "data").await };
+        client.create_file(CreateFile::new(lake(), main_branch(), link, parents)).await
+    };
+    assert_eq!(code(create("a/f", false).await), Code::ObjectNotFound);
+    create("a/f", true).await.unwrap();
+    assert_eq!(code(create("a/f", true).await), Code::DestinationExists);
+    assert_eq!(code(create("a/g/", true).await), Code::UploadMismatch);
+    assert_eq!(create("a/f/g", true).await.unwrap_err().reason(), Some(Reason::ParentNotDirectory));
+    client.make_directory(MakeDirectory::new(lake(), main_branch(), file("b/c"))).await.unwrap();
+    client
+        .rename_path(RenamePath::new(lake(), main_branch(), file("a"), file("b"), RenameMode::IntoDirectory))
+        .await
+        .unwrap();
+
+    let listed = client.list_directory(ListDirectory::new(lake(), reference("main"), file("b"), ""));
+    assert_eq!(listed.map_ok(|entry| entry.path).try_collect::<Vec<_>>().await.unwrap(), ["b/a", "b/c"]);
+    let counts = client.count_files(CountFiles::new(lake(), reference("main"), file("b"))).await.unwrap();
+    assert_eq!(counts, FileCounts::new(1_u64, 3_u64, 4_u64));
+    for existed in [true, false] {
+        assert_eq!(
+            client.delete_path(DeletePath::new(lake(), main_branch(), file("b/a/f"), false)).await,
+            Ok(existed)
+        );
+    }
+    assert!(
+        client
+            .get_file_status(GetFileStatus::new(lake(), reference("main"), file("b/a")))
+            .await
+            .unwrap()
+            .directory
+    );
+}
+
+#[tokio::test]
+async fn only_the_new_bytes_of_a_large_file_pass_through_and_markers_share_one_write() {
+    let installation = Installation::new();
+    let store = Counted::new(installation.objects.clone());
+    let counters = store.counters();
+    let installation = installation.with_stores(Arc::new(SingleStore::new(Arc::new(store))));
+    let node = installation.start(Settings::default()).await;
+    create_lake(&node.client()).await;
+    let (service, caller) =
+        (metadata(&installation, Settings::default()).await.service(), Caller::new(ada()));
+    let at = FileAddress { repository: lake(), branch: main_branch(), path: file("f") };
+    let request = WriteFile { at: at.clone(), overwrite: false, parents: false, attributes: [].into() };
+    service.write_file(&caller, request, Bytes::from(vec![1; 5 << 20]).into()).await.unwrap();
+
+    let before = counters.counts();
+    service.rewrite_file(&caller, at, Rewrite::Append(Bytes::from("new").into()), "").await.unwrap();
+    let cost = counters.counts().since(&before);
+    assert_eq!((cost.read, cost.written), (0, 3));
+
+    let before = counters.counts();
+    for name in ["a", "b", "c"] {
+        service.make_directory(&caller, MakeDirectory::new(lake(), main_branch(), file(name))).await.unwrap();
+    }
+    assert_eq!(counters.counts().since(&before).requests(), 0);
+}

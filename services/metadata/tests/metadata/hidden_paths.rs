@@ -1,0 +1,273 @@
+//! A property: a user without the right to a path learns neither its name nor its content, by any method.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
+use braid_auth::Principal;
+use braid_client::{
+    Body, Client, ClientConfig, CreatePullRequest, CreateTag, DeletePrefix, Merge, MergeStrategy,
+    MoveDirectory, UploadOptions,
+};
+use braid_policy::{Grant, Rights};
+use braid_types::{Random, SeededRandom};
+use prost::encoding::{string, uint64};
+use prost_types::FieldDescriptorProto;
+use prost_types::field_descriptor_proto::{Label, Type};
+
+use super::contract::{Contract, send, statement, with_policy};
+use super::support::*;
+use braid_metadata::{Metadata, Settings};
+
+/// In the names of hidden paths.
+const NAME: &str = "HIDDENNAME";
+/// In the data of hidden paths.
+const CONTENT: &str = "HIDDENCONTENT";
+
+const BRANCHES: [&str; 3] = ["main", "dev", "side"];
+const OPEN: [&str; 4] = ["open/a", "open/b", "open/d/a", "open/e/a"];
+const HIDDEN: [&str; 6] = [
+    "HIDDENNAME",
+    "HIDDENNAME/a",
+    "other/HIDDENNAME",
+    "z/HIDDENNAME/a",
+    "openHIDDENNAME",
+    "open.HIDDENNAME/a",
+];
+/// Hidden by a pattern, between open ones.
+const AMONG_OPEN: [&str; 3] = ["open/aHIDDENNAME", "open/d/HIDDENNAME", "open/HIDDENNAME/a"];
+
+struct Dice(SeededRandom);
+
+impl Dice {
+    fn below(&self, count: usize) -> usize {
+        usize::from(u16::from_be_bytes((&self.0 as &dyn Random).bytes())) % count
+    }
+
+    fn pick<'a>(&self, choices: &[&'a str]) -> &'a str {
+        choices[self.below(choices.len())]
+    }
+}
+
+/// Builds a random history. Returns the id of a pull request.
+async fn history(client: &Client, dice: &Dice, hidden: &[&str]) -> String {
+    create_lake(client).await;
+    let options = braid_types::RepositoryOptions { inline_limit: Some(1000), event_retention_days: None };
+    client.update_options(braid_client::UpdateOptions { repository: lake(), options }).await.unwrap();
+    let put = async |on, at: &str, step| {
+        let data = format!("{} {step}", if at.contains(NAME) { CONTENT } else { "open" });
+        client
+            .upload(&lake(), &branch(on), &path(at), &Body::Bytes(data.into()), &UploadOptions::default())
+            .await
+            .unwrap();
+    };
+    for at in OPEN.iter().chain(hidden) {
+        put("main", at, 0).await;
+    }
+    commit(client, &main_branch(), "first").await.unwrap();
+    client
+        .create_tag(CreateTag {
+            repository: lake(),
+            name: "v1".parse().unwrap(),
+            reference: reference("main"),
+        })
+        .await
+        .unwrap();
+    branch_from(client, "dev", "main").await;
+    branch_from(client, "side", "main").await;
+    for step in 1..80 {
+        let (on, at) =
+            (dice.pick(&BRANCHES), if dice.below(3) == 0 { dice.pick(&OPEN) } else { dice.pick(hidden) });
+        // What is moved stays hidden.
+        let directories = [["HIDDENNAME/", "z/HIDDENNAME/"], ["other/", "z/"]][dice.below(2)];
+        let directory = || prefix(dice.pick(&directories));
+        let (repository, branch) = (lake(), branch(on));
+        match dice.below(12) {
+            0 => drop(client.delete_object(&repository, &branch, &path(at)).await),
+            1 => drop(client.delete_prefix(DeletePrefix { repository, branch, prefix: directory() }).await),
+            2 => drop(
+                client
+                    .move_directory(MoveDirectory {
+                        repository,
+                        branch,
+                        source: directory(),
+                        destination: directory(),
+                        overwrite: true,
+                    })
+                    .await,
+            ),
+            3..=5 => drop(commit(client, &branch, "more").await),
+            6 => {
+                let (source, strategy, metadata) =
+                    (reference(dice.pick(&BRANCHES)), MergeStrategy::SourceWins, [].into());
+                drop(
+                    client
+                        .merge(Merge {
+                            repository,
+                            source,
+                            destination: branch,
+                            strategy,
+                            message: None,
+                            metadata,
+                            squash: false,
+                            allow_empty: false,
+                        })
+                        .await,
+                );
+            }
+            _ => put(on, at, step).await,
+        }
+    }
+    for on in ["main", "side"] {
+        commit(client, &branch(on), "last").await.ok();
+    }
+    let (title, description) = ("title".to_owned(), String::new());
+    let pull = CreatePullRequest {
+        repository: lake(),
+        title,
+        description,
+        source: branch("side"),
+        destination: main_branch(),
+    };
+    client.create_pull_request(pull).await.unwrap().id.to_string()
+}
+
+fn fill(
+    dice: &Dice,
+    pull: &str,
+    message: &str,
+    field: &FieldDescriptorProto,
+    encoded: &mut Vec<u8>,
+) -> usize {
+    let (tag, is_optional) =
+        (field.number().unsigned_abs(), field.oneof_index.is_some() || field.label() == Label::Repeated);
+    let is_of_paths = ["Move", "Copy", "Import"].iter().any(|word| message.contains(word));
+    if is_optional && dice.below(3) > 0 {
+        return 0;
+    }
+    let text = match (field.r#type(), field.name()) {
+        (Type::Message, _) => {
+            return usize::from(
+                field.type_name().starts_with(".braid") && (is_optional || dice.below(4) > 0),
+            );
+        }
+        (Type::Enum | Type::Bool | Type::Uint32, _) => {
+            uint64::encode(tag, &(dice.below(3) as u64), encoded);
+            return 0;
+        }
+        (Type::String, "repository") => "lake",
+        (Type::String, "source" | "destination") if is_of_paths => {
+            dice.pick(&["open/a", "open/c", "open/d/", "open/f/", "open/", "other/"])
+        }
+        (Type::String, "branch" | "destination" | "name") => dice.pick(&BRANCHES),
+        (Type::String, "reference" | "source" | "left" | "right") => {
+            dice.pick(&["main", "dev", "side", "main~1", "side~2", "dev@", "v1"])
+        }
+        (Type::String, "prefix" | "prefixes" | "after") => {
+            dice.pick(&["", "", "", "open", "open/", "open/d/", "other/", "H", "z/"])
+        }
+        (Type::String, "path" | "paths") => dice.pick(&["open/a", "open/d", "open/d/a", "open", "other"]),
+        (Type::String, "delimiter") => "/",
+        (Type::String, "query") => dice.pick(&["size > 0", "size >= 0"]),
+        (Type::String, "from") => dice.pick(&["earliest", "snapshot"]),
+        (Type::String, "id") => pull,
+        (Type::String, "message" | "title") => "text",
+        _ => return 0,
+    };
+    string::encode(tag, &text.to_owned(), encoded);
+    0
+}
+
+/// Returns whether a response has a text: as it is, in hex, or in base64 at any offset.
+fn reveals(response: &[u8], text: &str) -> bool {
+    let base64 = |offset: usize| STANDARD_NO_PAD.encode(&text[offset..offset + 6]);
+    let hex = text.bytes().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat();
+    let response = String::from_utf8_lossy(response);
+    [text.to_owned(), hex, base64(2), base64(3), base64(4)].iter().any(|form| response.contains(form))
+}
+
+/// Calls all methods in a random order. Returns those that revealed one of the texts, and the number that succeeded.
+async fn revealing(
+    seed: u64,
+    caller: &Principal,
+    hidden: &[&str],
+    texts: &[&str],
+) -> (BTreeSet<String>, usize) {
+    let (installation, contract, dice) =
+        (Installation::new(), Contract::new(), Dice(SeededRandom::new(seed)));
+    let metadata: Metadata = metadata(&installation, Settings::default()).await;
+    let client =
+        Client::over(metadata.in_process(), &ClientConfig::new(""), installation.random, installation.clock)
+            .unwrap();
+    let pull = Box::pin(history(&client.with_extension(ada()), &dice, hidden)).await;
+    let methods: Vec<_> = contract
+        .methods
+        .iter()
+        .filter(|method| !["DeleteBranch", "DeleteRepository", "SetReadOnly"].contains(&&*method.name))
+        .collect();
+    let (mut found, mut succeeded) = (BTreeSet::new(), BTreeSet::new());
+    for _ in 0..methods.len() * 20 {
+        let method = methods[dice.below(methods.len())];
+        let request = contract.encode(&method.request, &mut |message, field, encoded| {
+            fill(&dice, &pull, message, field, encoded)
+        });
+        let (response, error) = send(&metadata.in_process(), method, Some(caller.clone()), &request).await;
+        if texts.iter().any(|text| reveals(&response, text)) {
+            found.insert(method.name.clone());
+        }
+        succeeded.extend(error.is_none().then_some(&method.name));
+    }
+    (found, succeeded.len())
+}
+
+fn seeds() -> std::ops::Range<u64> {
+    0..std::env::var("SEEDS").map_or(3, |seeds| seeds.parse().unwrap())
+}
+
+fn all_but(actions: &[&str]) -> Principal {
+    let allowed = ["fs:*", "pr:*", "branches:Get*", "retention:Get*", "braid:WatchEvents", "braid:Write*"];
+    with_policy(&[
+        statement("allow", &allowed, "*"),
+        statement("deny", actions, "arn:lakefs:fs:::repository/lake/object/*HIDDEN*"),
+    ])
+}
+
+async fn nothing_is_revealed(caller: &Principal, hidden: &[&str], texts: &[&str]) {
+    for seed in seeds() {
+        let (found, succeeded) = revealing(seed, caller, hidden, texts).await;
+        assert!(
+            found.is_empty() && succeeded >= 45,
+            "seed {seed}: {succeeded} methods succeeded, and these revealed: {found:?}"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_role_on_a_prefix_reveals_nothing_outside_of_it() {
+    let rules = Grant::new("writer", "lake", "", "open/").unwrap().rules("ada");
+    nothing_is_revealed(
+        &Principal::in_process("ada", Rights::new([Arc::new(rules)])),
+        &HIDDEN,
+        &[NAME, CONTENT],
+    )
+    .await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_denied_pattern_reveals_nothing() {
+    nothing_is_revealed(&all_but(&["fs:*"]), &[&HIDDEN[..], &AMONG_OPEN].concat(), &[NAME, CONTENT]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn who_may_only_list_gets_no_inline_content() {
+    nothing_is_revealed(&all_but(&["fs:ReadObject"]), &[&HIDDEN[..], &AMONG_OPEN].concat(), &[CONTENT]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_search_finds_what_a_caller_with_the_right_sees() {
+    for (text, least) in [(NAME, 8), (CONTENT, 5)] {
+        let (found, _) = revealing(0, &all_but(&["fs:ListTags"]), &HIDDEN, &[text]).await;
+        assert!(found.len() >= least, "{text}: {found:?}");
+    }
+}

@@ -1,0 +1,46 @@
+//! The service as callers see it: in this process, on a port of its own, over a store in memory.
+
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod access;
+mod applying;
+mod audit;
+mod background;
+mod collection_model;
+mod collections;
+mod commit_sets;
+mod concurrency;
+mod contract;
+mod deleting;
+mod files;
+mod foreign_links;
+mod held_store;
+mod hidden_paths;
+mod history;
+mod imports;
+mod inline;
+mod installation;
+mod lifecycle;
+mod link_each;
+mod list_options;
+mod main_path;
+mod manual;
+mod message_sizes;
+mod multipart;
+mod namespaces;
+mod over_disk;
+mod parts;
+mod permissions;
+mod pulls;
+mod refs_dump;
+mod refusals;
+mod requests;
+mod rights;
+mod settings;
+mod storage;
+mod structure;
+mod support;
+mod uploads;
+mod users;
+
+use braid_metadata::{Metadata, Parts, Settings};
