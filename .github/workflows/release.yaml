@@ -76,4 +76,4 @@ jobs:
         run: |
           sha256sum --check ./*.sha256
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Braid ${GITHUB_REF_NAME#v}" \
-            --notes "CHANGELOG.md lists the changes. Read docs/upgrading.md before an upgrade." ./*
+            --notes "CHANGELOG.md lists the changes. Read docs/operations/upgrading.md before an upgrade." ./*

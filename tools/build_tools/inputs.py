@@ -13,9 +13,26 @@ from .cache import CHECKOUT, checkout_files
 from .suite import Suite
 
 # A suite skips the parts whose tools are missing.
-TOOLS = ["rustc --version", "go version", "python3 --version", "node --version", "javac --version", "sst_dump --version"]
+TOOLS = [
+    "rustc --version",
+    "go version",
+    "python3 --version",
+    "node --version",
+    "javac --version",
+    "sst_dump --version",
+]
 # These make suites do less or more.
-VARIABLES = ["SEEDS", "FIRST_SEED", "MIB", "LARGE_MIB", "FILES", "CRATE", "FILTER", "PROPTEST_RNG_SEED", "PYTEST_ADDOPTS"]
+VARIABLES = [
+    "SEEDS",
+    "FIRST_SEED",
+    "MIB",
+    "LARGE_MIB",
+    "FILES",
+    "CRATE",
+    "FILTER",
+    "PROPTEST_RNG_SEED",
+    "PYTEST_ADDOPTS",
+]
 TEST_CODE = re.compile(r"/tests(/|\.rs$)")
 
 
