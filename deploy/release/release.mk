@@ -46,8 +46,7 @@ dist-check: ## checks that all files name the version of TAG=vVERSION
 	@deploy/release/check "$(TAG)" $(VERSION)
 
 optimized: ## the binary with link-time and profile-guided optimisation; needs llvm-profdata
-	BRAID_BENCH=$$(tools/binary --release braid-bench) && TIKV_TEST_SERVER=$$(tools/binary --release tikv-test-server) && \
-	    export BRAID_BENCH TIKV_TEST_SERVER && benches/load/optimize
+	benches/load/optimize
 
 chart: ## writes the files that are copied into the Helm chart or made from it
 	cp deploy/grafana/braid.json deploy/prometheus/braid-rules.yaml helm/braid/files/
