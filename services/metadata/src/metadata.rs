@@ -26,8 +26,8 @@ use crate::checks::{Checks, RestApi};
 use crate::cluster::Cluster;
 use crate::intent::Intents;
 use crate::part_workers::RemoteParts;
-use crate::service::Service;
 use crate::service::call::Shutdown;
+use crate::service::{Service, State};
 use crate::storage::address::Addresses;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::markers::Markers;
@@ -197,29 +197,31 @@ impl Metadata {
         let catalog =
             Catalog::new(components, braid_catalog::Settings { upload_grace, ..settings.catalog.clone() });
         let issuers = Issuers::new(&settings.issuers, &parts.clock)?;
-        let service = Arc::new_cyclic(|service| Service {
-            checks: Checks::new(service.clone(), settings.hooks.clone()),
-            keys: parts.keys,
-            admission: Arc::new(admission),
-            audit: Arc::new(audit),
-            issuers,
-            imports: Imports::new(namespaces.clone()),
-            cluster: parts.cluster,
-            catalog,
-            namespaces,
-            tables,
-            intents,
-            webhooks,
-            inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),
-            markers: Markers::default(),
-            addresses: Addresses::new(Arc::clone(&parts.random)),
-            default_prefix,
-            stores: parts.stores,
-            shutdown: Shutdown::default(),
-            request_ids: RequestIds::default(),
-            clock: parts.clock,
-            random: parts.random,
-            settings,
+        let service = Arc::new_cyclic(|service| {
+            Service::new(State {
+                checks: Checks::new(service.clone(), settings.hooks.clone()),
+                keys: parts.keys,
+                admission: Arc::new(admission),
+                audit: Arc::new(audit),
+                issuers,
+                imports: Imports::new(namespaces.clone()),
+                cluster: parts.cluster,
+                catalog,
+                namespaces,
+                tables,
+                intents,
+                webhooks,
+                inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),
+                markers: Markers::default(),
+                addresses: Addresses::new(Arc::clone(&parts.random)),
+                default_prefix,
+                stores: parts.stores,
+                shutdown: Shutdown::default(),
+                request_ids: RequestIds::default(),
+                clock: parts.clock,
+                random: parts.random,
+                settings,
+            })
         });
         Ok(Self { service })
     }

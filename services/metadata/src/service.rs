@@ -38,6 +38,8 @@ mod table_creation;
 mod table_namespaces;
 mod tables;
 
+use std::borrow::Borrow;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use braid_audit::AuditLog;
@@ -74,6 +76,21 @@ const READ_ITEMS: usize = 500;
 /// All that callers can ask of a node. gRPC, REST and S3 parse a request, call its method here, and render the
 /// response.
 pub struct Service {
+    /// Nearly every future and handler holds the service, and rustc proves `Send` and `Sync` anew for each, through all
+    /// the types inside. A trait object ends that proof here.
+    state: Box<dyn Borrow<State> + Send + Sync>,
+}
+
+impl Deref for Service {
+    type Target = State;
+
+    fn deref(&self) -> &State {
+        (*self.state).borrow()
+    }
+}
+
+/// What a [`Service`] is made of.
+pub struct State {
     pub(crate) catalog: Catalog,
     pub(crate) keys: Arc<Keys>,
     pub(crate) audit: Arc<AuditLog>,
@@ -99,6 +116,10 @@ pub struct Service {
 }
 
 impl Service {
+    pub(crate) fn new(state: State) -> Self {
+        Self { state: Box::new(state) }
+    }
+
     /// Streams the items of a listing, from one snapshot.
     pub(crate) async fn listed(
         &self,
