@@ -35,7 +35,6 @@ mod protection;
 mod record;
 mod ref_names;
 mod refs_dump;
-mod request;
 mod request_context;
 mod resolve;
 mod restriction;

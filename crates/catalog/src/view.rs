@@ -23,7 +23,7 @@ pub(crate) use changes::Changes;
 pub(crate) use directories::{add_directories, first_under};
 pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
 pub(crate) use path_interval::{LayerInterval, PathInterval};
-pub(crate) use reads::{Reads, TransactionState, scan_all, scan_rows};
+pub(crate) use reads::{Reads, impl_reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
 
 use crate::record::{BranchRecord, staged};

@@ -11,6 +11,9 @@
 //! requests takes them itself. Request results, ref changes and path changes can be logged only in a `Write`,
 //! and only this module can begin or commit one. A rule for all writes therefore belongs here.
 
+mod reads;
+mod request;
+
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
@@ -23,7 +26,9 @@ use crate::context::Context;
 use crate::load::load_writable;
 use crate::record::RepositoryRecord;
 use crate::record::request::Answer;
-use crate::request::Request;
+
+pub(crate) use reads::TransactionState;
+pub(crate) use request::{Request, log_ref};
 
 /// A transaction on behalf of one or more requests. Dropping it rolls it back.
 pub(crate) struct Write(Box<dyn Transaction>);

@@ -17,9 +17,9 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::setting::{self, Setting};
 use crate::record::{self, CheckState, HookMode, RepositoryRecord, Row};
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::scan_all;
+use crate::write::Request;
 
 /// Number of branches that are fenced concurrently.
 const AT_ONCE: usize = 16;

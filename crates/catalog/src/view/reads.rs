@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
 use braid_types::Error;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use futures::stream::BoxStream;
-
-use crate::write::Write;
 
 /// A reader of one state of the store.
 #[boxed]
@@ -19,7 +17,7 @@ pub(crate) trait Reads: Send + Sync {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
 }
 
-macro_rules! reads {
+macro_rules! impl_reads {
     ($reader:ty) => {
         #[boxed]
         impl Reads for $reader {
@@ -41,10 +39,10 @@ macro_rules! reads {
         }
     };
 }
+pub(crate) use impl_reads;
 
-reads!(Arc<dyn Snapshot>);
-reads!(Box<dyn Transaction>);
-reads!(Write);
+impl_reads!(Arc<dyn Snapshot>);
+impl_reads!(Box<dyn Transaction>);
 
 /// Number of rows read in one request.
 const PAGE: usize = 1_000;
@@ -78,32 +76,4 @@ pub(crate) async fn scan_all<T>(
         all.push(decode(&key, &row)?);
     }
     Ok(all)
-}
-
-/// A transaction that has written nothing, as a snapshot for cursors.
-pub(crate) struct TransactionState(pub(crate) Write);
-
-#[boxed]
-impl Snapshot for TransactionState {
-    fn timestamp(&self) -> Timestamp {
-        self.0.timestamp()
-    }
-
-    fn is_remote(&self) -> bool {
-        self.0.is_remote()
-    }
-
-    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
-        self.0.get(key).await
-    }
-
-    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
-        self.0.get_many(keys).await
-    }
-
-    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-        self.0.scan(range, options).await
-    }
-
-    fn pin(&self) {}
 }

@@ -32,9 +32,9 @@ use crate::operation::refs::repositories::{check_namespace, refuse_taken};
 use crate::protection::Protection;
 use crate::record::{RepositoryRecord, RepositoryState};
 use crate::refs_dump::RefsManifest;
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::storage::Folder;
+use crate::write::Request;
 
 /// A request to restore a dump.
 #[derive(Debug, Clone)]

@@ -17,9 +17,9 @@ use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord, Row};
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::scan_all;
+use crate::write::Request;
 
 const DEFAULT_QUARANTINE_SECONDS: u64 = 24 * 3600;
 

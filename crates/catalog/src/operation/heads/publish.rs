@@ -20,9 +20,8 @@ use crate::record::gc::GcKey;
 use crate::record::ref_change::RefChange;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer, staged};
-use crate::request::{Request, log_ref};
 use crate::view::Reads;
-use crate::write::Write;
+use crate::write::{Request, Write, log_ref};
 
 /// Outcome of a publish that did not fail.
 #[derive(Debug)]

@@ -19,11 +19,10 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
 use crate::ref_names::{name_taken, refuse_commit_id};
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::Reads;
-use crate::write::Opened;
+use crate::write::{Opened, Request};
 
 /// A tag as a caller sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]

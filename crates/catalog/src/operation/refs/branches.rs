@@ -24,11 +24,10 @@ use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::ref_names::name_taken;
 use crate::ref_names::refuse_commit_id;
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::Reads;
-use crate::write::Opened;
+use crate::write::{Opened, Request};
 
 /// A branch as a caller sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]

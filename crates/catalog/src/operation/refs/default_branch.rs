@@ -13,8 +13,8 @@ use crate::load::{load_branch, load_repository, load_writable};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, OpenLayer, RepositoryRecord};
-use crate::request::Request;
 use crate::request_context::RequestContext;
+use crate::write::Request;
 
 impl Context {
     /// Makes another branch the repository's default branch.

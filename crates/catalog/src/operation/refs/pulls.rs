@@ -21,10 +21,9 @@ use crate::operation::heads::merge::refuse_same_branch;
 use crate::page::{Names, Page, PageRequest, PageStart};
 use crate::record::request::Answer;
 use crate::record::{self, PullRecord, PullState, RepositoryRecord, pull};
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::Reads;
-use crate::write::{Opened, Write};
+use crate::write::{Opened, Request, Write};
 
 /// Number of pull requests read in one scan; each may have a long description.
 const BATCH: usize = 100;

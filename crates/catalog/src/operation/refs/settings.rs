@@ -16,9 +16,8 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState};
-use crate::request::Request;
 use crate::request_context::RequestContext;
-use crate::write::Write;
+use crate::write::{Request, Write};
 
 impl Context {
     /// Sets whether a repository is read-only. An in-flight change may still commit.

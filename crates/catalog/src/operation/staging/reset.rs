@@ -17,11 +17,10 @@ use crate::record::path_change::PathState;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord};
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::restriction::ChangeCheck;
 use crate::view::View;
-use crate::write::Opened;
+use crate::write::{Opened, Request};
 
 impl Context {
     /// Drops uncommitted changes of a branch.

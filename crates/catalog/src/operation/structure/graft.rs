@@ -13,9 +13,9 @@ use super::small_directory::Contents;
 use crate::branch_state::is_clean;
 use crate::context::Context;
 use crate::record::Layer;
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::view::View;
+use crate::write::Request;
 
 /// Replaces a prefix with a tree's content under it.
 struct Graft<'a> {

@@ -32,9 +32,8 @@ use crate::record::path_change::{PathChange, PathState};
 use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, staged};
-use crate::request::{Request, log_ref};
 use crate::view::{Reads, View};
-use crate::write::Write;
+use crate::write::{Request, Write, log_ref};
 
 /// The lane from which a transaction that holds all lanes takes its numbers.
 const LANE: u16 = 0;

@@ -17,9 +17,9 @@ use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
 use crate::operation::heads::publish::{Completion, TicketRow};
 use crate::record::request::Answer;
-use crate::request::Request;
 use crate::request_context::RequestContext;
 use crate::restriction::ChangeGuard;
+use crate::write::Request;
 
 /// The result of a request: the commit that each step created or named.
 pub(super) type RequestResult = Result<Vec<CommitId>>;

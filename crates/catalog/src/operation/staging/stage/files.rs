@@ -14,7 +14,8 @@ use super::staging::Staging;
 use crate::context::Context;
 use crate::file_rules::{Effect, Existing, FileChange, FileOperation};
 use crate::record::path_change::PathState;
-use crate::view::{TransactionState, View};
+use crate::view::View;
+use crate::write::TransactionState;
 
 /// Returns the directories that exist among those that the jobs ask for.
 pub(super) async fn read_directories(

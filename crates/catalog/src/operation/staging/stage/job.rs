@@ -11,8 +11,8 @@ use super::{Applied, Condition, StagedOperation};
 use crate::branch_address::BranchAddress;
 use crate::file_rules::FileChange;
 use crate::record::request::Answer;
-use crate::request::Request;
 use crate::request_context::RequestContext;
+use crate::write::Request;
 
 /// One operation of a job, on one of its branches.
 #[derive(Debug)]
