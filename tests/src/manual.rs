@@ -81,7 +81,7 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         ("PULL_TITLE_BYTES", "title and description", size(limits::PULL_TITLE_BYTES)),
         ("PULL_DESCRIPTION_BYTES", "title and description", size(limits::PULL_DESCRIPTION_BYTES)),
     ];
-    let page = page("limits.md");
+    let page = page("reference/limits.md");
     for (name, label, value) in &listed {
         let row = page.lines().find(|line| line.starts_with(&format!("| {label}")));
         let row = row.unwrap_or_else(|| panic!("limits.md has no row '{label}', for {name}"));
@@ -134,12 +134,12 @@ fn the_page_of_settings_has_every_variable_and_no_other() {
     let sources = ["crates/cli/src", "crates/client/src", "services/braid/src"];
     let read: BTreeSet<String> = sources.iter().flat_map(|source| variables_of(&root.join(source))).collect();
     assert!(read.len() > 15, "{read:?}");
-    assert_eq!(variables(&page("configuration.md")), read);
+    assert_eq!(variables(&page("reference/configuration.md")), read);
 }
 
 #[test]
 fn the_page_of_settings_has_every_option_with_its_variable() {
-    let page = page("configuration.md");
+    let page = page("reference/configuration.md");
     let root = Braid::command();
     let mut checked = 0;
     for command in root.get_subcommands() {
@@ -157,7 +157,7 @@ fn the_page_of_settings_has_every_option_with_its_variable() {
 
 #[test]
 fn the_page_of_the_local_s3_has_every_option_with_its_default() {
-    let page = page("dev-s3.md");
+    let page = page("internals/dev-s3.md");
     let root = Braid::command();
     let command = root.find_subcommand("dev-s3").unwrap();
     let options: Vec<_> = command.get_opts().collect();
