@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pyarrow
 import pytest
+from harness import Failure
 
 WRITERS = 4
 ROWS = 1000
@@ -80,7 +81,7 @@ def test_two_versions_of_a_delta_table_are_not_mixed(lake, branches):
         write_deltalake(table.format(side), rows(1), mode="append", storage_options=options(lake))
         lake.braid("commit", f"braid://lake/{side}", "-m", "Append")
     lake.braid("merge", f"braid://lake/{sides[0]}", "main")
-    with pytest.raises(AssertionError, match="conflict"):
+    with pytest.raises(Failure, match="conflict"):
         lake.braid("merge", f"braid://lake/{sides[1]}", "main")
     assert DeltaTable(table.format("main"), storage_options=options(lake)).to_pyarrow_table().num_rows == 2 * ROWS
 
