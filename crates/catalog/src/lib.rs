@@ -25,6 +25,7 @@ mod lease;
 mod load;
 mod observer;
 mod operation;
+mod ownership;
 mod packed;
 mod page;
 mod part_workers;

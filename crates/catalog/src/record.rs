@@ -6,7 +6,7 @@
 //! | tag | record | file |
 //! |---|---|---|
 //! | `B` | backup | [`backup`] |
-//! | `O` | what tells a restored installation from its original | [`backup`] |
+//! | `O` | what tells a restored installation from its original | [`ownership`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
 //! | `T` | the owner of a busy branch, and the requests to it | [`turn`] |
@@ -50,6 +50,7 @@ mod key;
 mod layer;
 pub(crate) mod lease;
 pub(crate) mod moved_change;
+pub(crate) mod ownership;
 pub(crate) mod packs;
 pub(crate) mod path_change;
 pub(crate) mod pending_changes;

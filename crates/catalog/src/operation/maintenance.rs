@@ -6,3 +6,4 @@ pub(crate) mod copies;
 pub(crate) mod data;
 pub(crate) mod fsck;
 pub(crate) mod garbage;
+mod take_over;

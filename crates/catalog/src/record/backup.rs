@@ -1,5 +1,4 @@
-//! Backups: `B | name` → where it is, and how far it got. `O` → what tells a restored installation from its original. Times are
-//! Unix seconds.
+//! Backups: `B | name` → where it is, and how far it got. Times are Unix seconds.
 
 use braid_kv::KeyRange;
 use braid_types::Time;
@@ -55,31 +54,12 @@ impl BackupRecord {
     }
 }
 
-/// The default is that of an installation that was never restored.
-#[derive(Clone, Copy, PartialEq, Message)]
-pub(crate) struct Ownership {
-    /// What it writes into the storage namespaces that it takes over.
-    #[prost(fixed64, tag = "1")]
-    pub(crate) id: u64,
-    /// Whether it was restored, and has not taken over yet.
-    #[prost(bool, tag = "2")]
-    pub(crate) is_standby: bool,
-}
-
-impl Row for Ownership {
-    const WHAT: &str = "record of a restore";
-}
-
 pub(crate) fn key(name: &str) -> Bytes {
     key::key(Table::Backup, &[name.as_bytes()])
 }
 
 pub(crate) fn range() -> KeyRange {
     KeyRange::prefix(&key(""))
-}
-
-pub(crate) fn ownership_key() -> Bytes {
-    key::key(Table::Ownership, &[])
 }
 
 /// Returns the ranges of the rows that belong to processes, and mean nothing in a restored installation.

@@ -9,14 +9,13 @@ use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 
 use crate::attempt::{Attempt, finish, repeatable, retry};
-use crate::backup_guards::{OWNER_FILE, load_backups, load_ownership};
+use crate::backup_guards::load_backups;
 use crate::context::Context;
 use crate::load::{load_repositories, load_row};
-use crate::record::backup::{self, BackupRecord, Ownership};
+use crate::record::backup::{self, BackupRecord};
 use crate::record::gc::{Expiry, GcKey, GcRecord};
 use crate::record::gc_run::{self, GcRun};
 use crate::record::{RepositoryRecord, Row};
-use crate::storage::Folder;
 use crate::view::scan_all;
 
 /// Allowed difference between the clocks of nodes, in seconds.
@@ -145,9 +144,8 @@ impl Context {
         changes.extend(own.map(|own| {
             (backup::key(name), Some(BackupRecord { is_finished: true, rows, bytes, ..own }.to_row()))
         }));
-        let ownership = Ownership { id: u64::from_be_bytes(self.random().bytes()).max(1), is_standby: true };
-        changes.push((backup::ownership_key(), Some(ownership.to_row())));
         self.write_rows(changes).await?;
+        self.enter_standby().await?;
         for repository in load_repositories(&snapshot).await? {
             self.forget_collections(&repository).await?;
         }
@@ -176,37 +174,8 @@ impl Context {
         self.write_rows(changes).await
     }
 
-    /// Makes this installation the only one that deletes in the storage namespaces and backups that it knows.
-    #[boxed]
-    pub async fn take_over(&self) -> Result<()> {
-        let snapshot = self.snapshot().await?;
-        let ownership = load_ownership(&snapshot).await?;
-        if ownership == Ownership::default() {
-            let message = "this installation was not restored from a backup, so it takes nothing over";
-            return Err(Error::new(Code::PreconditionFailed, SUBJECT, message));
-        }
-        let repositories = load_repositories(&snapshot)
-            .await?
-            .into_iter()
-            .map(|repository| repository.storage_namespace.to_string());
-        for namespace in
-            repositories.chain(load_backups(&snapshot).await?.into_iter().map(|backup| backup.location))
-        {
-            self.parts
-                .storage
-                .files(&namespace, Folder::Gc)?
-                .write(OWNER_FILE, ownership.id.to_be_bytes().to_vec().into())
-                .await?;
-        }
-        self.write_rows(vec![(
-            backup::ownership_key(),
-            Some(Ownership { is_standby: false, ..ownership }.to_row()),
-        )])
-        .await
-    }
-
     /// Writes rows, or deletes those without a value.
-    async fn write_rows(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
+    pub(super) async fn write_rows(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
         for rows in rows.chunks(1000) {
             let write = || async {
                 let mut txn = self.begin().await?;

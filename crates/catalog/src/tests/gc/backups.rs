@@ -6,7 +6,7 @@ use braid_types::{Code, Garbage};
 
 use super::bucket::{Bucket, DAY};
 use crate::BackupRecord;
-use crate::backup_guards::OWNER_FILE;
+use crate::ownership::OWNER_FILE;
 use crate::storage::Folder;
 use crate::tests::lake::repo;
 
