@@ -97,13 +97,13 @@ impl Resolver {
     /// Resolves locks of one transaction.
     async fn resolve_one(
         &self,
-        locks: Vec<EncounteredLock>,
+        mut locks: Vec<EncounteredLock>,
         seeker: ResolverRole,
         now: Timestamp,
         mut budget: RetryBudget,
     ) -> Result<Left, Error> {
         // A prewrite lock has more information than a pessimistic one.
-        let lock = locks.iter().find(|lock| !lock.pessimistic).unwrap_or(&locks[0]);
+        let lock = &locks.iter().find(|lock| !lock.pessimistic).unwrap_or(&locks[0]).clone();
         let commit = match self.look(lock, seeker, now, &mut budget).await? {
             State::Committed(commit) => Some(commit),
             State::RolledBack => None,
@@ -115,10 +115,12 @@ impl Resolver {
                 });
             }
             State::Abandoned(primary) => {
-                let (of, keys) = ((lock.start, primary.min_commit_ts), primary.secondaries);
+                let (of, keys) = ((lock.start, primary.min_commit_ts), primary.secondaries.clone());
                 match async_commit::recover(&self.sender, of, keys, self.batch_limits(), &mut budget).await? {
                     async_commit::Found::Ended(commit) => {
                         self.outcomes.learn(lock.start, commit);
+                        // Any lock left behind would make the next client repeat the recovery.
+                        add_other_keys(&mut locks, lock, &primary.secondaries);
                         commit
                     }
                     async_commit::Found::Ordinary => {
@@ -303,6 +305,15 @@ enum Left {
     Nothing,
     Pushed(Timestamp),
     Held(Held),
+}
+
+/// Adds to `locks` the keys of the async commit of `lock` that are not among them.
+fn add_other_keys(locks: &mut Vec<EncounteredLock>, lock: &EncounteredLock, secondaries: &[Bytes]) {
+    for key in secondaries.iter().chain([&lock.primary]) {
+        if locks.iter().all(|known| known.key != *key) {
+            locks.push(EncounteredLock { key: key.clone(), pessimistic: false, ..lock.clone() });
+        }
+    }
 }
 
 fn question(lock: &EncounteredLock) -> CheckTxnStatusRequest {

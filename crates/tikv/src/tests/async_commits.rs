@@ -138,3 +138,20 @@ async fn a_transaction_with_many_keys_takes_two_phases() {
     (0..300).for_each(|number| txn.put(format!("b{number}").into(), b(VALUE)));
     assert!(matches!(txn.commit().await, Outcome::Refused(_)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn recovery_clears_the_locks_of_all_keys() {
+    for key in KEYS {
+        let cluster = split_cluster(&["m"]).await;
+        let writer = KillableClient::connect(&cluster, asynchronous(settings())).await;
+        lose_commits(&cluster);
+        committed(writing(&writer.client).await).await;
+        writer.kill();
+        cluster.withdraw_all();
+        cluster.advance(OVER);
+        assert_eq!(cluster.locks().len(), 2);
+        assert_eq!(get(&client(&cluster).await, key).await, Some(b(VALUE)));
+        assert!(cluster.locks().is_empty(), "{:?}", cluster.locks());
+        assert_eq!((cluster.value(b"a"), cluster.value(b"z")), (Some(b(VALUE)), Some(b(VALUE))));
+    }
+}
