@@ -43,6 +43,7 @@ pub struct Settings {
     /// seconds ahead.
     pub lock_ttl: Duration,
     /// Time that a commit waits for a lock of another live transaction before it fails with a conflict.
+    /// The wait is shorter where it could be a deadlock.
     pub commit_lock_wait: Duration,
     /// No write is sent for a transaction older than this.
     pub transaction_age: Duration,

@@ -3,6 +3,7 @@
 mod async_commits;
 mod bank;
 mod commits;
+mod deadlocks;
 mod events;
 mod garbage;
 mod held_keys;

@@ -45,6 +45,11 @@ impl LockWaiter {
         Self { limit: Some(limit), ..Self::new(ResolverRole::Writer, start) }
     }
 
+    /// Lowers the total time to wait for locks to at most `limit`.
+    pub(crate) fn shorten(&mut self, limit: Duration) {
+        self.limit = Some(self.limit.map_or(limit, |current| current.min(limit)));
+    }
+
     /// Returns the remaining time to wait for locks.
     pub(crate) fn left(&self) -> Duration {
         self.limit.map_or(Duration::MAX, |limit| limit.saturating_sub(self.waited))

@@ -1,6 +1,7 @@
 //! The first phase: every key is checked and locked, or, in one phase, written.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::time::Instant;
@@ -20,6 +21,8 @@ use crate::store::Extras;
 use crate::{Error, Timestamp};
 
 const CALL: &str = "KvPrewrite";
+/// The shortest wait for a lock whose holder may be waiting for this transaction.
+const MIN_DEADLOCK_WAIT: Duration = Duration::from_millis(10);
 
 /// The first phase of one transaction.
 pub(super) struct Prewrite<'a> {
@@ -111,8 +114,21 @@ impl Prewrite<'_> {
             if left.is_empty() {
                 return Ok(decided.map_or(Accepted::Locked, Accepted::Decided));
             }
+            let holds_locks = left.len() < mutations.len();
+            if holds_locks && let Some(limit) = self.deadlock_wait(&locks) {
+                obstacle.shorten(limit);
+            }
             obstacle.clear(self.core, locks, budget).await.map_err(held)?;
         }
+    }
+
+    /// Returns how long to wait for `locks` if waiting could be a deadlock, which TiKV does not detect for prewrites.
+    ///
+    /// Of two prewrites, the older one gives up. Any prewrite gives up for a pessimistic lock, whose holder waits
+    /// regardless of age. The wait grows with the holder's age, so that a caller's retries outlast a dead holder.
+    fn deadlock_wait(&self, locks: &[EncounteredLock]) -> Option<Duration> {
+        let suspects = locks.iter().filter(|lock| lock.pessimistic || lock.start > self.start);
+        suspects.map(|lock| self.start.since(lock.start).max(MIN_DEADLOCK_WAIT)).min()
     }
 
     /// Sends one batch of the transaction's `count` mutations.
