@@ -37,7 +37,7 @@ impl Context {
             return Ok(None);
         }
         let store = self.files(repository, Folder::Packs)?;
-        let opened = Box::pin(self.packs.open_for(store, manifest.clone(), spans)).await;
+        let opened = self.packs.open_for(store, manifest.clone(), spans).await;
         self.unless_damaged(repository, &manifest, opened).await
     }
 

@@ -144,7 +144,7 @@ impl Context {
             }
             TreeWork::Merge { base, dest, source, strategy, choices } => {
                 let merge = Merge { base, dest, source, strategy, choices: choices.of_keys() };
-                Box::pin(braid_tree::merge_part(ranges, self.pool(), format, &merge, bounds)).await
+                braid_tree::merge_part(ranges, self.pool(), format, &merge, bounds).await
             }
         }
     }

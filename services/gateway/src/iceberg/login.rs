@@ -50,7 +50,7 @@ async fn log_in(app: &App, nobody: &BoundService, headers: &HeaderMap, form: &[u
             nobody.call(Service::log_in, LogIn { id, secret: secret.into() }).await
         }
         // Clients renew a token by exchanging it. The new one ends with the old one, and they log in again then.
-        (Some(TOKEN_EXCHANGE), None, Some(token)) => match Box::pin(app.parts.keys.bearer(token)).await {
+        (Some(TOKEN_EXCHANGE), None, Some(token)) => match app.parts.keys.bearer(token).await {
             Ok(principal) => {
                 let session = app.parts.keys.begin_session(&principal);
                 Ok(Login::new(session.token, session.user, session.expires))

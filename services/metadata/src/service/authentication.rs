@@ -48,7 +48,7 @@ impl Service {
                 .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
             let principal = match (bearer.map(|(_, token)| token.trim()), given, cookie, peer.certificate()) {
                 (Some(token), ..) | (_, None, Some(token), _) => {
-                    Box::pin(self.keys.bearer(token)).await.map_err(Error::from)
+                    self.keys.bearer(token).await.map_err(Error::from)
                 }
                 (_, Some(given), ..) => match basic_credentials(given) {
                     Some((id, secret)) => {

@@ -214,7 +214,7 @@ impl Service {
         operations: &[StagedOperation],
     ) -> Result<bool> {
         let by = self.request_context(caller, None);
-        settled(|| Box::pin(self.catalog.stage_in(repository, branch, operations, &by))).await
+        settled(|| self.catalog.stage_in(repository, branch, operations, &by)).await
     }
 }
 

@@ -206,7 +206,7 @@ impl Plan<'_> {
         };
         let merged = match self.context.merge_in_parts(&ranges, step.repository, &merge, choices).await? {
             Some(merged) => merged,
-            None => Box::pin(braid_tree::merge(&ranges, self.context.pool(), &format, &merge)).await?,
+            None => braid_tree::merge(&ranges, self.context.pool(), &format, &merge).await?,
         };
         match merged {
             MergeResult::Merged(folded) => {
